@@ -1,6 +1,8 @@
 //! The parts of a session that do not depend on the protocol.
 
 use crate::frame::{FrameDecoder, FrameHeader};
+use alloc::vec::Vec;
+use core::mem;
 use core::time::Duration;
 
 /// The minimum size of a read.
@@ -13,6 +15,17 @@ const LARGE: usize = 256 * 1024;
 pub fn space<H: FrameHeader>(frames: &mut FrameDecoder<H>) -> &mut [u8] {
     let len = frames.missing().min(frames.buffered()).clamp(SMALL, LARGE);
     frames.space(len)
+}
+
+/// Moves the bytes to send to the end of `buffer`. An empty buffer is exchanged, which copies nothing.
+pub fn transmit_into(outgoing: &mut Vec<u8>, buffer: &mut Vec<u8>) {
+    if buffer.is_empty() && !outgoing.is_empty() {
+        mem::swap(outgoing, buffer);
+    } else {
+        buffer.append(outgoing);
+    }
+    // One burst must not occupy memory for the rest of the connection.
+    outgoing.shrink_to(LARGE);
 }
 
 /// Decides when to send heartbeat requests.

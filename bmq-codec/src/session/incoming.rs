@@ -33,6 +33,11 @@ impl Incoming {
         self.frames.advance(len);
     }
 
+    /// Returns the number of received bytes that are not handled yet.
+    pub(super) fn buffered(&self) -> usize {
+        self.frames.buffered()
+    }
+
     /// Passes events to `take` until it returns a result.
     ///
     /// `take` gets the bytes of an event and the position up to which it has read them. It returns `None` at

@@ -157,6 +157,9 @@ pub enum Error {
     /// The peer sent nothing for too long.
     #[error("the peer does not respond")]
     Silent,
+    /// The session cannot continue on this connection, for this reason.
+    #[error("{0}")]
+    Ended(&'static str),
 }
 
 impl Error {
@@ -164,7 +167,7 @@ impl Error {
     /// the official broker does.
     #[must_use]
     pub const fn is_fatal(&self) -> bool {
-        matches!(self, Self::Frame(_) | Self::NoNegotiation | Self::Silent)
+        matches!(self, Self::Frame(_) | Self::NoNegotiation | Self::Silent | Self::Ended(_))
     }
 }
 

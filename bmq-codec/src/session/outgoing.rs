@@ -4,6 +4,7 @@ use crate::build::{Build, EventBuilder};
 use crate::{EventHeader, EventType};
 use alloc::vec::Vec;
 use codec_common::Secret;
+use codec_common::session::transmit_into;
 use core::mem;
 
 /// The length at which an event is complete.
@@ -58,6 +59,16 @@ impl Outgoing {
     pub(super) fn transmit(&mut self) -> Vec<u8> {
         self.last = None;
         mem::take(&mut self.buffer.0)
+    }
+
+    /// Moves all events to the end of `buffer`.
+    pub(super) fn transmit_into(&mut self, buffer: &mut Vec<u8>) {
+        transmit_into(self.events(), buffer);
+    }
+
+    /// Returns the number of bytes to send.
+    pub(super) const fn len(&self) -> usize {
+        self.buffer.0.len()
     }
 }
 
