@@ -88,7 +88,7 @@
 //! | feature | what it adds |
 //! |---|---|
 //! | `std` (default) | CRC32-C with instructions of the processor, fast zlib, and everything in `alloc` |
-//! | `alloc` | [`FrameDecoder`], building into `Vec` and `BytesMut`, compression (miniz_oxide) |
+//! | `alloc` | [`FrameDecoder`], building into `Vec` and `BytesMut`, compression (miniz_oxide), [`expression`] |
 //! | `arbitrary` | random valid events and [`schema`] messages |
 //! | `tokio-util` | [`FrameCodec`] for `tokio_util::codec` |
 //!
@@ -125,6 +125,8 @@ pub mod compression;
 mod crc;
 mod debug;
 mod event;
+#[cfg(feature = "alloc")]
+pub mod expression;
 mod features;
 #[cfg(feature = "arbitrary")]
 pub mod generate;

@@ -13,6 +13,7 @@
 mod building;
 mod captures;
 mod empty_events;
+mod expressions;
 mod fixtures;
 mod forwarding;
 mod golden;
