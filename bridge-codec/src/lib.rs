@@ -10,7 +10,7 @@
 //! | AMQP 1.0 | [`amqp_to_envelope`] | [`envelope_to_amqp`] |
 //! | AMQP 0.9.1 (RabbitMQ) | [`amqp091_to_envelope`] | [`envelope_to_amqp091`] |
 //! | Azure Service Bus | [`asb_to_envelope`] | [`envelope_to_asb`] |
-//! | Fila | [`fila_to_envelope`] | [`envelope_to_fila`] |
+//! | Fila | [`fila_to_envelope`] | [`envelope_to_fila`]; for today's servers [`envelope_to_deployed_fila`] |
 //! | BlazingMQ | [`bmq_to_envelope`] | [`envelope_to_bmq`] |
 //! | MessageX | [`mx_to_envelope`] | [`envelope_to_mx`] |
 //!
@@ -141,7 +141,9 @@ pub use error::{Code, Failure, Kind};
 #[cfg(feature = "alloc")]
 pub use error::{MapError, Poison, PoisonClass, Settle};
 #[cfg(feature = "alloc")]
-pub use fila::{FilaDelivery, FilaEnqueue, FilaSender, envelope_to_fila, fila_to_envelope};
+pub use fila::{
+    FilaDelivery, FilaEnqueue, FilaSender, envelope_to_deployed_fila, envelope_to_fila, fila_to_envelope,
+};
 #[cfg(feature = "alloc")]
 pub use mqtt::{
     ContentHash, MqttProtocol, MqttPublish, MqttReceiver, MqttSender, MqttText, envelope_to_mqtt,

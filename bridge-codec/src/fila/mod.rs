@@ -8,7 +8,7 @@ mod wire;
 
 pub use message::{FilaDelivery, FilaEnqueue};
 pub use receive::fila_to_envelope;
-pub use send::{FilaSender, MAX_STRING, envelope_to_fila};
+pub use send::{FilaSender, MAX_STRING, envelope_to_deployed_fila, envelope_to_fila};
 
 /// The prefix of headers for Fila.
 const PREFIX: &str = "fila.";

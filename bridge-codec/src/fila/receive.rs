@@ -3,7 +3,7 @@
 use super::{FilaDelivery, PREFIX};
 use crate::names::FILA_ATTEMPT_COUNT;
 use crate::own::Incoming;
-use crate::{Envelope, HeaderValue, Identity, Mapped, Report, amqp};
+use crate::{Envelope, HeaderValue, Identity, Mapped, Report, Timestamp, amqp};
 
 /// Converts a Fila message to an envelope.
 ///
@@ -18,7 +18,7 @@ use crate::{Envelope, HeaderValue, Identity, Mapped, Report, amqp};
 /// | `queue`, `fairness_key` | headers `fila.queue`, and `fila.fairness-key` unless it is empty. The queue is never the subject |
 /// | `weight`, `redrive_count` | headers `fila.weight`, `fila.redrive-count` (numbers) |
 /// | `attempt_count` | header `fila.attempt-count` (number), used to count retries |
-/// | `enqueued_at` | creation time, and header `fila.enqueued-at` |
+/// | `enqueued_at` | creation time, and header `fila.enqueued-at`. Today's servers send 0: then the time in `message_id`, a UUID of version 7. Without either, the creation time is 0 and there is no header |
 /// | `leased_at`, `lease_expires_at` | left out |
 #[must_use]
 pub fn fila_to_envelope(delivery: FilaDelivery) -> Mapped<Envelope> {
@@ -37,10 +37,20 @@ pub fn fila_to_envelope(delivery: FilaDelivery) -> Mapped<Envelope> {
     headers.insert("fila.weight", u64::from(delivery.weight));
     headers.insert("fila.redrive-count", u64::from(delivery.redrive_count));
     headers.insert(FILA_ATTEMPT_COUNT, u64::from(delivery.attempt_count));
-    headers.insert("fila.enqueued-at", delivery.enqueued_at);
+    let given = Some(delivery.enqueued_at).filter(|time| time.as_millis() != 0);
+    let enqueued_at = given.or_else(|| time_of(delivery.message_id));
+    if let Some(time) = enqueued_at {
+        headers.insert("fila.enqueued-at", time);
+    }
     let id = id.unwrap_or_else(|| Identity::of_text(uuid));
-    let mut envelope = Envelope::new(id, delivery.payload, delivery.enqueued_at);
+    let mut envelope = Envelope::new(id, delivery.payload, enqueued_at.unwrap_or_default());
     envelope.set_subject(subject);
     envelope.headers = headers;
     Mapped { value: envelope, report }
+}
+
+/// Returns the time in a UUID of version 7: its first 48 bits (RFC 9562, section 5.7).
+fn time_of(uuid: [u8; 16]) -> Option<Timestamp> {
+    let [a, b, c, d, e, f, version, ..] = uuid;
+    (version >> 4 == 7).then(|| Timestamp::from_millis(i64::from_be_bytes([0, 0, a, b, c, d, e, f])))
 }

@@ -19,7 +19,7 @@ pub struct FilaSender {
     pub default_queue: Option<String>,
 }
 
-/// Converts an envelope to a Fila message.
+/// Converts an envelope to a Fila message of the specification. Today's servers need [`envelope_to_deployed_fila`].
 ///
 /// | envelope | Fila enqueue |
 /// |---|---|
@@ -57,6 +57,32 @@ pub fn envelope_to_fila(envelope: &Envelope, options: &FilaSender) -> Result<Map
     made.idempotency_key = Some(key.unwrap_or(envelope.id()).to_string());
     check(&made)?;
     Ok(Mapped { value: made, report })
+}
+
+/// Converts an envelope to a message for today's Fila servers, which have only `queue`, `headers` and `payload`.
+///
+/// The mapping is that of [`envelope_to_fila`] without `fairness_key`, `weight`, `delay_ms` and `idempotency_key`. The
+/// report names each of these that had a value. That always includes `idempotency_key`: these servers do not detect
+/// repetitions, so consumers must do it, by the header `gobridge.message-id`.
+///
+/// # Errors
+/// The same as for [`envelope_to_fila`].
+pub fn envelope_to_deployed_fila(
+    envelope: &Envelope,
+    options: &FilaSender,
+) -> Result<Mapped<FilaEnqueue>, MapError> {
+    let Mapped { mut value, mut report } = envelope_to_fila(envelope, options)?;
+    for (field, had_value) in [
+        ("fairness_key", value.fairness_key.take().is_some()),
+        ("weight", value.weight.take().is_some()),
+        ("delay_ms", value.delay_ms.take().is_some_and(|delay| delay > 0)),
+        ("idempotency_key", value.idempotency_key.take().is_some()),
+    ] {
+        if had_value {
+            report.leave_out(field, Why::NotInProtocol);
+        }
+    }
+    Ok(Mapped { value, report })
 }
 
 /// Sets the fields that come from headers `fila.*`. Other headers with that prefix are left out.
