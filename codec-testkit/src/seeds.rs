@@ -31,6 +31,7 @@ const CUTS: [[u8; stream::CUTS]; 3] = [
 pub fn of_target(target: &str) -> io::Result<Vec<Seed>> {
     let protocol = target.split('_').next().unwrap_or(target);
     let mut seeds = match target {
+        "bmq_expression" => expressions(),
         "wirescope_filter" => filters(),
         "wirescope_stats" => streams()?,
         _ if target.ends_with("_stream") => of_protocol(protocol)?.iter().flat_map(cut).collect(),
@@ -55,6 +56,20 @@ pub fn kept(target: &str, most: usize) -> io::Result<Vec<Seed>> {
         Ok((format!("kept-{}", index + 1), BASE64_STANDARD.decode(line?).map_err(invalid)?))
     };
     lines.map(seed).collect()
+}
+
+/// Returns subscription expressions with every operator between every kind of operand.
+fn expressions() -> Vec<Seed> {
+    let operators = "|| && == != < <= > >= + - * / %".split(' ');
+    let texts = operators.flat_map(|operator| {
+        [
+            format!("a {operator} b.c_1"),
+            format!("(-9223372036854775808 {operator} -a) > 7"),
+            format!(r#"!exists(a) || a {operator} "e\"é""#),
+            format!("true {operator} ~a && b != false"),
+        ]
+    });
+    texts.enumerate().map(|(index, text)| (format!("expression-{index}"), text.into_bytes())).collect()
 }
 
 /// Returns filters that use the whole grammar.

@@ -2,12 +2,14 @@
 
 mod control;
 mod decode;
+mod expression;
 mod roundtrip;
 mod structured;
 
 use bmq_codec::{AppData, Bmq, Event, Frame, MessageOption, Split, limits, split_frame};
 
 pub use control::{bmq_ber, bmq_control_json, bmq_control_roundtrip, bmq_interbroker};
+pub use expression::bmq_expression;
 
 /// Checks that decoding any bytes does not panic or allocate, and gives consistent results.
 ///

@@ -8,9 +8,10 @@
 //! - `<protocol>_stream`: frames do not depend on how the stream is split into chunks;
 //! - `<protocol>_structured`: built frames decode to the values that they were built from.
 //!
-//! BlazingMQ has more, for control messages and for events between brokers: `bmq_ber`, `bmq_control_json`,
-//! `bmq_control_roundtrip`, `bmq_interbroker`. Those of the bridge are `bridge_map_any`,
-//! `bridge_amqp_sections` and `bridge_mqtt_publish`. The feature `inspector` adds those of the inspector.
+//! BlazingMQ has more, for control messages, expressions and events between brokers: `bmq_ber`,
+//! `bmq_control_json`, `bmq_control_roundtrip`, `bmq_expression`, `bmq_interbroker`. Those of the bridge are
+//! `bridge_map_any`, `bridge_amqp_sections` and `bridge_mqtt_publish`. The feature `inspector` adds those of
+//! the inspector.
 
 pub mod bmq;
 pub mod bridge;
@@ -24,8 +25,8 @@ pub mod stream;
 pub mod wirescope;
 
 pub use bmq::{
-    bmq_ber, bmq_control_json, bmq_control_roundtrip, bmq_decode, bmq_interbroker, bmq_roundtrip, bmq_stream,
-    bmq_structured,
+    bmq_ber, bmq_control_json, bmq_control_roundtrip, bmq_decode, bmq_expression, bmq_interbroker,
+    bmq_roundtrip, bmq_stream, bmq_structured,
 };
 pub use bridge::{bridge_amqp_sections, bridge_map_any, bridge_mqtt_publish};
 pub use fila::{fila_decode, fila_roundtrip, fila_stream, fila_structured};
@@ -50,6 +51,7 @@ pub const ALL: &[(&str, Oracle)] = &[
     ("bmq_control_json", bmq_control_json),
     ("bmq_control_roundtrip", bmq_control_roundtrip),
     ("bmq_decode", bmq_decode),
+    ("bmq_expression", bmq_expression),
     ("bmq_interbroker", bmq_interbroker),
     ("bmq_roundtrip", bmq_roundtrip),
     ("bmq_stream", bmq_stream),
