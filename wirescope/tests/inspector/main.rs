@@ -17,6 +17,7 @@ mod pairing;
 mod pcap;
 mod proxy;
 mod reassembly;
+mod released;
 mod resync;
 mod schema;
 mod secrets;

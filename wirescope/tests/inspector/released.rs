@@ -1,0 +1,125 @@
+//! The flags, the output members and the stored files of version 0.1.0 keep working.
+
+use std::process::Output;
+
+use assert_cmd::Command;
+use codec_testkit::fixtures::{read_testdata, testdata};
+use serde_json::{Deserializer, Value, json};
+
+/// Runs the program in the folder of the stored files.
+fn run(args: &str, input: &[u8]) -> Output {
+    let mut command = Command::cargo_bin("wirescope").unwrap();
+    command.current_dir(testdata().join("released"));
+    command.args(args.split_whitespace()).write_stdin(input).output().unwrap()
+}
+
+/// Runs the program, checks its exit status, and returns its standard output.
+fn output(args: &str, status: i32) -> Vec<u8> {
+    let output = run(args, b"");
+    assert_eq!(output.status.code(), Some(status), "{args}: {}", String::from_utf8_lossy(&output.stderr));
+    output.stdout
+}
+
+fn stored(name: &str) -> Vec<u8> {
+    read_testdata(&format!("released/{name}"))
+}
+
+/// Returns the first member of `old` that is missing or different in `new`.
+fn lost(old: &Value, new: &Value, path: &str) -> Option<String> {
+    match (old, new) {
+        (Value::Object(old), Value::Object(new)) => {
+            old.iter().find_map(|(name, value)| match new.get(name) {
+                None => Some(format!("{path}.{name} is missing")),
+                // The wording of an error may change, unlike its reason or code.
+                Some(Value::String(_))
+                    if name == "text" && (old.contains_key("reason") || old.contains_key("code")) =>
+                {
+                    None
+                }
+                Some(new) => lost(value, new, &format!("{path}.{name}")),
+            })
+        }
+        (Value::Array(old), Value::Array(new)) if old.len() == new.len() => {
+            (0..old.len()).find_map(|index| lost(&old[index], &new[index], &format!("{path}[{index}]")))
+        }
+        _ => (old != new).then(|| format!("{path} was {old}, and is {new}")),
+    }
+}
+
+/// Checks that JSON output contains everything in a stored file.
+fn assert_contains(output: &[u8], file: &str) {
+    let values =
+        |bytes: &[u8]| Deserializer::from_slice(bytes).into_iter::<Value>().map(Result::unwrap).collect();
+    assert_eq!(lost(&values(&stored(file)), &values(output), file), None);
+}
+
+#[test]
+fn the_comparison_allows_only_new_members() {
+    let old = json!([{"a": null, "text": "x"}]);
+    assert_eq!(lost(&old, &json!([{"a": null, "text": "x", "b": 1}]), ""), None);
+    for new in [json!([{"text": "x"}]), json!([{"a": null, "text": "y"}]), json!([])] {
+        assert!(lost(&old, &new, "").is_some(), "{new}");
+    }
+}
+
+#[test]
+fn every_flag_and_choice_is_accepted() {
+    // With `--help` at the end, the program checks the arguments before it, and does nothing else.
+    output("list --unknown --help", 2);
+    output("list --format unknown --help", 2);
+    for line in String::from_utf8(stored("flags.txt")).unwrap().lines() {
+        let combinations = line.split(' ').fold(vec![String::new()], |starts, choices| {
+            starts
+                .iter()
+                .flat_map(|start| choices.split('|').map(move |word| format!("{start} {word}")))
+                .collect()
+        });
+        for args in combinations {
+            output(&format!("{args} --help"), 0);
+        }
+    }
+}
+
+#[test]
+fn streams_and_their_stored_lines_convert_to_each_other() {
+    for (name, options) in [
+        ("bmq", "-p bmq"),
+        ("fila", "-p fila --layout specified"),
+        ("fila-deployed", "-p fila --layout deployed"),
+        ("mx", "-p mx"),
+    ] {
+        let (bytes, lines) = (format!("{name}.bin"), format!("{name}.jsonl"));
+        assert!(output(&format!("encode {lines}"), 0) == stored(&bytes), "{lines} gives other bytes");
+        assert_contains(&output(&format!("decode --json --show-secrets {options} {bytes}"), 0), &lines);
+    }
+}
+
+#[test]
+fn written_captures_and_their_stored_lines_give_the_same_frames() {
+    for (name, status) in [("encoded", 0), ("proxy", 1)] {
+        let lines = format!("{name}.jsonl");
+        assert_contains(&output(&format!("--json --show-secrets {name}.pcapng"), status), &lines);
+        assert_contains(
+            &output(&format!("stats --json {name}.pcapng"), status),
+            &format!("{name}.stats.json"),
+        );
+        let capture = output(&format!("encode {lines}"), 0);
+        assert_contains(&run("decode --json --show-secrets -", &capture).stdout, &lines);
+    }
+}
+
+#[test]
+fn stored_mapping_cases_pass() {
+    assert_contains(&output("map --cases cases.jsonl", 0), "cases.results.jsonl");
+}
+
+#[test]
+fn mapped_messages_keep_their_members() {
+    let options = json!({
+        "now": "2026-03-01T12:00:00Z",
+        "default_topic": "t", "default_queue": "bmq://domain/q", "exchange": "e", "routing_key": "k",
+    });
+    let results = ["sqs", "mqtt", "amqp", "amqp091", "asb", "fila", "bmq", "mx", "envelope"]
+        .map(|side| output(&format!("map mqtt.json --from mqtt --to {side} --options {options}"), 0));
+    assert_contains(&results.concat(), "mqtt.results.jsonl");
+}
