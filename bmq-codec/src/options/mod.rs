@@ -15,11 +15,11 @@ use core::fmt;
 open_enum! {
     /// The type of an option: 6 bits.
     OptionType: u8 {
-        /// Ids of subscriptions, without delivery attempts. Old brokers write it.
+        /// Ids of subscriptions, without delivery attempts. Brokers send it to clients.
         SUB_QUEUE_IDS_OLD = 1,
         /// The group of the message.
         MSG_GROUP_ID = 2,
-        /// Ids of subscriptions with their remaining delivery attempts.
+        /// Ids of subscriptions with their remaining delivery attempts. Brokers send it to each other.
         SUB_QUEUE_INFOS = 3,
     }
 }
@@ -73,8 +73,11 @@ impl<'a> Options<'a> {
         DecodeError::bad_value(kind, &UNKNOWN_TYPE, option.offset(), OptionView::TYPE.at)
     }
 
-    /// The subscription that a client delivers the message to: the first one of SUB_QUEUE_INFOS, otherwise of
-    /// SUB_QUEUE_IDS_OLD, otherwise the default subscription with unlimited attempts.
+    /// The first subscription that the message is for: that of SUB_QUEUE_INFOS, otherwise of SUB_QUEUE_IDS_OLD,
+    /// otherwise the default subscription with unlimited attempts.
+    ///
+    /// A message of a fan-out queue has an entry for each application on the connection. A client must deliver
+    /// it to all of them: iterate over the options to get their [`SubQueueInfos`].
     ///
     /// # Errors
     /// Errors in any option.
@@ -82,7 +85,11 @@ impl<'a> Options<'a> {
     pub fn sub_queue_info(self) -> Result<SubQueueInfo, DecodeError> {
         match *self.rest {
             [] => Ok(SubQueueInfo::DEFAULT),
-            // One packed entry, or one whole entry: what brokers write.
+            // One id: the usual form for clients.
+            [0x04, 0, 0, 2, a, b, c, d] if self.seen == 0 => {
+                Ok(SubQueueInfo { id: u32::from_be_bytes([a, b, c, d]), rda: Rda::UNLIMITED })
+            }
+            // One packed entry, or one whole entry: the usual forms between brokers.
             [0x0E, 0, 0, rda] if self.seen == 0 => Ok(SubQueueInfo { id: 0, rda: Rda(rda) }),
             [0x0C, 0x40, 0, 3, a, b, c, d, rda, _, _, _] if self.seen == 0 => {
                 Ok(SubQueueInfo { id: u32::from_be_bytes([a, b, c, d]), rda: Rda(rda) })
@@ -319,7 +326,7 @@ pub enum MessageOption<'a> {
     SubQueueInfosPacked(Rda),
     /// Ids of subscriptions with their remaining delivery attempts.
     SubQueueInfos(SubQueueInfos<'a>),
-    /// Ids of subscriptions, as old brokers write them.
+    /// Ids of subscriptions, as brokers send them to clients.
     SubQueueIdsOld(SubQueueInfos<'a>),
     /// The group of the message: 1 to 31 bytes. The official library reads it but does not write it.
     MsgGroupId(&'a [u8]),

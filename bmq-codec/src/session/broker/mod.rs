@@ -8,21 +8,22 @@
 //! # fn now() -> core::time::Duration { core::time::Duration::ZERO }
 //!
 //! let (mut input, mut output) = accept(Settings::new([1, 2, 3, 4, 5, 6]), now());
-//! while let Some(len) = read(input.space()) {
+//! let mut stored = Vec::new();
+//! while !output.has_ended() && let Some(len) = read(input.space()) {
 //!     input.received(len, now(), &mut output);
 //!     while let Some(event) = input.next(&mut output)? {
 //!         match event {
 //!             BrokerEvent::Open(request, open) => output.accept(request),
 //!             BrokerEvent::Put(put, message) => {
-//!                 println!("{} got {:?}", put.handle().queue_id, message.plain_payload()?);
+//!                 // The bytes may be compressed. `Output::deliver` takes them as they are.
+//!                 stored.push((put.handle(), put.guid(), message.bytes().to_vec()));
 //!                 output.ack(put, AckStatus::SUCCESS);
 //!             }
 //!             // Further requests need an answer too.
 //!             BrokerEvent::Connect(request, _) | BrokerEvent::Authenticate(request, _) | BrokerEvent::Configure(request, _) => {
 //!                 output.accept(request);
 //!             }
-//!             BrokerEvent::Confirm(..) | BrokerEvent::Close(_) => {}
-//!             BrokerEvent::Disconnect => break,
+//!             BrokerEvent::Confirm(..) | BrokerEvent::Close(_) | BrokerEvent::Disconnect => {}
 //!         }
 //!     }
 //!     write(&output.transmit());
@@ -30,25 +31,36 @@
 //! # Ok::<(), Box<dyn std::error::Error>>(())
 //! ```
 
+mod answers;
+mod messages;
+mod options;
 mod output;
+mod queues;
 mod requests;
 
-pub use output::{Delivery, Output};
+pub use messages::Delivery;
+pub use options::{AcceptOptions, DeliverOptions};
+pub use output::Output;
 
 use super::incoming::Incoming;
 use super::{Credentials, Error, Handle, Identity, Subscription};
-use crate::schema::QueueFlags;
+use crate::schema::{ClientType, QueueFlags};
 use crate::{CorrelationId, EncodingType, MessageGuid, PutMessage, limits};
 use alloc::borrow::ToOwned;
+use alloc::collections::BTreeSet;
 use alloc::string::String;
 use alloc::vec::Vec;
 use codec_common::Secret;
 use core::ops::Range;
 use core::time::Duration;
-use output::{Client, Queue};
+use output::{Client, State};
+use queues::{Grant, Users};
 
 /// The longest event of a client that was not accepted, so that strangers cannot fill the memory.
 const MAX_INTRODUCTION: usize = 128 * 1024;
+
+/// The most input that waits for the answer to `Authenticate`: the credentials and the identity.
+const MAX_HELD: usize = 2 * MAX_INTRODUCTION;
 
 /// The settings of a broker.
 #[derive(Clone, Debug)]
@@ -59,9 +71,9 @@ pub struct Settings {
     pub features: String,
     /// The interval after which either side sends a heartbeat request to a silent peer; 0 for never.
     pub heartbeat: Duration,
-    /// The number of unanswered heartbeat requests after which a connection is closed.
+    /// The number of unanswered heartbeat requests after which a connection is closed; 0 for no heartbeats.
     pub max_missed_heartbeats: u32,
-    /// The time that a client has to introduce itself.
+    /// The time that a client has to introduce itself and be accepted; 0 for no limit.
     pub negotiation_timeout: Duration,
     /// Six bytes that no other connection has. They make the GUIDs unique that the broker assigns to messages
     /// without one.
@@ -95,14 +107,22 @@ pub fn accept(settings: Settings, now: Duration) -> (Input, Output) {
 /// A request or message of a client.
 #[derive(Debug)]
 pub enum BrokerEvent<'i> {
-    /// A client introduces itself. It can do nothing else before you accept it. Close the connection after
-    /// [`Output::refuse`].
+    /// A client introduces itself. It can do nothing else before you accept it. A refusal ends the session.
+    ///
+    /// A client can leave out `Authenticate`. If you require credentials and have accepted none, refuse it here.
     Connect(Unanswered, Identity),
     /// A client wants to authenticate itself, either before it connects or again later.
+    ///
+    /// `Connect` comes only after you have accepted the credentials. A refusal ends the session.
     Authenticate(Unanswered, Credentials),
     /// A client wants to use a queue.
+    ///
+    /// If the handle is open already, the request adds to its flags, and its subscriptions remain.
     Open(Unanswered, Open),
     /// A consumer chooses its messages.
+    ///
+    /// This also comes, without subscriptions, if a client closes a handle for reading but goes on writing. Then
+    /// [`Output::queue_flags`] lacks `READ`: deliver its unconfirmed messages to another consumer.
     Configure(Unanswered, Configure),
     /// A client sends a message. It is in the official form, whatever the dialect of the client.
     ///
@@ -111,8 +131,11 @@ pub enum BrokerEvent<'i> {
     /// A consumer has processed the message with this GUID.
     Confirm(Handle, MessageGuid),
     /// A client has closed a queue. Deliver its unconfirmed messages to another consumer.
+    ///
+    /// A request with `isFinal` closes all handles of its queue id, each with an event.
     Close(Handle),
-    /// The client disconnects. Transmit the remaining bytes, then close the connection.
+    /// The client disconnects, which closes all its queues. This is the last event. Transmit the remaining
+    /// bytes, then close the connection.
     Disconnect,
 }
 
@@ -123,16 +146,25 @@ pub enum BrokerEvent<'i> {
 #[must_use = "the client waits for an answer"]
 pub struct Unanswered {
     kind: RequestKind,
-    /// The event that accepts the request.
-    acceptance: Vec<u8>,
 }
 
+impl Unanswered {
+    /// Returns the type of the client if the request is `Connect`. A proxy has `E_TCPBROKER`.
+    #[must_use]
+    pub const fn client_type(&self) -> Option<ClientType> {
+        if let RequestKind::Connect(client) = &self.kind { Some(client.client_type) } else { None }
+    }
+}
+
+/// The parts of a request that its answer needs. `response` is the event that accepts it.
 #[derive(Debug)]
 enum RequestKind {
     Connect(Client),
     Authenticate(EncodingType),
-    Open(i32, Handle, Queue),
-    Configure(i32, Handle, Vec<u32>),
+    Open { id: i32, handle: Handle, users: Users, response: Vec<u8> },
+    Configure { id: i32, handle: Handle, grant: Grant, subscriptions: BTreeSet<u32>, response: Vec<u8> },
+    // The client expects no answer any more.
+    Settled,
 }
 
 /// A queue that a client wants to use.
@@ -164,6 +196,8 @@ pub struct Configure {
 #[must_use = "the client waits for an acknowledgement"]
 pub struct Unacknowledged {
     handle: Handle,
+    /// `None` if the client may not write to the queue.
+    grant: Option<Grant>,
     guid: MessageGuid,
     correlation_id: Option<CorrelationId>,
     is_wanted: bool,
@@ -197,26 +231,34 @@ impl Input {
         self.incoming.space()
     }
 
-    /// Adds the first `len` bytes of the last [`space`](Self::space).
+    /// Adds the first `len` bytes of the last [`space`](Self::space), and runs the timers that are due.
+    /// After the end of the session, the bytes are ignored.
     pub fn received(&mut self, len: usize, now: Duration, output: &mut Output) {
-        self.incoming.received(len);
         if len > 0 {
             output.heard(now);
+        }
+        output.timed_out(now);
+        self.incoming.received(if output.has_ended() { 0 } else { len });
+        if matches!(output.state, State::Authenticating) && self.incoming.buffered() > MAX_HELD {
+            output.end(State::Failed(Error::Ended("the client sent too much before it was authenticated")));
         }
     }
 
     /// Returns the next event; `None` if more bytes are needed.
     ///
     /// # Errors
-    /// If the received bytes are invalid, or [`Error::Silent`]. See [`Error::is_fatal`].
+    /// If the received bytes are invalid, [`Error::Silent`] or [`Error::Ended`]. Before the client is accepted,
+    /// every error [is fatal](Error::is_fatal). All later calls repeat a fatal error.
     pub fn next(&mut self, output: &mut Output) -> Result<Option<BrokerEvent<'_>>, Error> {
-        output.check()?;
-        if output.client.is_some() {
+        if !output.resume()? {
+            return Ok(None);
+        }
+        if output.client().is_some() {
             self.incoming.set_limits(limits::broker());
         }
         let rebuilt = &mut self.rebuilt.0;
-        let found = self.incoming.next(|event, position| output.take(event, position, rebuilt))?;
-        Ok(match found {
+        let found = self.incoming.next(|event, position| output.take(event, position, rebuilt));
+        Ok(match found.map_err(|error| output.failed(error))? {
             None => None,
             Some(Found::Event(event)) => Some(event),
             Some(Found::Put(put, range)) => {

@@ -1,78 +1,68 @@
-//! The state of a connection: messages and responses. Requests are read in [`requests`](super::requests).
+//! The state of a connection, its timers and its limits.
 
-use super::{Found, RequestKind, Settings, Unacknowledged, Unanswered};
-use crate::build::{HEARTBEAT_REQ, HEARTBEAT_RSP, authentication_event, control_event, negotiation_event};
+use super::queues::Queues;
+use super::{Found, Settings};
+use crate::build::{HEARTBEAT_REQ, HEARTBEAT_RSP};
 use crate::compression::Inflater;
-use crate::crc;
-use crate::message::{Message, Messages};
-use crate::schema::{
-    AuthenticationMessage, AuthenticationResponse, ControlChoice, ControlMessage, Status, StatusCategory,
-};
+use crate::schema::{ClientType, QueueFlags};
 use crate::session::outgoing::Outgoing;
 use crate::session::{Error, Guids, Handle};
-use crate::{
-    AckMessage, AckStatus, Body, Contents, DecodeError, Dialect, EncodeError, EncodingType, Event, Kind,
-    MessageGuid, MessageOption, NewProperty, NewPush, PropertyStyle, Push, PushFlags, Put, PutFlags,
-    PutMessage, Rda, SchemaId, Strictness, SubQueueInfo, SubQueueInfos, limits,
-};
-use alloc::collections::BTreeMap;
-use alloc::string::String;
+use crate::{Body, Dialect, EncodingType, Event};
 use alloc::vec::Vec;
 use codec_common::session::Heartbeat;
 use core::time::Duration;
-
-/// The consumer to deliver a message to.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Delivery {
-    /// The queue.
-    pub handle: Handle,
-    /// The consumer's subscription.
-    pub subscription: u32,
-    /// The GUID of the message.
-    pub guid: MessageGuid,
-    /// True if the message was delivered before.
-    pub is_redelivery: bool,
-}
 
 /// The state of a connection, and the bytes to send.
 #[derive(Debug)]
 pub struct Output {
     pub(super) outgoing: Outgoing,
     pub(super) settings: Settings,
-    /// `None` until the application has accepted the client.
-    pub(super) client: Option<Client>,
-    pub(super) queues: BTreeMap<Handle, Queue>,
-    heartbeat: Heartbeat,
-    guids: Guids,
+    pub(super) state: State,
+    pub(super) queues: Queues,
+    /// The request id and queue id of a final `closeQueue` whose handles are not all reported yet.
+    pub(super) closing: Option<(i32, u32)>,
+    /// True if input that waited for the answer to `Authenticate` can be read now.
+    pub(super) has_held_input: bool,
+    pub(super) unanswered: usize,
+    pub(super) max_unanswered: usize,
+    max_untransmitted: usize,
+    pub(super) heartbeat: Heartbeat,
+    /// The end of the lifetime of the credentials.
+    pub(super) expires: Option<Duration>,
+    pub(super) guids: Guids,
     /// The number of messages received.
-    puts: u64,
-    /// The time when the last bytes arrived.
-    now: Duration,
+    pub(super) puts: u64,
+    /// The last time that the session was given.
+    pub(super) now: Duration,
     // Created on demand, because few connections need it.
-    inflater: Option<Inflater>,
+    pub(super) inflater: Option<Inflater>,
+}
+
+/// The stages of a connection.
+#[derive(Clone, Copy, Debug)]
+pub(super) enum State {
+    /// The client has to send its credentials or its identity.
+    Introducing,
+    /// The application has to answer `Authenticate`. Further input waits.
+    Authenticating,
+    /// The application has to answer `Connect`. The client must wait.
+    Connecting,
+    Connected(Client),
+    /// The client has disconnected.
+    Disconnected,
+    /// The session fails for this reason as soon as the refusal is transmitted.
+    Refused(&'static str),
+    Failed(Error),
 }
 
 /// Properties of the client, from the negotiation.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Client {
+    pub(super) client_type: ClientType,
     pub(super) encoding: EncodingType,
     pub(super) dialect: Dialect,
     pub(super) assigns_guids: bool,
     pub(super) reads_new_properties: bool,
-}
-
-/// A queue that a client opened.
-#[derive(Debug)]
-pub(super) struct Queue {
-    /// The URI without an application.
-    pub(super) uri: String,
-    /// The application, by the name that the client uses in `configureStream`.
-    pub(super) app: String,
-    pub(super) is_writable: bool,
-    /// The consumer's subscriptions.
-    pub(super) subscriptions: Vec<u32>,
-    /// True if the consumer used `configureQueueStream` and expects the options of old brokers.
-    pub(super) is_old: bool,
 }
 
 impl Output {
@@ -83,8 +73,14 @@ impl Output {
             heartbeat: Heartbeat::new(settings.negotiation_timeout, 0, now),
             guids: Guids { client_id: settings.guid_client_id, began: now },
             settings,
-            client: None,
-            queues: BTreeMap::new(),
+            state: State::Introducing,
+            queues: Queues::default(),
+            closing: None,
+            has_held_input: false,
+            unanswered: 0,
+            max_unanswered: 100_000,
+            max_untransmitted: 256 << 20,
+            expires: None,
             puts: 0,
             now,
             inflater: None,
@@ -97,131 +93,127 @@ impl Output {
         self.outgoing.transmit()
     }
 
+    /// Moves the bytes to send to the end of `buffer`. A reused buffer saves allocations.
+    pub fn transmit_into(&mut self, buffer: &mut Vec<u8>) {
+        self.outgoing.transmit_into(buffer);
+    }
+
+    /// Returns the number of bytes to send.
+    #[must_use]
+    pub const fn untransmitted_bytes(&self) -> usize {
+        self.outgoing.len()
+    }
+
+    /// Limits the bytes to send: the session ends if it receives bytes while more are waiting. The default is
+    /// 256 MiB. A loop that transmits before it reads never reaches the limit.
+    pub const fn set_max_untransmitted_bytes(&mut self, max: usize) {
+        self.max_untransmitted = max;
+    }
+
+    /// Returns the number of requests that you have neither accepted nor refused.
+    #[must_use]
+    pub const fn unanswered_requests(&self) -> usize {
+        self.unanswered
+    }
+
+    /// Limits the unanswered requests. The default is 100,000.
+    ///
+    /// At the limit, the session refuses to open and configure queues, with `E_NOT_READY`, and further
+    /// credentials end it. The client can still send, confirm, close and disconnect.
+    pub const fn set_max_unanswered_requests(&mut self, max: usize) {
+        self.max_unanswered = max;
+    }
+
+    /// Returns what the client may do with a queue: `READ`, `WRITE`, both, or nothing if it is not open.
+    #[must_use]
+    pub fn queue_flags(&self, handle: Handle) -> QueueFlags {
+        let flag = |is_set, flag| if is_set { flag } else { QueueFlags::empty() };
+        self.queues.get(handle).map_or(QueueFlags::empty(), |queue| {
+            flag(queue.consumer.is_some(), QueueFlags::READ) | flag(queue.writers > 0, QueueFlags::WRITE)
+        })
+    }
+
+    /// Returns true if you can deliver messages to this subscription.
+    #[must_use]
+    pub fn is_subscribed(&self, handle: Handle, subscription: u32) -> bool {
+        self.queues.consumer(handle).is_some_and(|consumer| consumer.subscriptions.contains(&subscription))
+    }
+
+    /// Returns true after a disconnect, a refused client or a fatal error. Transmit the remaining bytes, then
+    /// close the connection.
+    #[must_use]
+    pub const fn has_ended(&self) -> bool {
+        matches!(self.state, State::Disconnected | State::Refused(_) | State::Failed(_))
+    }
+
     /// Returns the time at which to call [`timed_out`](Self::timed_out) if no bytes arrive before.
     #[must_use]
     pub fn deadline(&self) -> Option<Duration> {
-        self.heartbeat.deadline()
+        match self.state {
+            State::Disconnected | State::Failed(_) => None,
+            State::Refused(_) => Some(self.now),
+            _ if self.has_held_input || self.closing.is_some() => Some(self.now),
+            _ => self.heartbeat.deadline().into_iter().chain(self.expires).min(),
+        }
     }
 
-    /// Sends heartbeat requests that are due, and detects a silent peer. You can call it at any time.
+    /// Sends heartbeat requests that are due, and detects a silent peer and expired credentials. You can call it
+    /// at any time.
     pub fn timed_out(&mut self, now: Duration) {
-        if self.heartbeat.ask(now) {
-            self.outgoing.events().extend_from_slice(&HEARTBEAT_REQ);
-        }
-    }
-
-    /// Accepts a request.
-    pub fn accept(&mut self, request: Unanswered) {
-        match request.kind {
-            RequestKind::Connect(client) => {
-                self.client = Some(client);
-                self.heartbeat.restart(self.settings.heartbeat, self.settings.max_missed_heartbeats);
-            }
-            RequestKind::Open(_, handle, queue) => _ = self.queues.insert(handle, queue),
-            RequestKind::Configure(_, handle, subscriptions) => {
-                if let Some(queue) = self.queues.get_mut(&handle) {
-                    queue.subscriptions = subscriptions;
-                }
-            }
-            RequestKind::Authenticate(_) => {}
-        }
-        self.outgoing.events().extend_from_slice(&request.acceptance);
-    }
-
-    /// Refuses a request. The client's application sees the category; its log contains the message.
-    pub fn refuse(&mut self, request: Unanswered, category: StatusCategory, message: &str) {
-        let status = Status { category, code: category.0, message: message.into() };
-        match request.kind {
-            RequestKind::Connect(client) => {
-                let response = self.settings.response(status);
-                let _ = negotiation_event(self.outgoing.events(), client.encoding, &response);
-            }
-            RequestKind::Authenticate(encoding) => {
-                let response = AuthenticationResponse { status, lifetime_ms: None };
-                let message = AuthenticationMessage::AuthenticationResponse(response);
-                // Text of this crate can be written in both encodings.
-                let _ = authentication_event(self.outgoing.events(), encoding, &message);
-            }
-            RequestKind::Open(id, ..) | RequestKind::Configure(id, ..) => self.answer(id, status),
-        }
-    }
-
-    /// Acknowledges a message: with `SUCCESS` after you have stored it, otherwise with the reason of the
-    /// failure.
-    ///
-    /// The client gets an acknowledgement if it asked for one, or if the message failed.
-    pub fn ack(&mut self, put: Unacknowledged, status: AckStatus) {
-        if !put.is_wanted && status == AckStatus::SUCCESS {
+        self.now = now;
+        if self.has_ended() {
             return;
         }
-        let status = match (self.client.map(|client| client.dialect), status) {
-            (Some(Dialect::NodeSdk), AckStatus::STORAGE_FAILURE) => AckStatus(3),
-            (Some(Dialect::NodeSdk), AckStatus::NOT_READY) => AckStatus(15),
-            (_, status) => status,
-        };
-        let ack = AckMessage::new(status, put.correlation_id, put.guid, put.handle.queue_id);
-        // All fields fit, and a long event is not continued.
-        let _ = self.outgoing.messages::<AckMessage>().push(&ack);
-    }
-
-    /// Delivers a message that a client sent on this or another connection.
-    ///
-    /// Returns false, and sends nothing, if the client has closed the queue or replaced the subscription in the meantime.
-    ///
-    /// A compressed message is forwarded unchanged unless this client cannot read its properties.
-    ///
-    /// # Errors
-    /// [`Error::Decode`] if the message has to be converted and is invalid, [`Error::Encode`] if it is too long then.
-    pub fn deliver<K: Kind>(&mut self, to: &Delivery, message: &Message<'_, K>) -> Result<bool, Error> {
-        let (Some(client), Some(queue)) = (self.client, self.queues.get(&to.handle)) else {
-            return Ok(false);
-        };
-        if !queue.subscriptions.contains(&to.subscription) {
-            return Ok(false);
+        if self.expires.is_some_and(|expires| expires <= now) {
+            self.end(State::Failed(Error::Ended("the credentials of the client have expired")));
+        } else if self.heartbeat.ask(now) {
+            self.outgoing.events().extend_from_slice(&HEARTBEAT_REQ);
+        } else if self.heartbeat.is_dead() {
+            self.end(State::Failed(Error::Silent));
         }
-        let infos = [SubQueueInfo { id: to.subscription, rda: Rda::UNLIMITED }];
-        let infos = SubQueueInfos::Items(&infos);
-        let options = if queue.is_old && to.subscription != 0 {
-            [MessageOption::SubQueueIdsOld(infos)]
-        } else {
-            [MessageOption::SubQueueInfos(infos)]
-        };
-        let flags = if to.is_redelivery { PushFlags::OUT_OF_ORDER } else { PushFlags::empty() };
-        let push = NewPush {
-            queue_id: to.handle.queue_id,
-            guid: to.guid,
-            flags,
-            options: &options,
-            ..NewPush::default()
-        };
-        let is_readable = client.reads_new_properties || message.property_style() == PropertyStyle::Old;
-        if is_readable || !message.has_properties() {
-            self.outgoing.messages::<Push>().forward(message, &push)?;
-            return Ok(true);
-        }
-        let inflater = self.inflater.get_or_insert_default();
-        let contents = message.contents(inflater, limits::PAYLOAD_SOFT_MAX)?;
-        let properties = new_properties(&contents);
-        // The schema id 0 stands for the old style.
-        let push =
-            NewPush { schema_id: SchemaId(0), properties: &properties, payload: contents.payload, ..push };
-        self.outgoing.messages::<Push>().push(&push)?;
-        Ok(true)
     }
 
     /// Records that bytes arrived.
     pub(super) fn heard(&mut self, now: Duration) {
-        self.now = now;
-        if self.client.is_some() {
+        // Bytes do not extend the time that a client has to introduce itself.
+        if self.client().is_some() {
             self.heartbeat.heard(now);
         }
-        // Bytes do not extend the time that a client has to introduce itself.
-        self.timed_out(now);
+        if self.outgoing.len() > self.max_untransmitted {
+            self.end(State::Failed(Error::Ended("too many bytes wait to be sent to the client")));
+        }
     }
 
-    /// Returns an error if the session cannot continue.
-    pub(super) fn check(&self) -> Result<(), Error> {
-        if self.heartbeat.is_dead() { Err(Error::Silent) } else { Ok(()) }
+    /// Ends the session and closes all queues. The first reason counts.
+    pub(super) fn end(&mut self, state: State) {
+        if !self.has_ended() {
+            self.state = state;
+            self.queues = Queues::default();
+        }
+    }
+
+    /// Returns whether the session reads input now, or the error that ended it.
+    pub(super) fn resume(&mut self) -> Result<bool, Error> {
+        self.has_held_input = false;
+        if let State::Refused(reason) = self.state
+            && self.outgoing.len() == 0
+        {
+            self.state = State::Failed(Error::Ended(reason));
+        }
+        match self.state {
+            State::Introducing | State::Connecting | State::Connected(_) => Ok(true),
+            State::Authenticating | State::Disconnected | State::Refused(_) => Ok(false),
+            State::Failed(error) => Err(error),
+        }
+    }
+
+    /// Ends the session if it cannot continue after this error of the input. Returns the error to report.
+    pub(super) fn failed(&mut self, error: Error) -> Error {
+        let error = if error.is_fatal() || self.client().is_some() { error } else { Error::NoNegotiation };
+        if error.is_fatal() {
+            self.end(State::Failed(error));
+        }
+        error
     }
 
     /// Returns the next event for the application. `position` is 0 if the bytes are new.
@@ -231,115 +223,34 @@ impl Output {
         position: &mut usize,
         rebuilt: &mut Vec<u8>,
     ) -> Result<Option<Found>, Error> {
-        let is_first = *position == 0;
         let event = Event::decode(bytes)?;
-        match event.body()? {
-            Body::Authentication(message) if is_first => {
-                *position = 1;
-                self.authentication(&message)
+        let request = match (event.body()?, self.state) {
+            (Body::Put(_), State::Connected(client)) => return self.put(client, &event, position, rebuilt),
+            (Body::Confirm(confirms), State::Connected(_)) => return Ok(self.confirm(&confirms, position)),
+            _ if *position > 0 => self.close_next(),
+            (Body::Authentication(message), State::Introducing | State::Connected(_)) => {
+                self.authentication(&message)?
             }
-            Body::Control(message) if is_first => {
-                *position = 1;
-                self.control(&message)
-            }
-            Body::HeartbeatReq => {
+            (Body::Control(message), State::Introducing) => Some(self.connect(&message)?),
+            (Body::Control(message), State::Connected(_)) => self.control(&message)?,
+            (Body::HeartbeatReq, _) => {
                 self.outgoing.events().extend_from_slice(&HEARTBEAT_RSP);
-                Ok(None)
+                None
             }
-            Body::Put(_) => self.put(&event, position, rebuilt),
-            Body::Confirm(confirms) => {
-                for confirm in confirms.iter().skip(*position) {
-                    *position = position.saturating_add(1);
-                    let handle = Handle { queue_id: confirm.queue_id, sub_queue_id: confirm.sub_queue_id };
-                    if self.queues.contains_key(&handle) {
-                        return Ok(Some(Found::Event(super::BrokerEvent::Confirm(handle, confirm.guid))));
-                    }
-                }
-                Ok(None)
-            }
-            // Event types that clients do not send.
-            _ => Ok(None),
-        }
-    }
-
-    /// Finds the next message that belongs to an open queue, and refuses those before it.
-    fn put(
-        &mut self,
-        event: &Event<'_>,
-        position: &mut usize,
-        rebuilt: &mut Vec<u8>,
-    ) -> Result<Option<Found>, Error> {
-        let client = self.client.ok_or(Error::NoNegotiation)?;
-        let strictness = match client.dialect {
-            Dialect::Official => Strictness::Official,
-            Dialect::NodeSdk => Strictness::Lenient,
+            // As in the official broker, unexpected events of an accepted client are ignored.
+            (Body::HeartbeatRsp, _) | (_, State::Connected(_)) => None,
+            _ => return Err(Error::NoNegotiation),
         };
-        if *position >= event.bytes().len() {
-            return Ok(None);
-        }
-        let start = (*position).max(event.body_offset());
-        let rest = event.bytes().get(start..).unwrap_or_default();
-        for message in Messages::<Put>::new(rest, start, strictness) {
-            let message = message?;
-            let range = message.offset()..message.offset().saturating_add(message.bytes().len());
-            *position = range.end;
-            let put = self.unacknowledged(client, &message);
-            let is_writable = self.queues.get(&put.handle).is_some_and(|queue| queue.is_writable);
-            let is_valid = match client.dialect {
-                Dialect::Official => message.app().is_ok(),
-                Dialect::NodeSdk => rebuild(&message, rebuilt).is_ok(),
-            };
-            if !is_writable || !is_valid {
-                self.ack(put, AckStatus::UNKNOWN);
-                continue;
-            }
-            return Ok(Some(match client.dialect {
-                Dialect::Official => Found::Put(put, range),
-                Dialect::NodeSdk => Found::RebuiltPut(put),
-            }));
-        }
-        Ok(None)
+        *position = 1;
+        Ok(request.map(Found::Event))
     }
 
-    fn unacknowledged(&mut self, client: Client, message: &PutMessage<'_>) -> Unacknowledged {
-        self.puts = self.puts.wrapping_add(1);
-        let handle = Handle { queue_id: message.queue_id(), sub_queue_id: 0 };
-        let correlation_id = message.correlation_id();
-        if client.assigns_guids && !message.guid().is_unset() {
-            let is_wanted = message.flags().contains(PutFlags::ACK_REQUESTED);
-            return Unacknowledged { handle, guid: message.guid(), correlation_id: None, is_wanted };
-        }
-        // As in the official broker, the correlation id decides, not the flag.
-        let is_wanted = correlation_id.is_some();
-        Unacknowledged { handle, guid: self.guids.make(self.puts, self.now), correlation_id, is_wanted }
-    }
-
-    /// Sends the response to a request.
-    pub(super) fn answer<'m>(&mut self, id: i32, choice: impl Into<ControlChoice<'m>>) {
-        let encoding = self.encoding();
-        let message = ControlMessage::new(id, choice);
-        // Text of this crate can be written in both encodings.
-        let _: Result<(), EncodeError> = control_event(self.outgoing.events(), encoding, &message);
+    pub(super) const fn client(&self) -> Option<Client> {
+        if let State::Connected(client) = self.state { Some(client) } else { None }
     }
 
     pub(super) fn encoding(&self) -> EncodingType {
-        self.client.map_or(EncodingType::BER, |client| client.encoding)
+        debug_assert!(self.client().is_some(), "only an accepted client gets control messages");
+        self.client().map_or(EncodingType::BER, |client| client.encoding)
     }
-}
-
-/// Converts a message of the Node.js SDK to the official form. Its new style properties are really old style
-/// ones.
-fn rebuild(message: &PutMessage<'_>, rebuilt: &mut Vec<u8>) -> Result<(), DecodeError> {
-    rebuilt.clear();
-    rebuilt.extend_from_slice(message.bytes());
-    if let Some(fields) = rebuilt.get_mut(28..).and_then(<[u8]>::first_chunk_mut::<6>) {
-        let [a, b, c, d] = crc::crc32c(message.app_data()).to_be_bytes();
-        *fields = [a, b, c, d, 0, 0];
-    }
-    PutMessage::decode(rebuilt)?.app()?;
-    Ok(())
-}
-
-fn new_properties<'c>(contents: &Contents<'c>) -> Vec<NewProperty<'c>> {
-    contents.properties.into_iter().flatten().map(NewProperty::from).collect()
 }

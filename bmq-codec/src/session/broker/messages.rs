@@ -1,0 +1,219 @@
+//! Messages in both directions: PUT and ACK, PUSH and CONFIRM.
+
+use super::output::{Client, Output};
+use super::{BrokerEvent, DeliverOptions, Found, Unacknowledged};
+use crate::message::{Message, Messages};
+use crate::schema::ClientType;
+use crate::session::{Error, Handle};
+use crate::{
+    AckMessage, AckStatus, Confirms, Contents, DecodeError, Dialect, Event, Kind, MessageGuid, MessageOption,
+    NewProperty, NewPush, PropertyStyle, Push, PushFlags, Put, PutFlags, PutMessage, Rda, SchemaId,
+    Strictness, SubQueueInfo, SubQueueInfos, crc, limits,
+};
+use alloc::vec::Vec;
+
+/// The consumer to deliver a message to.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct Delivery {
+    /// The queue.
+    pub handle: Handle,
+    /// The consumer's subscription.
+    pub subscription: u32,
+    /// The GUID of the message.
+    pub guid: MessageGuid,
+    /// True if the message was delivered before.
+    pub is_redelivery: bool,
+}
+
+impl Output {
+    /// Acknowledges a message: with `SUCCESS` after you have stored it, otherwise with the reason of the
+    /// failure.
+    ///
+    /// The client gets an acknowledgement if it asked for one, or if the message failed.
+    /// It gets none after it has closed the queue or disconnected: that would crash the official client.
+    pub fn ack(&mut self, put: Unacknowledged, status: AckStatus) {
+        let is_needed = put.is_wanted || status != AckStatus::SUCCESS;
+        if is_needed && self.queues.get(put.handle).is_some_and(|queue| Some(queue.grant) == put.grant) {
+            self.send_ack(&put, status);
+        }
+    }
+
+    fn send_ack(&mut self, put: &Unacknowledged, status: AckStatus) {
+        let status = match (self.client().map(|client| client.dialect), status) {
+            (Some(Dialect::NodeSdk), AckStatus::STORAGE_FAILURE) => AckStatus(3),
+            (Some(Dialect::NodeSdk), AckStatus::NOT_READY) => AckStatus(15),
+            // The field has 4 bits.
+            (_, AckStatus(16..)) => AckStatus::UNKNOWN,
+            (_, status) => status,
+        };
+        let ack = AckMessage::new(status, put.correlation_id, put.guid, put.handle.queue_id);
+        let written = self.outgoing.messages::<AckMessage>().push(&ack);
+        debug_assert!(written.is_ok(), "all fields fit, and a long event is not continued");
+    }
+
+    /// Delivers a message that a client sent on this or another connection.
+    ///
+    /// Returns false, and sends nothing, if the client has closed the queue, replaced the subscription or
+    /// disconnected in the meantime.
+    ///
+    /// A compressed message is forwarded unchanged unless this client cannot read its properties.
+    ///
+    /// # Errors
+    /// [`Error::Decode`] if the message has to be converted and is invalid, [`Error::Encode`] if it is too long then.
+    pub fn deliver<K: Kind>(&mut self, to: &Delivery, message: &Message<'_, K>) -> Result<bool, Error> {
+        self.push(to, &[entry(to.subscription)], message)
+    }
+
+    /// Delivers a message like [`deliver`](Self::deliver), to several applications of a fan-out queue at once.
+    /// Each of them confirms it.
+    ///
+    /// Returns false, and sends nothing, unless each of them [is subscribed](Self::is_subscribed).
+    ///
+    /// # Errors
+    /// Those of `deliver`, and [`Error::Usage`] if the options name the application of `to`.
+    pub fn deliver_with<K: Kind>(
+        &mut self,
+        to: &Delivery,
+        message: &Message<'_, K>,
+        options: &DeliverOptions,
+    ) -> Result<bool, Error> {
+        if options.others.contains_key(&to.handle.sub_queue_id) {
+            return Err(Error::Usage("a delivery can name each application only once"));
+        }
+        let mut entries = Vec::from([entry(to.subscription)]);
+        for (&sub_queue_id, &subscription) in &options.others {
+            if !self.is_subscribed(Handle { sub_queue_id, ..to.handle }, subscription) {
+                return Ok(false);
+            }
+            entries.push(entry(subscription));
+        }
+        self.push(to, &entries, message)
+    }
+
+    fn push<K: Kind>(
+        &mut self,
+        to: &Delivery,
+        entries: &[SubQueueInfo],
+        message: &Message<'_, K>,
+    ) -> Result<bool, Error> {
+        let Some(client) = self.client().filter(|_| self.is_subscribed(to.handle, to.subscription)) else {
+            return Ok(false);
+        };
+        let entries = SubQueueInfos::Items(entries);
+        // As in the official broker, only other brokers get the delivery attempts.
+        let options = match client.client_type {
+            ClientType::E_TCPBROKER => [MessageOption::SubQueueInfos(entries)],
+            _ => [MessageOption::SubQueueIdsOld(entries)],
+        };
+        let flags = if to.is_redelivery { PushFlags::OUT_OF_ORDER } else { PushFlags::empty() };
+        let push = NewPush {
+            queue_id: to.handle.queue_id,
+            guid: to.guid,
+            flags,
+            options: &options,
+            ..NewPush::default()
+        };
+        let is_readable = client.reads_new_properties || message.property_style() == PropertyStyle::Old;
+        if is_readable || !message.has_properties() {
+            self.outgoing.messages::<Push>().forward(message, &push)?;
+            return Ok(true);
+        }
+        let inflater = self.inflater.get_or_insert_default();
+        let contents = message.contents(inflater, limits::PAYLOAD_SOFT_MAX)?;
+        let properties = new_properties(&contents);
+        // The schema id 0 stands for the old style.
+        let push =
+            NewPush { schema_id: SchemaId(0), properties: &properties, payload: contents.payload, ..push };
+        self.outgoing.messages::<Push>().push(&push)?;
+        Ok(true)
+    }
+
+    /// Finds the next confirmation of a consumer.
+    pub(super) fn confirm(&self, confirms: &Confirms<'_>, position: &mut usize) -> Option<Found> {
+        confirms.iter().skip(*position).find_map(|confirm| {
+            *position = position.saturating_add(1);
+            let handle = Handle { queue_id: confirm.queue_id, sub_queue_id: confirm.sub_queue_id };
+            self.queues.consumer(handle).map(|_| Found::Event(BrokerEvent::Confirm(handle, confirm.guid)))
+        })
+    }
+
+    /// Finds the next message that belongs to an open queue, and refuses those before it.
+    pub(super) fn put(
+        &mut self,
+        client: Client,
+        event: &Event<'_>,
+        position: &mut usize,
+        rebuilt: &mut Vec<u8>,
+    ) -> Result<Option<Found>, Error> {
+        let strictness = match client.dialect {
+            Dialect::Official => Strictness::Official,
+            Dialect::NodeSdk => Strictness::Lenient,
+        };
+        if *position >= event.bytes().len() {
+            return Ok(None);
+        }
+        let start = (*position).max(event.body_offset());
+        debug_assert!(start <= event.bytes().len(), "the body is inside the event");
+        let rest = event.bytes().get(start..).unwrap_or_default();
+        for message in Messages::<Put>::new(rest, start, strictness) {
+            let message = message?;
+            let range = message.offset()..message.offset().saturating_add(message.bytes().len());
+            *position = range.end;
+            let put = self.unacknowledged(client, &message);
+            let is_valid = match client.dialect {
+                Dialect::Official => message.app().is_ok(),
+                Dialect::NodeSdk => rebuild(&message, rebuilt).is_ok(),
+            };
+            if put.grant.is_none() || !is_valid {
+                self.send_ack(&put, AckStatus::UNKNOWN);
+                continue;
+            }
+            return Ok(Some(match client.dialect {
+                Dialect::Official => Found::Put(put, range),
+                Dialect::NodeSdk => Found::RebuiltPut(put),
+            }));
+        }
+        Ok(None)
+    }
+
+    fn unacknowledged(&mut self, client: Client, message: &PutMessage<'_>) -> Unacknowledged {
+        self.puts = self.puts.wrapping_add(1);
+        let handle = Handle { queue_id: message.queue_id(), sub_queue_id: 0 };
+        let grant = self.queues.get(handle).filter(|queue| queue.writers > 0).map(|queue| queue.grant);
+        let correlation_id = message.correlation_id();
+        if client.assigns_guids && !message.guid().is_unset() {
+            let is_wanted = message.flags().contains(PutFlags::ACK_REQUESTED);
+            return Unacknowledged { handle, grant, guid: message.guid(), correlation_id: None, is_wanted };
+        }
+        // As in the official broker, the correlation id decides, not the flag.
+        let is_wanted = correlation_id.is_some();
+        Unacknowledged {
+            handle,
+            grant,
+            guid: self.guids.make(self.puts, self.now),
+            correlation_id,
+            is_wanted,
+        }
+    }
+}
+
+const fn entry(subscription: u32) -> SubQueueInfo {
+    SubQueueInfo { id: subscription, rda: Rda::UNLIMITED }
+}
+
+/// Converts a message of the Node.js SDK to the official form. Its new style properties are really old style
+/// ones.
+fn rebuild(message: &PutMessage<'_>, rebuilt: &mut Vec<u8>) -> Result<(), DecodeError> {
+    rebuilt.clear();
+    rebuilt.extend_from_slice(message.bytes());
+    if let Some(fields) = rebuilt.get_mut(28..).and_then(<[u8]>::first_chunk_mut::<6>) {
+        let [a, b, c, d] = crc::crc32c(message.app_data()).to_be_bytes();
+        *fields = [a, b, c, d, 0, 0];
+    }
+    PutMessage::decode(rebuilt)?.app()?;
+    Ok(())
+}
+
+fn new_properties<'c>(contents: &Contents<'c>) -> Vec<NewProperty<'c>> {
+    contents.properties.into_iter().flatten().map(NewProperty::from).collect()
+}

@@ -1,0 +1,167 @@
+//! The queues of a connection, and what the client may do with each.
+//!
+//! A client can open a handle several times. As in the official broker, readers and writers add up.
+
+use crate::schema::QueueHandleParameters;
+use crate::session::Handle;
+use alloc::collections::{BTreeMap, BTreeSet};
+use alloc::string::String;
+
+/// The handles that are open, or that unanswered requests want to open.
+#[derive(Debug, Default)]
+pub(super) struct Queues {
+    slots: BTreeMap<Handle, Slot>,
+    /// The queue id, `Names::stream` and sub-queue id of each open handle.
+    streams: BTreeSet<(u32, String, u32)>,
+    last_grant: Grant,
+}
+
+/// Identifies an accepted `openQueue`, so that a late answer cannot affect a later use of the handle.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub(super) struct Grant(u64);
+
+#[derive(Debug)]
+struct Slot {
+    names: Names,
+    /// The number of unanswered requests to open the handle.
+    opening: usize,
+    open: Option<Queue>,
+}
+
+/// The meaning of a handle.
+#[derive(Debug, PartialEq, Eq)]
+pub(super) struct Names {
+    /// The URI without an application.
+    pub(super) uri: String,
+    pub(super) app: String,
+    /// The name of the application in `configureStream`. It differs from `app` for the Node.js SDK.
+    pub(super) stream: String,
+}
+
+/// An open handle.
+#[derive(Debug)]
+pub(super) struct Queue {
+    pub(super) grant: Grant,
+    pub(super) writers: u64,
+    pub(super) consumer: Option<Consumer>,
+}
+
+/// The reading side of an open handle.
+#[derive(Debug)]
+pub(super) struct Consumer {
+    pub(super) grant: Grant,
+    readers: u64,
+    pub(super) subscriptions: BTreeSet<u32>,
+}
+
+/// The readers and writers that a request adds or removes.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub(super) struct Users {
+    readers: u64,
+    writers: u64,
+}
+
+impl Users {
+    pub(super) const ALL: Self = Self { readers: u64::MAX, writers: u64::MAX };
+
+    pub(super) fn of(parameters: &QueueHandleParameters<'_>) -> Self {
+        let count = |count: i32| count.max(0).unsigned_abs().into();
+        Self { readers: count(parameters.read_count), writers: count(parameters.write_count) }
+    }
+}
+
+/// The part of a handle that ended with its last user.
+pub(super) enum Closed {
+    Consumer,
+    Handle,
+}
+
+impl Queues {
+    pub(super) fn get(&self, handle: Handle) -> Option<&Queue> {
+        self.slots.get(&handle)?.open.as_ref()
+    }
+
+    pub(super) fn consumer(&self, handle: Handle) -> Option<&Consumer> {
+        self.get(handle)?.consumer.as_ref()
+    }
+
+    pub(super) fn consumer_mut(&mut self, handle: Handle) -> Option<&mut Consumer> {
+        self.slots.get_mut(&handle)?.open.as_mut()?.consumer.as_mut()
+    }
+
+    /// Returns an open handle with this queue id, and with this name in `configureStream` if one is given.
+    pub(super) fn find(&self, queue_id: u32, stream: Option<&str>) -> Option<Handle> {
+        let first = (queue_id, String::from(stream.unwrap_or("")), 0);
+        let (id, name, sub_queue_id) = self.streams.range(first..).next()?;
+        let is_match = *id == queue_id && stream.is_none_or(|stream| stream == name);
+        is_match.then_some(Handle { queue_id, sub_queue_id: *sub_queue_id })
+    }
+
+    /// Reserves a handle until [`open`](Self::open) or [`cancel`](Self::cancel).
+    pub(super) fn reserve(&mut self, handle: Handle, names: Names) -> Result<(), &'static str> {
+        let sibling = self.slots.range(Handle { sub_queue_id: 0, ..handle }..).next();
+        if sibling
+            .is_some_and(|(other, slot)| other.queue_id == handle.queue_id && slot.names.uri != names.uri)
+        {
+            return Err("the queue id belongs to another queue");
+        }
+        if self.slots.get(&handle).is_some_and(|slot| slot.names != names) {
+            return Err("the sub-queue id belongs to another application");
+        }
+        let slot = self.slots.entry(handle).or_insert(Slot { names, opening: 0, open: None });
+        slot.opening = slot.opening.saturating_add(1);
+        Ok(())
+    }
+
+    /// Ends a reservation.
+    pub(super) fn cancel(&mut self, handle: Handle) {
+        if end_reservation(&mut self.slots, handle)
+            .is_some_and(|slot| slot.opening == 0 && slot.open.is_none())
+        {
+            self.slots.remove(&handle);
+        }
+    }
+
+    /// Ends a reservation, and adds its users to the handle.
+    pub(super) fn open(&mut self, handle: Handle, users: Users) {
+        let Some(slot) = end_reservation(&mut self.slots, handle) else { return };
+        let grant = Grant(self.last_grant.0.wrapping_add(1));
+        self.last_grant = grant;
+        self.streams.insert((handle.queue_id, slot.names.stream.clone(), handle.sub_queue_id));
+        let queue = slot.open.get_or_insert(Queue { grant, writers: 0, consumer: None });
+        queue.writers = queue.writers.saturating_add(users.writers);
+        if users.readers > 0 {
+            let consumer =
+                queue.consumer.get_or_insert(Consumer { grant, readers: 0, subscriptions: BTreeSet::new() });
+            consumer.readers = consumer.readers.saturating_add(users.readers);
+        }
+    }
+
+    /// Removes users from a handle.
+    pub(super) fn close(&mut self, handle: Handle, users: Users) -> Option<Closed> {
+        let slot = self.slots.get_mut(&handle)?;
+        let queue = slot.open.as_mut()?;
+        queue.writers = queue.writers.saturating_sub(users.writers);
+        let ended = queue.consumer.take_if(|consumer| {
+            consumer.readers = consumer.readers.saturating_sub(users.readers);
+            consumer.readers == 0
+        });
+        if queue.writers > 0 || queue.consumer.is_some() {
+            return ended.map(|_| Closed::Consumer);
+        }
+        slot.open = None;
+        self.streams.remove(&(handle.queue_id, slot.names.stream.clone(), handle.sub_queue_id));
+        if slot.opening == 0 {
+            self.slots.remove(&handle);
+        }
+        Some(Closed::Handle)
+    }
+}
+
+fn end_reservation(slots: &mut BTreeMap<Handle, Slot>, handle: Handle) -> Option<&mut Slot> {
+    let slot = slots.get_mut(&handle).filter(|slot| slot.opening > 0);
+    debug_assert!(slot.is_some(), "each request of this session has a reservation");
+    let slot = slot?;
+    slot.opening = slot.opening.saturating_sub(1);
+    Some(slot)
+}
