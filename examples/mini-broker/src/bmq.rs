@@ -1,26 +1,31 @@
 //! A BlazingMQ connection.
 
-use std::collections::HashMap;
-use std::process;
-use std::sync::Mutex;
+use std::collections::{HashMap, VecDeque};
+use std::sync::{Arc, Mutex};
 use std::time::Duration;
+use std::{iter, process};
 
 use anyhow::Result;
-use bmq_codec::schema::{QueueFlags, StatusCategory};
-use bmq_codec::session::Handle;
-use bmq_codec::session::broker::{self, BrokerEvent, Configure, Open, Output, Settings};
+use bmq_codec::expression::Expression;
+use bmq_codec::schema::{QueueFlags, RoutingFlags, StatusCategory};
+use bmq_codec::session::broker::{
+    self, AcceptOptions, BrokerEvent, Configure, DeliverOptions, Open, Output, Settings,
+};
+use bmq_codec::session::{self, Handle};
 use bmq_codec::{AckStatus, MessageGuid, PutMessage, QueueUri};
-use tokio::sync::mpsc::{UnboundedSender, unbounded_channel};
+use tokio::sync::mpsc::{UnboundedReceiver, UnboundedSender, unbounded_channel};
 use tokio::time::sleep_until;
 
 use crate::message::{Content, Message};
-use crate::queues::{Capacity, ConsumerKey, Delivery, Queues, Refused};
+use crate::queues::{Capacity, ConsumerKey, Delivery, Queues, Refused, Subscription};
 use crate::{Connection, START, lock};
 
 /// The maximum length of the name of a queue or an application.
 const MAX_NAME: usize = 512;
 /// The maximum number of open queues of a client.
 const MAX_OPEN: usize = 10_000;
+/// The maximum number of subscriptions of a consumer.
+const MAX_SUBSCRIPTIONS: usize = 1024;
 /// The number of bytes of messages that are passed to the session at once.
 const BATCH: usize = 64 * 1024;
 
@@ -31,21 +36,23 @@ pub async fn serve(mut connection: Connection, number: u32, queues: &Mutex<Queue
     let mut settings = Settings::new([a, b, c, d, e, f]);
     settings.identity.process_name = "mini-broker".to_owned();
     let (mut input, mut output) = broker::accept(settings, START.elapsed());
-    let (sender, mut deliveries) = unbounded_channel();
-    let mut client =
-        Client { number, queues, opened: HashMap::new(), consumers: HashMap::new(), sender, has_left: false };
+    let (sender, receiver) = unbounded_channel();
+    let mut client = Client {
+        number,
+        queues,
+        opened: HashMap::new(),
+        consumers: HashMap::new(),
+        sender,
+        receiver,
+        unsent: VecDeque::new(),
+    };
     loop {
         // Send waiting messages to a new consumer before the client can send anything else.
-        let mut bytes = 0;
-        while connection.is_idle()
-            && bytes < BATCH
-            && let Ok(delivery) = deliveries.try_recv()
-        {
-            bytes += delivery.message.len();
-            client.deliver(&delivery, &mut output);
+        if connection.is_idle() && !output.has_ended() {
+            client.deliver(&mut output);
         }
         connection.send(output.transmit());
-        if client.has_left {
+        if output.has_ended() {
             return connection.close().await;
         }
         let deadline = output.deadline().unwrap_or_else(|| START.elapsed() + Duration::from_secs(3600));
@@ -54,7 +61,7 @@ pub async fn serve(mut connection: Connection, number: u32, queues: &Mutex<Queue
                 Some(len) => input.received(len, START.elapsed(), &mut output),
                 None => return Ok(()),
             },
-            Some(delivery) = deliveries.recv(), if connection.is_idle() => client.deliver(&delivery, &mut output),
+            Some(delivery) = client.receiver.recv(), if connection.is_idle() => client.unsent.push_back(delivery),
             () = sleep_until((*START + deadline).into()) => output.timed_out(START.elapsed()),
         }
         loop {
@@ -76,7 +83,9 @@ struct Client<'q> {
     /// The queue of each consumer.
     consumers: HashMap<u64, Handle>,
     sender: UnboundedSender<Delivery>,
-    has_left: bool,
+    receiver: UnboundedReceiver<Delivery>,
+    /// Deliveries that were taken from `receiver`.
+    unsent: VecDeque<Delivery>,
 }
 
 /// A queue that the client opened.
@@ -84,8 +93,33 @@ struct Opened {
     queue: String,
     app: String,
     consumer: Option<ConsumerKey>,
-    /// The client's id of the subscription.
-    subscription: u32,
+    mode: Mode,
+}
+
+/// How a queue delivers its messages. The name of its domain decides.
+#[derive(Clone, Copy, PartialEq)]
+enum Mode {
+    Priority,
+    Fanout,
+    Broadcast,
+}
+
+impl Mode {
+    /// Returns the mode that the domain of a queue names, if any.
+    fn of(queue: &str) -> Option<Self> {
+        let uri = QueueUri::parse(queue).ok()?;
+        let modes = [("fanout", Self::Fanout), ("broadcast", Self::Broadcast), ("priority", Self::Priority)];
+        modes.into_iter().find_map(|(name, mode)| uri.domain().contains(name).then_some(mode))
+    }
+
+    fn routing(self) -> RoutingFlags {
+        RoutingFlags::DELIVER_CONSUMER_PRIORITY
+            | match self {
+                Self::Priority => RoutingFlags::empty(),
+                Self::Fanout => RoutingFlags::HAS_MULTIPLE_SUB_STREAMS,
+                Self::Broadcast => RoutingFlags::AT_MOST_ONCE | RoutingFlags::DELIVER_ALL,
+            }
+    }
 }
 
 impl Client<'_> {
@@ -95,19 +129,32 @@ impl Client<'_> {
                 output.accept(request)
             }
             BrokerEvent::Open(request, open) => match self.open(open) {
-                Ok(()) => output.accept(request),
-                Err(reason) => output.refuse(request, StatusCategory::E_REFUSED, reason),
+                Ok(mode) => output.accept_with(request, &AcceptOptions::new().routing(mode.routing())),
+                Err((category, reason)) => output.refuse(request, category, reason),
             },
-            BrokerEvent::Configure(request, configure) => match self.configure(&configure) {
-                Ok(()) => output.accept(request),
-                Err(reason) => output.refuse(request, StatusCategory::E_NOT_SUPPORTED, reason),
-            },
+            BrokerEvent::Configure(request, configure)
+                if configure.subscriptions.len() > MAX_SUBSCRIPTIONS =>
+            {
+                output.refuse(request, StatusCategory::E_REFUSED, "there are too many subscriptions");
+            }
+            BrokerEvent::Configure(request, configure) => {
+                if output.queue_flags(configure.handle).contains(QueueFlags::READ) {
+                    self.configure(configure);
+                } else {
+                    self.unsubscribe(&configure.handle);
+                }
+                output.accept(request);
+            }
             BrokerEvent::Put(put, message) => {
                 let Some(opened) = self.opened.get(&put.handle()) else {
                     return output.ack(put, AckStatus::UNKNOWN);
                 };
                 let message = Message::new(put.guid().0, Content::Bmq(message.bytes().to_vec()));
-                let status = match lock(self.queues).post(&opened.queue, message) {
+                let result = match opened.mode {
+                    Mode::Broadcast => lock(self.queues).broadcast(&opened.queue, message),
+                    Mode::Priority | Mode::Fanout => lock(self.queues).post(&opened.queue, message),
+                };
+                let status = match result {
                     Ok(()) => AckStatus::SUCCESS,
                     Err(Refused::Count) => AckStatus::LIMIT_MESSAGES,
                     Err(Refused::Bytes) => AckStatus::LIMIT_BYTES,
@@ -120,71 +167,118 @@ impl Client<'_> {
                     lock(self.queues).confirm(key, &guid.0);
                 }
             }
-            BrokerEvent::Close(handle) => self.close(&handle),
-            BrokerEvent::Disconnect => self.has_left = true,
+            BrokerEvent::Close(handle) => {
+                self.unsubscribe(&handle);
+                self.opened.remove(&handle);
+            }
+            BrokerEvent::Disconnect => {}
         }
     }
 
     /// Opens a queue. An application of a fan-out queue gets all later messages.
-    fn open(&mut self, open: Open) -> Result<(), &'static str> {
+    fn open(&mut self, open: Open) -> Result<Mode, (StatusCategory, &'static str)> {
         if open.queue.len() > MAX_NAME || open.app.len() > MAX_NAME {
-            return Err("the name of the queue is too long");
+            return Err((StatusCategory::E_REFUSED, "the name of the queue is too long"));
         }
         if self.opened.len() >= MAX_OPEN {
-            return Err("too many queues are open");
+            return Err((StatusCategory::E_REFUSED, "too many queues are open"));
         }
-        let is_fanout = QueueUri::parse(&open.queue).is_ok_and(|uri| uri.domain().contains("fanout"));
-        let app = if is_fanout { open.app } else { String::new() };
         let is_consumer = open.flags.contains(QueueFlags::READ);
-        let new_app = (is_consumer || !is_fanout).then_some(&app[..]);
-        lock(self.queues).open(&open.queue, new_app).map_err(|_| "there are too many queues")?;
-        self.close(&open.handle);
-        let opened = Opened { queue: open.queue, app, consumer: None, subscription: 0 };
-        self.opened.insert(open.handle, opened);
-        Ok(())
-    }
-
-    fn configure(&mut self, configure: &Configure) -> Result<(), &'static str> {
-        let (subscription, capacity) = match &configure.subscriptions[..] {
-            [] => (0, Capacity::NONE),
-            [one] if one.expression.is_empty() => {
-                let messages = one.max_unconfirmed_messages.try_into().unwrap_or(0);
-                let bytes = one.max_unconfirmed_bytes.try_into().unwrap_or(0);
-                (one.id, Capacity { priority: one.priority, messages, bytes })
+        let has_app = open.app != "__default";
+        let mode = match Mode::of(&open.queue) {
+            Some(Mode::Fanout) if is_consumer && !has_app => {
+                return Err((StatusCategory::E_UNKNOWN, "a consumer of a fan-out queue needs an app id"));
             }
-            _ => return Err("only one subscription without an expression is supported"),
+            Some(Mode::Priority | Mode::Broadcast) if has_app => {
+                return Err((StatusCategory::E_UNKNOWN, "only a fan-out queue has app ids"));
+            }
+            mode => mode.unwrap_or(Mode::Priority),
         };
-        let Some(opened) = self.opened.get_mut(&configure.handle) else { return Ok(()) };
-        opened.subscription = subscription;
-        let mut queues = lock(self.queues);
-        if let Some(key) = &opened.consumer {
-            queues.change(key, capacity);
-        } else {
-            let key = queues.subscribe(&opened.queue, &opened.app, capacity, self.sender.clone());
-            self.consumers.insert(key.number, configure.handle);
-            opened.consumer = Some(key);
-        }
-        Ok(())
+        let is_fanout = mode == Mode::Fanout;
+        let app = if is_fanout { open.app } else { String::new() };
+        let new_app = (is_consumer || !is_fanout).then_some(&app[..]);
+        lock(self.queues)
+            .open(&open.queue, new_app)
+            .map_err(|_| (StatusCategory::E_REFUSED, "there are too many queues"))?;
+        self.opened.entry(open.handle).or_insert(Opened { queue: open.queue, app, consumer: None, mode });
+        Ok(mode)
     }
 
-    fn close(&mut self, handle: &Handle) {
-        if let Some(key) = self.opened.remove(handle).and_then(|opened| opened.consumer) {
+    fn configure(&mut self, configure: Configure) {
+        let subscriptions =
+            configure.subscriptions.into_iter().map(|wanted| self.subscription(wanted)).collect();
+        let Some(opened) = self.opened.get_mut(&configure.handle) else { return };
+        let mut queues = lock(self.queues);
+        let key = opened.consumer.get_or_insert_with(|| {
+            queues.subscribe(&opened.queue, &opened.app, Capacity::NONE, self.sender.clone())
+        });
+        self.consumers.insert(key.number, configure.handle);
+        let all = self.unsent.drain(..).chain(iter::from_fn(|| self.receiver.try_recv().ok()));
+        let (own, others): (VecDeque<_>, _) = all.partition(|delivery| delivery.consumer == key.number);
+        self.unsent = others;
+        queues.configure(key, subscriptions, own);
+    }
+
+    /// Reads a subscription as the official broker does: a negative limit and an invalid expression restrict nothing.
+    fn subscription(&self, wanted: session::Subscription) -> Subscription {
+        let messages = wanted.max_unconfirmed_messages.try_into().unwrap_or(usize::MAX);
+        let bytes = wanted.max_unconfirmed_bytes.try_into().unwrap_or(usize::MAX);
+        let filter = match Expression::parse(&wanted.expression) {
+            Ok(expression) => Some((expression, wanted.expression)),
+            Err(_) if wanted.expression.is_empty() => None,
+            Err(error) => {
+                eprintln!("connection {}: an invalid expression matches all messages: {error}", self.number);
+                None
+            }
+        };
+        Subscription {
+            id: wanted.id,
+            capacity: Capacity { priority: wanted.priority, messages, bytes },
+            filter,
+        }
+    }
+
+    fn unsubscribe(&mut self, handle: &Handle) {
+        if let Some(key) = self.opened.get_mut(handle).and_then(|opened| opened.consumer.take()) {
             self.consumers.remove(&key.number);
             lock(self.queues).unsubscribe(&key);
         }
     }
 
-    /// Sends a message to a consumer of this client, if it still exists.
-    fn deliver(&self, delivery: &Delivery, output: &mut Output) {
-        let Some(handle) = self.consumers.get(&delivery.consumer) else { return };
-        let Some(opened) = self.opened.get(handle) else { return };
-        let Some(key) = &opened.consumer else { return };
-        match send(delivery, *handle, opened.subscription, output) {
-            Ok(true) => {}
-            Ok(false) => lock(self.queues).take_unsent(key, &delivery.message.id),
-            Err(error) => {
-                eprintln!("connection {}: cannot deliver a message: {error}", self.number);
-                lock(self.queues).set_aside(key, &delivery.message.id);
+    /// Passes a batch of messages to the session.
+    fn deliver(&mut self, output: &mut Output) {
+        if self.unsent.is_empty() && self.receiver.is_empty() {
+            return;
+        }
+        // With the lock, no message has reached only some of its applications.
+        let queues = lock(self.queues);
+        self.unsent.extend(iter::from_fn(|| self.receiver.try_recv().ok()));
+        drop(queues);
+        while output.untransmitted_bytes() < BATCH
+            && let Some(delivery) = self.unsent.pop_front()
+        {
+            self.push(&delivery, output);
+        }
+    }
+
+    /// Sends a message to its consumer, if it still exists, and to the other applications that get it next.
+    fn push(&mut self, first: &Delivery, output: &mut Output) {
+        let Some(&handle) = self.consumers.get(&first.consumer) else { return };
+        let (mut handles, mut options) = (vec![handle], DeliverOptions::new());
+        while let Some(next) = self.unsent.front()
+            && Arc::ptr_eq(&next.message, &first.message)
+            && next.count == first.count
+            && let Some(other) = self.consumers.get(&next.consumer)
+            && other.queue_id == handle.queue_id
+        {
+            handles.push(*other);
+            options = options.also_to(other.sub_queue_id, next.subscription);
+            self.unsent.pop_front();
+        }
+        if let Err(error) = send(first, handle, &options, output) {
+            eprintln!("connection {}: cannot deliver a message: {error}", self.number);
+            for key in handles.iter().filter_map(|handle| self.opened.get(handle)?.consumer.as_ref()) {
+                lock(self.queues).set_aside(key, &first.message.id);
             }
         }
     }
@@ -194,13 +288,14 @@ impl Drop for Client<'_> {
     /// Gives unconfirmed messages to other consumers.
     fn drop(&mut self) {
         let handles: Vec<_> = self.opened.keys().copied().collect();
-        handles.iter().for_each(|handle| self.close(handle));
+        handles.iter().for_each(|handle| self.unsubscribe(handle));
     }
 }
 
-/// Sends a message. Returns false if the consumer accepts none now.
-fn send(delivery: &Delivery, handle: Handle, subscription: u32, output: &mut Output) -> Result<bool> {
-    let guid = MessageGuid(delivery.message.id);
+fn send(delivery: &Delivery, handle: Handle, options: &DeliverOptions, output: &mut Output) -> Result<()> {
+    let (guid, subscription) = (MessageGuid(delivery.message.id), delivery.subscription);
     let to = broker::Delivery { handle, subscription, guid, is_redelivery: delivery.count > 1 };
-    Ok(output.deliver(&to, &PutMessage::decode(&delivery.message.to_bmq()?)?)?)
+    let is_sent = output.deliver_with(&to, &PutMessage::decode(&delivery.message.to_bmq()?)?, options)?;
+    debug_assert!(is_sent, "`configure` takes back the deliveries of old subscriptions");
+    Ok(())
 }

@@ -1,6 +1,6 @@
 //! A message broker in memory. It speaks several protocols, and shows how to embed the codecs.
 //!
-//! [`queues`] stores messages and chooses their consumers, and [`message`] converts a message if its consumer speaks another
+//! [`queues`] stores messages, [`routing`] chooses their consumers, and [`message`] converts a message if its consumer speaks another
 //! protocol than its producer. [`bmq`], [`fila`] and [`mx`] each serve one connection of their protocol.
 
 mod bmq;
@@ -9,6 +9,7 @@ mod fila;
 mod message;
 mod mx;
 mod queues;
+mod routing;
 
 use std::collections::VecDeque;
 use std::sync::atomic::{AtomicU32, Ordering};

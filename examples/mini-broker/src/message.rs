@@ -5,7 +5,7 @@ use std::time::UNIX_EPOCH;
 
 use anyhow::{Context, Result};
 use bmq_codec::compression::Inflater;
-use bmq_codec::{Event, EventBuilder, MessageGuid, NewPut, Put, PutMessage, limits};
+use bmq_codec::{Event, EventBuilder, MessageGuid, NewPut, PropertyStyle, Put, PutMessage, limits};
 use bridge_codec::{
     BmqMessage, BmqSender, Envelope, FilaDelivery, FilaEnqueue, FilaSender, Identity, MxSender, Timestamp,
     bmq_to_envelope, envelope_to_bmq, envelope_to_fila, envelope_to_mx, fila_to_envelope, mx_to_envelope,
@@ -91,6 +91,20 @@ impl Message {
         let header = Event::decode(&bytes)?.body_offset();
         bytes.drain(..header);
         Ok(bytes.into())
+    }
+
+    /// Returns the encoded properties that a BlazingMQ consumer gets, if any.
+    pub fn bmq_properties(&self) -> Result<Option<(Vec<u8>, PropertyStyle)>> {
+        let put = self.to_bmq()?;
+        let put = PutMessage::decode(&put)?;
+        let mut inflater;
+        let mut properties = put.app()?.properties();
+        // Old style properties are compressed together with the payload.
+        if properties.is_none() && put.has_properties() {
+            inflater = Inflater::default();
+            properties = put.contents(&mut inflater, limits::PAYLOAD_SOFT_MAX)?.properties;
+        }
+        Ok(properties.map(|properties| (properties.bytes().to_vec(), properties.style())))
     }
 
     /// Returns the message for a Fila consumer.

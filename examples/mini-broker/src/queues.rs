@@ -1,16 +1,21 @@
-//! Queues in memory. They store messages and choose the consumers, independently of the protocol.
+//! Queues in memory. They store messages, independently of the protocol.
 
-use std::collections::{BTreeMap, HashMap, HashSet, VecDeque};
+use std::collections::{HashMap, HashSet, VecDeque};
 use std::sync::Arc;
 
+use tokio::sync::Semaphore;
 use tokio::sync::mpsc::UnboundedSender;
 
 use crate::message::Message;
+use crate::routing::{App, Id, Stored};
+pub use crate::routing::{Capacity, Delivery, Subscription};
 
 /// The maximum number of messages that wait for one application.
 const MAX_MESSAGES: usize = 100_000;
 /// The maximum size of all messages together. Each counts `OVERHEAD` in addition to its bytes.
 const MAX_BYTES: usize = 1 << 30;
+/// The same for broadcast messages on their way to consumers.
+const MAX_BROADCAST_BYTES: usize = 256 << 20;
 /// The approximate memory that an empty message needs.
 const OVERHEAD: usize = 200;
 /// The maximum number of queues and applications together.
@@ -18,33 +23,13 @@ const MAX_NAMES: usize = 100_000;
 /// The number of messages that are remembered in order to detect repeated ones.
 const MAX_KNOWN: usize = 100_000;
 
-/// The id of a message.
-type Id = [u8; 16];
+/// The memory for broadcast messages that are not sent yet.
+struct BroadcastMemory(Arc<Semaphore>);
 
-/// A message on its way to a consumer.
-pub struct Delivery {
-    /// The number of the consumer.
-    pub consumer: u64,
-    /// The message.
-    pub message: Arc<Message>,
-    /// How often the message has been delivered, including this delivery.
-    pub count: u32,
-}
-
-/// The priority of a consumer, and how much it accepts.
-#[derive(Clone, Copy)]
-pub struct Capacity {
-    /// The consumers with the highest priority get all messages, in turn.
-    pub priority: i32,
-    /// The maximum number of unconfirmed messages.
-    pub messages: usize,
-    /// No further message is delivered while this many bytes are unconfirmed.
-    pub bytes: usize,
-}
-
-impl Capacity {
-    /// For a consumer that gets no further messages, but can still settle those that it has.
-    pub const NONE: Self = Self { priority: i32::MIN, messages: 0, bytes: 0 };
+impl Default for BroadcastMemory {
+    fn default() -> Self {
+        Self(Arc::new(Semaphore::new(MAX_BROADCAST_BYTES)))
+    }
 }
 
 /// Why a message or a queue was refused.
@@ -74,6 +59,7 @@ pub struct Queues {
     queues: HashMap<String, Queue>,
     names: usize,
     bytes: usize,
+    broadcast_memory: BroadcastMemory,
     /// The last number of a queue, message or consumer.
     last_number: u64,
     /// The queue and the id of recent messages.
@@ -89,32 +75,6 @@ struct Queue {
     max_deliveries: u32,
     /// The queue for messages that reached this maximum.
     dead_letters: Option<String>,
-}
-
-#[derive(Default)]
-struct App {
-    /// Messages that no consumer has, in order of arrival.
-    waiting: BTreeMap<u64, Stored>,
-    consumers: HashMap<u64, Consumer>,
-    unconfirmed: usize,
-}
-
-struct Stored {
-    number: u64,
-    message: Arc<Message>,
-    deliveries: u32,
-}
-
-struct Consumer {
-    capacity: Capacity,
-    /// By id and number: a producer can repeat an id that is no longer known.
-    unconfirmed: BTreeMap<(Id, u64), Stored>,
-    unconfirmed_bytes: usize,
-    /// Messages that this consumer cannot read.
-    unreadable: Vec<Stored>,
-    /// The number of the last message that it received.
-    last_served: u64,
-    deliveries: UnboundedSender<Delivery>,
 }
 
 /// Identifies a consumer.
@@ -167,13 +127,8 @@ impl Queues {
     pub fn delete(&mut self, queue: &str) -> bool {
         let Some(queue) = self.queues.remove(queue) else { return false };
         self.names -= 1 + queue.apps.len();
-        for app in queue.apps.values() {
-            let consumers = app.consumers.values();
-            let delivered =
-                consumers.flat_map(|consumer| consumer.unconfirmed.values().chain(&consumer.unreadable));
-            let stored = app.waiting.values().chain(delivered);
-            self.bytes -= stored.map(|stored| stored.message.len() + OVERHEAD).sum::<usize>();
-        }
+        let stored = queue.apps.into_values().flat_map(App::into_messages);
+        self.bytes -= stored.map(|stored| stored.message.len() + OVERHEAD).sum::<usize>();
         true
     }
 
@@ -186,7 +141,7 @@ impl Queues {
         if self.known.contains(&id) {
             return Ok(());
         }
-        if queue.apps.values().any(|app| app.waiting.len() + app.unconfirmed >= MAX_MESSAGES) {
+        if queue.apps.values().any(|app| app.len() >= MAX_MESSAGES) {
             return Err(Refused::Count);
         }
         let bytes = self.bytes + queue.apps.len() * (message.len() + OVERHEAD);
@@ -195,7 +150,7 @@ impl Queues {
         }
         self.bytes = bytes;
         for app in queue.apps.values_mut() {
-            app.waiting.insert(number, Stored { number, message: message.clone(), deliveries: 0 });
+            app.store(Stored { number, message: message.clone(), deliveries: 0 });
             app.deliver();
         }
         self.known.insert(id);
@@ -208,6 +163,16 @@ impl Queues {
         Ok(())
     }
 
+    /// Sends a message to the present consumers of a queue, without storing or remembering it.
+    pub fn broadcast(&self, queue: &str, message: Message) -> Result<(), Refused> {
+        let app = self.queues.get(queue).and_then(|queue| queue.apps.get("")).ok_or(Refused::NoQueue)?;
+        let bytes = u32::try_from(message.len() + app.consumers() * OVERHEAD).map_err(|_| Refused::Bytes)?;
+        let memory =
+            self.broadcast_memory.0.clone().try_acquire_many_owned(bytes).map_err(|_| Refused::Bytes)?;
+        app.broadcast(&Arc::new(message), &Arc::new(memory), |_| true);
+        Ok(())
+    }
+
     /// Adds a consumer to an existing application.
     pub fn subscribe(
         &mut self,
@@ -217,35 +182,33 @@ impl Queues {
         deliveries: UnboundedSender<Delivery>,
     ) -> ConsumerKey {
         let key = ConsumerKey { queue: queue.to_owned(), app: app.to_owned(), number: self.next_number() };
-        let consumer = Consumer {
-            capacity,
-            unconfirmed: BTreeMap::new(),
-            unconfirmed_bytes: 0,
-            unreadable: Vec::new(),
-            last_served: 0,
-            deliveries,
-        };
         if let Some(app) = self.app(&key) {
-            app.consumers.insert(key.number, consumer);
-            app.deliver();
+            app.subscribe(key.number, capacity, deliveries);
         }
         key
     }
 
     /// Changes how many messages a consumer accepts. Returns false if its queue was deleted.
     pub fn change(&mut self, key: &ConsumerKey, capacity: Capacity) -> bool {
-        let Some(app) = self.app(key) else { return false };
-        let Some(consumer) = app.consumers.get_mut(&key.number) else { return false };
-        consumer.capacity = capacity;
-        app.deliver();
-        true
+        self.app(key).is_some_and(|app| app.change(key.number, capacity))
+    }
+
+    /// Replaces the subscriptions of a consumer, and routes its unsent deliveries again.
+    pub fn configure(
+        &mut self,
+        key: &ConsumerKey,
+        subscriptions: Vec<Subscription>,
+        unsent: impl IntoIterator<Item = Delivery>,
+    ) {
+        if let Some(app) = self.app(key) {
+            app.configure(key.number, subscriptions, unsent);
+        }
     }
 
     /// Removes a message that a consumer has processed. Returns false if the consumer does not have it.
     pub fn confirm(&mut self, key: &ConsumerKey, id: &Id) -> bool {
-        let Some(stored) = self.take(key, id) else { return false };
         let Some(app) = self.app(key) else { return false };
-        app.unconfirmed -= 1;
+        let Some(stored) = app.take(key.number, id) else { return false };
         app.deliver();
         self.bytes -= stored.message.len() + OVERHEAD;
         true
@@ -253,42 +216,30 @@ impl Queues {
 
     /// Takes back a message that was not sent to its consumer. This does not count as a delivery.
     pub fn take_unsent(&mut self, key: &ConsumerKey, id: &Id) {
-        if let Some(mut stored) = self.take(key, id) {
-            stored.deliveries -= 1;
-            self.put_back(key, [stored]);
+        if let Some(app) = self.app(key) {
+            app.take_unsent(key.number, id);
+            app.deliver();
         }
     }
 
     /// Takes back a message that a consumer did not process. Returns `None` if the consumer does not have it.
     pub fn release(&mut self, key: &ConsumerKey, id: &Id) -> Option<Released> {
-        let stored = self.take(key, id)?;
+        let stored = self.app(key)?.take(key.number, id)?;
         self.put_back(key, [stored])
     }
 
     /// Keeps a message that a consumer cannot read. Others get it after this consumer has left.
     pub fn set_aside(&mut self, key: &ConsumerKey, id: &Id) {
-        let Some(stored) = self.take(key, id) else { return };
         let Some(app) = self.app(key) else { return };
-        if let Some(consumer) = app.consumers.get_mut(&key.number) {
-            consumer.unreadable.push(stored);
-        }
+        app.set_aside(key.number, id);
         app.deliver();
     }
 
     /// Removes a consumer, and gives its unconfirmed messages to others.
     pub fn unsubscribe(&mut self, key: &ConsumerKey) {
-        let Some(consumer) = self.app(key).and_then(|app| app.consumers.remove(&key.number)) else { return };
-        self.put_back(key, consumer.unconfirmed.into_values().chain(consumer.unreadable));
-    }
-
-    /// Removes an unconfirmed message from its consumer.
-    fn take(&mut self, key: &ConsumerKey, id: &Id) -> Option<Stored> {
-        let consumer = self.app(key)?.consumers.get_mut(&key.number)?;
-        let (found, _) = consumer.unconfirmed.range((*id, 0)..=(*id, u64::MAX)).next()?;
-        let found = *found;
-        let stored = consumer.unconfirmed.remove(&found)?;
-        consumer.unconfirmed_bytes -= stored.message.len();
-        Some(stored)
+        let Some(app) = self.app(key) else { return };
+        let messages = app.unsubscribe(key.number);
+        self.put_back(key, messages);
     }
 
     /// Returns messages to their queue, unless they have reached the maximum number of deliveries. Returns what
@@ -302,9 +253,8 @@ impl Queues {
         for stored in messages {
             let queue = self.queues.get_mut(&key.queue)?;
             let app = queue.apps.get_mut(&key.app)?;
-            app.unconfirmed -= 1;
             if stored.deliveries < queue.max_deliveries {
-                app.waiting.insert(stored.number, stored);
+                app.store(stored);
                 released = Some(Released::Waiting);
                 continue;
             }
@@ -329,40 +279,12 @@ impl Queues {
     }
 }
 
-impl App {
-    /// Delivers waiting messages while consumers accept them.
-    fn deliver(&mut self) {
-        while let Some(message) = self.waiting.first_entry() {
-            let Some(highest) = self.consumers.values().map(|consumer| consumer.capacity.priority).max()
-            else {
-                return;
-            };
-            let ready = self.consumers.iter_mut().filter(|(_, consumer)| {
-                consumer.capacity.priority == highest
-                    && consumer.unconfirmed.len() < consumer.capacity.messages
-                    && consumer.unconfirmed_bytes < consumer.capacity.bytes
-            });
-            let Some((number, consumer)) = ready.min_by_key(|(_, consumer)| consumer.last_served) else {
-                return;
-            };
-            let mut stored = message.remove();
-            stored.deliveries = stored.deliveries.saturating_add(1);
-            let delivery =
-                Delivery { consumer: *number, message: stored.message.clone(), count: stored.deliveries };
-            consumer.last_served = stored.number;
-            consumer.unconfirmed_bytes += stored.message.len();
-            consumer.unconfirmed.insert((stored.message.id, stored.number), stored);
-            self.unconfirmed += 1;
-            // This fails if the connection has ended. Then it will soon unsubscribe the consumer.
-            let _ = consumer.deliveries.send(delivery);
-        }
-    }
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
     use crate::message::Content;
+    use bmq_codec::expression::Expression;
+    use bmq_codec::{NewProperty, NewPut, PropertyValue, PutBuilder};
     use tokio::sync::mpsc::{UnboundedReceiver, unbounded_channel};
 
     const ALL: Capacity = Capacity { priority: 0, messages: 1000, bytes: 1 << 20 };
@@ -502,6 +424,69 @@ mod tests {
         assert_eq!(got(&mut receiver), [1]);
         queues.take_unsent(&key, &[1; 16]);
         assert_eq!(got(&mut receiver), [1]);
+    }
+
+    /// A message whose property `n` is its id.
+    fn numbered(id: u8) -> Message {
+        let mut event = PutBuilder::new(Vec::new());
+        let properties = [NewProperty::new("n", PropertyValue::Int32(id.into()))];
+        event.push(&NewPut { properties: &properties, payload: b"x", ..NewPut::default() }).unwrap();
+        Message::new([id; 16], Content::Bmq(event.bytes()[8..].to_vec()))
+    }
+
+    fn only(text: &str, capacity: Capacity) -> Vec<Subscription> {
+        vec![Subscription { id: 1, capacity, filter: Some((Expression::parse(text).unwrap(), text.into())) }]
+    }
+
+    #[test]
+    fn a_message_waits_for_the_highest_matching_subscription_and_blocks_no_other() {
+        let mut queues = Queues::default();
+        queues.open("q", Some("")).unwrap();
+        let (high_key, mut high) = consumer(&mut queues, "", ALL);
+        let (low_key, mut low) = consumer(&mut queues, "", ALL);
+        queues.configure(&high_key, only("n % 2 == 0", Capacity { priority: 1, messages: 1, ..ALL }), []);
+        queues.configure(&low_key, only("n > 1", ALL), []);
+        (1..=6).for_each(|id| queues.post("q", numbered(id)).unwrap());
+        assert_eq!((got(&mut high), got(&mut low)), (vec![2], vec![3, 5]));
+        queues.confirm(&high_key, &[2; 16]);
+        assert_eq!(got(&mut high), [4]);
+        queues.unsubscribe(&high_key);
+        assert_eq!(got(&mut low), [-4, 6]);
+        queues.configure(&low_key, only("n == 1", ALL), []);
+        assert_eq!(got(&mut low), [1]);
+    }
+
+    #[test]
+    fn new_subscriptions_apply_to_unsent_messages() {
+        for is_broadcast in [false, true] {
+            let mut queues = Queues::default();
+            queues.open("q", Some("")).unwrap();
+            let (key, mut receiver) = consumer(&mut queues, "", ALL);
+            for message in (1..=3).map(numbered) {
+                if is_broadcast { queues.broadcast("q", message) } else { queues.post("q", message) }
+                    .unwrap();
+            }
+            let unsent: Vec<_> = std::iter::from_fn(|| receiver.try_recv().ok()).collect();
+            queues.configure(&key, only("n != 2", ALL), unsent);
+            assert_eq!(got(&mut receiver), [1, 3]);
+        }
+    }
+
+    #[test]
+    fn broadcasts_beyond_windows_but_within_its_memory() {
+        let mut queues = Queues::default();
+        queues.open("q", Some("")).unwrap();
+        let large = |id| message([id; 16], MAX_BROADCAST_BYTES / 3);
+        queues.broadcast("q", large(1)).unwrap();
+        let (_, mut first) = consumer(&mut queues, "", ALL);
+        let (_, mut second) = consumer(&mut queues, "", Capacity { messages: 1, ..ALL });
+        let (_, mut low) = consumer(&mut queues, "", Capacity { priority: -1, ..ALL });
+        assert_eq!(
+            [2, 2, 3].map(|id| queues.broadcast("q", large(id))),
+            [Ok(()), Ok(()), Err(Refused::Bytes)]
+        );
+        assert_eq!((got(&mut first), got(&mut second), got(&mut low)), (vec![2, 2], vec![2, 2], vec![]));
+        assert_eq!(queues.broadcast("q", large(3)), Ok(()));
     }
 
     #[test]

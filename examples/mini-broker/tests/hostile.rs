@@ -1,5 +1,6 @@
 //! Peers that break the rules, on the listener of each protocol. Other clients can still use the broker.
 
+mod bmq_wire;
 mod common;
 
 use std::io::{ErrorKind, Read, Write};

@@ -21,6 +21,7 @@ from blazingmq import AckStatus, CompressionAlgorithmType, PropertyType, QueueOp
 
 PRIORITY = "bmq://bmq.test.mem.priority/"
 FANOUT = "bmq://bmq.test.mem.fanout/"
+BROADCAST = "bmq://bmq.test.mem.broadcast/"
 # Seconds after which something that should happen counts as missing.
 PATIENCE = 30
 # The broker gives up a client that is silent for 11 intervals of 3 seconds.
@@ -245,6 +246,25 @@ def test_consumers_of_a_priority_queue(broker):
     assert [message.data for message in low.receive()] == [b"second"]
     producer.stop()
     low.stop()
+
+
+def test_consumers_of_a_broadcast_queue(broker: Broker) -> None:
+    uri = BROADCAST + "news"
+    producer, first, second = Client(broker), Client(broker), Client(broker)
+    producer.session.open_queue(uri, write=True)
+    producer.post(uri, b"before any consumer")
+    producer.acked()
+    for client in [first, second]:
+        client.session.open_queue(uri, read=True, options=QueueOptions(max_unconfirmed_messages=1))
+    payloads = [b"%d" % number for number in range(5)]
+    for payload in payloads:
+        producer.post(uri, payload)
+    for client in [first, second]:
+        assert [message.data for message in client.receive(5, confirm=False)] == payloads
+    first.stop()
+    second.receives_nothing()
+    producer.stop()
+    second.stop()
 
 
 def test_reconfigure(broker):

@@ -1,0 +1,343 @@
+//! Chooses the consumers of an application's messages.
+
+use std::cell::LazyCell;
+use std::collections::{BTreeMap, HashMap};
+use std::sync::Arc;
+
+use bmq_codec::Properties;
+use bmq_codec::expression::Expression;
+use tokio::sync::OwnedSemaphorePermit;
+use tokio::sync::mpsc::UnboundedSender;
+
+use crate::message::Message;
+
+/// The id of a message.
+pub type Id = [u8; 16];
+
+/// A message on its way to a consumer.
+pub struct Delivery {
+    /// The number of the consumer.
+    pub consumer: u64,
+    /// The message.
+    pub message: Arc<Message>,
+    /// How often the message has been delivered, including this delivery.
+    pub count: u32,
+    /// The id of the consumer's subscription.
+    pub subscription: u32,
+    /// The memory of a broadcast message, which no queue stores.
+    broadcast: Option<Arc<OwnedSemaphorePermit>>,
+}
+
+/// The priority of a consumer, and how much it accepts.
+#[derive(Clone, Copy)]
+pub struct Capacity {
+    /// The consumers with the highest priority get all messages, in turn.
+    pub priority: i32,
+    /// The maximum number of unconfirmed messages.
+    pub messages: usize,
+    /// No further message is delivered while this many bytes are unconfirmed.
+    pub bytes: usize,
+}
+
+impl Capacity {
+    /// For a consumer that gets no further messages, but can still settle those that it has.
+    pub const NONE: Self = Self { priority: i32::MIN, messages: 0, bytes: 0 };
+}
+
+/// The messages that a consumer wants.
+pub struct Subscription {
+    /// Its id in each [`Delivery`].
+    pub id: u32,
+    pub capacity: Capacity,
+    /// The condition and its text; `None` for all messages.
+    pub filter: Option<(Expression, String)>,
+}
+
+impl Subscription {
+    fn text(&self) -> Option<&str> {
+        self.filter.as_ref().map(|(_, text)| text.as_str())
+    }
+}
+
+/// The number of a consumer, and the index of one of its subscriptions.
+type Route = (u64, usize);
+
+/// The messages and consumers of an application.
+#[derive(Default)]
+pub struct App {
+    /// Messages that are not routed yet, in order of arrival.
+    waiting: BTreeMap<u64, Stored>,
+    /// Messages whose subscriptions are full, or that match none. They are routed again only if the
+    /// subscriptions change, so they do not slow down the others.
+    parked: BTreeMap<Vec<Route>, BTreeMap<u64, Stored>>,
+    consumers: BTreeMap<u64, Consumer>,
+    /// The number of messages, unconfirmed ones included.
+    len: usize,
+}
+
+/// A message of an application.
+pub struct Stored {
+    pub number: u64,
+    pub message: Arc<Message>,
+    pub deliveries: u32,
+}
+
+struct Consumer {
+    subscriptions: Vec<Subscription>,
+    /// A new subscription continues the window of the old one at its index.
+    windows: Vec<Window>,
+    /// Messages with their window, by id and number: a producer can repeat an id that is no longer known.
+    unconfirmed: BTreeMap<(Id, u64), (Stored, usize)>,
+    /// Messages that this consumer cannot read.
+    unreadable: Vec<Stored>,
+    deliveries: UnboundedSender<Delivery>,
+}
+
+/// The unconfirmed messages of a subscription.
+#[derive(Clone, Default)]
+struct Window {
+    messages: usize,
+    bytes: usize,
+    /// The number of the last message that it received.
+    last_served: u64,
+}
+
+impl App {
+    /// Returns the number of messages, unconfirmed ones included.
+    pub fn len(&self) -> usize {
+        self.len
+    }
+
+    /// Returns the number of consumers.
+    pub fn consumers(&self) -> usize {
+        self.consumers.len()
+    }
+
+    /// Returns all messages.
+    pub fn into_messages(mut self) -> impl Iterator<Item = Stored> {
+        self.unpark();
+        self.waiting.into_values().chain(self.consumers.into_values().flat_map(Consumer::into_messages))
+    }
+
+    /// Adds a message for the next [`deliver`](Self::deliver).
+    pub fn store(&mut self, stored: Stored) {
+        self.len += 1;
+        self.waiting.insert(stored.number, stored);
+    }
+
+    /// Adds a consumer of all messages.
+    pub fn subscribe(&mut self, number: u64, capacity: Capacity, deliveries: UnboundedSender<Delivery>) {
+        let consumer = Consumer {
+            subscriptions: Vec::new(),
+            windows: Vec::new(),
+            unconfirmed: BTreeMap::new(),
+            unreadable: Vec::new(),
+            deliveries,
+        };
+        self.consumers.insert(number, consumer);
+        self.change(number, capacity);
+    }
+
+    /// Changes the capacity of a consumer of all messages. Returns false if it does not exist.
+    pub fn change(&mut self, number: u64, capacity: Capacity) -> bool {
+        let Some(consumer) = self.consumers.get_mut(&number) else { return false };
+        match &mut consumer.subscriptions[..] {
+            // The routes remain valid.
+            [only] if only.capacity.priority == capacity.priority => {
+                only.capacity = capacity;
+                self.deliver();
+            }
+            _ => self.configure(number, vec![Subscription { id: 0, capacity, filter: None }], []),
+        }
+        true
+    }
+
+    /// Replaces the subscriptions of a consumer, and routes its unsent deliveries again.
+    pub fn configure(
+        &mut self,
+        number: u64,
+        subscriptions: Vec<Subscription>,
+        unsent: impl IntoIterator<Item = Delivery>,
+    ) {
+        let Some(consumer) = self.consumers.get_mut(&number) else { return };
+        consumer.windows.resize(consumer.windows.len().max(subscriptions.len()), Window::default());
+        consumer.subscriptions = subscriptions;
+        for delivery in unsent {
+            match delivery.broadcast {
+                Some(memory) => self.broadcast(&delivery.message, &memory, |consumer| consumer == number),
+                None => self.take_unsent(number, &delivery.message.id),
+            }
+        }
+        self.unpark();
+        self.deliver();
+    }
+
+    /// Removes a consumer with its messages, and returns them.
+    pub fn unsubscribe(&mut self, number: u64) -> Vec<Stored> {
+        let messages: Vec<_> =
+            self.consumers.remove(&number).into_iter().flat_map(Consumer::into_messages).collect();
+        self.len -= messages.len();
+        self.unpark();
+        messages
+    }
+
+    /// Removes an unconfirmed message of a consumer.
+    pub fn take(&mut self, number: u64, id: &Id) -> Option<Stored> {
+        let stored = self.consumers.get_mut(&number)?.take(id)?;
+        self.len -= 1;
+        Some(stored)
+    }
+
+    /// Undoes a delivery.
+    pub fn take_unsent(&mut self, number: u64, id: &Id) {
+        if let Some(stored) = self.take(number, id) {
+            self.store(Stored { deliveries: stored.deliveries - 1, ..stored });
+        }
+    }
+
+    /// Leaves a message with its consumer, outside of its window.
+    pub fn set_aside(&mut self, number: u64, id: &Id) {
+        if let Some(consumer) = self.consumers.get_mut(&number)
+            && let Some(stored) = consumer.take(id)
+        {
+            consumer.unreadable.push(stored);
+        }
+    }
+
+    /// Delivers messages while consumers accept them.
+    pub fn deliver(&mut self) {
+        while let Some((routes, mut stored)) = self.next_message() {
+            let Some((number, index)) = self.next_in_turn(&routes) else {
+                self.parked.entry(routes).or_default().insert(stored.number, stored);
+                continue;
+            };
+            stored.deliveries = stored.deliveries.saturating_add(1);
+            self.send((number, index), &stored.message, stored.deliveries, None);
+            let consumer = self.consumers.get_mut(&number).expect("a route leads to a consumer");
+            let window = &mut consumer.windows[index];
+            window.messages += 1;
+            window.bytes += stored.message.len();
+            window.last_served = stored.number;
+            consumer.unconfirmed.insert((stored.message.id, stored.number), (stored, index));
+        }
+    }
+
+    /// Sends a message once to each chosen consumer that wants it, whatever its window. As in the official
+    /// broker, priorities count only among subscriptions with the same expression.
+    pub fn broadcast(
+        &self,
+        message: &Arc<Message>,
+        memory: &Arc<OwnedSemaphorePermit>,
+        is_chosen: impl Fn(u64) -> bool,
+    ) {
+        let mut routes = self.matching(message);
+        let mut highest = HashMap::new();
+        for route in &routes {
+            let priority = highest.entry(self.subscription(route).text()).or_insert(i32::MIN);
+            *priority = self.priority(route).max(*priority);
+        }
+        routes.retain(|route| {
+            is_chosen(route.0) && self.priority(route) == highest[&self.subscription(route).text()]
+        });
+        routes.dedup_by_key(|(consumer, _)| *consumer);
+        for route in routes {
+            self.send(route, message, 1, Some(memory.clone()));
+        }
+    }
+
+    fn send(
+        &self,
+        route: Route,
+        message: &Arc<Message>,
+        count: u32,
+        broadcast: Option<Arc<OwnedSemaphorePermit>>,
+    ) {
+        let (consumer, subscription) = (route.0, self.subscription(&route).id);
+        let delivery = Delivery { consumer, message: message.clone(), count, subscription, broadcast };
+        // This fails if the connection has ended. Then it will soon unsubscribe the consumer.
+        let _ = self.consumers[&consumer].deliveries.send(delivery);
+    }
+
+    /// Removes the oldest message that may find a consumer, and returns it with its routes.
+    fn next_message(&mut self) -> Option<(Vec<Route>, Stored)> {
+        self.routes().find(|route| self.has_room(route))?;
+        let ready = self.parked.iter().filter(|(routes, _)| self.next_in_turn(routes).is_some());
+        let oldest = ready.filter_map(|(routes, messages)| Some((messages.keys().next()?, routes))).min();
+        if let Some((number, routes)) = oldest
+            && self.waiting.keys().next().is_none_or(|waiting| number < waiting)
+        {
+            let routes = routes.clone();
+            let messages = self.parked.get_mut(&routes)?;
+            let (_, stored) = messages.pop_first()?;
+            if messages.is_empty() {
+                self.parked.remove(&routes);
+            }
+            return Some((routes, stored));
+        }
+        let (_, stored) = self.waiting.pop_first()?;
+        let mut routes = self.matching(&stored.message);
+        let highest = routes.iter().map(|route| self.priority(route)).max();
+        routes.retain(|route| Some(self.priority(route)) == highest);
+        Some((routes, stored))
+    }
+
+    fn matching(&self, message: &Message) -> Vec<Route> {
+        // Properties that cannot be read count as missing.
+        let area = LazyCell::new(|| message.bmq_properties().ok().flatten());
+        let properties = LazyCell::new(|| {
+            let (bytes, style) = area.as_ref()?;
+            Properties::decode(bytes, 0, *style).ok()
+        });
+        let is_match = |route: &Route| {
+            let filter = self.subscription(route).filter.as_ref();
+            filter.is_none_or(|(filter, _)| filter.matches(|name| properties.as_ref()?.get(name)))
+        };
+        self.routes().filter(is_match).collect()
+    }
+
+    fn next_in_turn(&self, routes: &[Route]) -> Option<Route> {
+        let ready = routes.iter().copied().filter(|route| self.has_room(route));
+        ready.min_by_key(|route| self.window(route).last_served)
+    }
+
+    fn unpark(&mut self) {
+        self.waiting.extend(std::mem::take(&mut self.parked).into_values().flatten());
+    }
+
+    fn routes(&self) -> impl Iterator<Item = Route> {
+        self.consumers
+            .iter()
+            .flat_map(|(number, consumer)| (0..consumer.subscriptions.len()).map(|index| (*number, index)))
+    }
+
+    fn has_room(&self, route: &Route) -> bool {
+        let (window, capacity) = (self.window(route), self.subscription(route).capacity);
+        window.messages < capacity.messages && window.bytes < capacity.bytes
+    }
+
+    fn priority(&self, route: &Route) -> i32 {
+        self.subscription(route).capacity.priority
+    }
+
+    fn subscription(&self, (number, index): &Route) -> &Subscription {
+        &self.consumers[number].subscriptions[*index]
+    }
+
+    fn window(&self, (number, index): &Route) -> &Window {
+        &self.consumers[number].windows[*index]
+    }
+}
+
+impl Consumer {
+    fn take(&mut self, id: &Id) -> Option<Stored> {
+        let (&found, _) = self.unconfirmed.range((*id, 0)..=(*id, u64::MAX)).next()?;
+        let (stored, index) = self.unconfirmed.remove(&found)?;
+        self.windows[index].messages -= 1;
+        self.windows[index].bytes -= stored.message.len();
+        Some(stored)
+    }
+
+    fn into_messages(self) -> impl Iterator<Item = Stored> {
+        self.unconfirmed.into_values().map(|(stored, _)| stored).chain(self.unreadable)
+    }
+}

@@ -1,0 +1,152 @@
+//! BlazingMQ requests and bytes that a client session would prevent or hide.
+
+use std::io::{Read, Write};
+use std::net::TcpStream;
+
+use bmq_codec::schema::ControlChoice;
+use bmq_codec::{Body, Event, MessageOption, NewPut, PutBuilder};
+use serde_json::{Value, json};
+
+use crate::common::Broker;
+
+const READ: u32 = 2;
+const WRITE: u32 = 4;
+
+/// A client that uses one queue, with the id 0.
+struct Client(TcpStream, String);
+
+impl Client {
+    fn connect(broker: &Broker, mode: &str) -> Self {
+        let mut client = Self(broker.connect("bmq"), format!("bmq://bmq.test.mem.{mode}/q"));
+        client.send(&json!({"clientIdentity": {"clientType": "E_TCPCLIENT"}}));
+        client.event();
+        client
+    }
+
+    fn send(&mut self, message: &Value) {
+        let text = message.to_string();
+        let padding = 4 - text.len() % 4;
+        let len = ((8 + text.len() + padding) as u32).to_be_bytes();
+        let event = [&len, &[0x41, 2, 0x20, 0], text.as_bytes(), &vec![padding as u8; padding]].concat();
+        self.0.write_all(&event).unwrap();
+    }
+
+    fn event(&mut self) -> Vec<u8> {
+        let mut len = [0; 4];
+        self.0.read_exact(&mut len).unwrap();
+        let mut rest = vec![0; u32::from_be_bytes(len) as usize - 4];
+        self.0.read_exact(&mut rest).unwrap();
+        [&len[..], &rest].concat()
+    }
+
+    /// Describes the next event.
+    fn next(&mut self) -> String {
+        match Event::decode(&self.event()).unwrap().body().unwrap() {
+            Body::Control(event) => match event.control(&mut Vec::new()).unwrap().choice {
+                ControlChoice::OpenQueueResponse(open) => {
+                    format!("routing {}", open.routing_configuration.flags.0)
+                }
+                ControlChoice::Status(status) => format!("{:?}", status.category),
+                _ => "ok".to_owned(),
+            },
+            Body::Push(mut messages) => {
+                let option = messages.next().unwrap().unwrap().options().next().unwrap().unwrap();
+                let Ok(MessageOption::SubQueueIdsOld(entries)) = option.value() else { panic!("{option:?}") };
+                let mut ids: Vec<_> = entries.iter().map(|entry| entry.id).collect();
+                ids.sort_unstable();
+                format!("push {ids:?}")
+            }
+            Body::Ack(acks) => format!("ack {:?}", acks.iter().next().unwrap().status),
+            body => panic!("{body:?}"),
+        }
+    }
+
+    fn request(&mut self, name: &str, members: Value) -> String {
+        self.send(&json!({"rId": 1, name: members}));
+        self.next()
+    }
+
+    fn parameters(&self, app: u32, flags: u32) -> Value {
+        let uri = if app == 0 { self.1.clone() } else { format!("{}?id={}", self.1, name(app)) };
+        let info = json!({"subId": app, "appId": name(app)});
+        json!({"uri": uri, "subIdInfo": info, "flags": flags, "readCount": flags / READ % 2, "writeCount": flags / WRITE})
+    }
+
+    fn open(&mut self, app: u32, flags: u32) -> String {
+        self.request("openQueue", json!({"handleParameters": self.parameters(app, flags)}))
+    }
+
+    fn close(&mut self, app: u32, flags: u32, is_final: bool) {
+        let members = json!({"handleParameters": self.parameters(app, flags), "isFinal": is_final});
+        assert_eq!(self.request("closeQueue", members), "ok");
+    }
+
+    fn subscribe(&mut self, app: u32, id: u32, expression: &str) {
+        let consumer =
+            json!({"maxUnconfirmedMessages": -1, "maxUnconfirmedBytes": -1, "consumerPriority": 0});
+        let subscription = json!({"sId": id, "expression": {"text": expression}, "consumers": [consumer]});
+        let members = json!({"streamParameters": {"appId": name(app), "subscriptions": [subscription]}});
+        assert_eq!(self.request("configureStream", members), "ok");
+    }
+
+    /// Sends a message without asking for an ACK, and describes the next event.
+    fn put(&mut self) -> String {
+        let mut event = PutBuilder::new(Vec::new());
+        event.push(&NewPut { payload: b"x", ..NewPut::default() }).unwrap();
+        self.0.write_all(event.bytes()).unwrap();
+        self.next()
+    }
+}
+
+fn name(app: u32) -> &'static str {
+    ["__default", "foo", "bar"][app as usize]
+}
+
+#[test]
+fn the_domain_decides_about_routing_flags_and_app_ids() {
+    let broker = Broker::start();
+    for (mode, app, routing) in [("priority", 0, 2), ("fanout", 1, 10), ("broadcast", 0, 7)] {
+        let mut client = Client::connect(&broker, mode);
+        assert_eq!(client.open(1 - app, READ), "E_UNKNOWN");
+        assert_eq!(client.open(app, READ), format!("routing {routing}"));
+    }
+}
+
+#[test]
+fn applications_share_a_push_until_a_final_close_ends_them_all() {
+    let broker = Broker::start();
+    let mut client = Client::connect(&broker, "fanout");
+    for (app, flags) in [(0, WRITE), (1, READ), (2, READ)] {
+        client.open(app, flags);
+        client.subscribe(app, 10 + app, "");
+    }
+    assert_eq!(client.put(), "push [11, 12]");
+    client.close(1, READ, true);
+    assert_eq!(client.put(), "ack UNKNOWN");
+    client.open(2, READ);
+    client.subscribe(2, 13, "");
+    assert_eq!(client.next(), "push [13]");
+}
+
+#[test]
+fn reading_and_writing_open_and_close_separately() {
+    let broker = Broker::start();
+    let mut client = Client::connect(&broker, "priority");
+    client.open(0, READ);
+    client.subscribe(0, 1, "");
+    client.open(0, WRITE);
+    assert_eq!(client.put(), "push [1]");
+    client.close(0, READ, false);
+    client.open(0, READ);
+    client.subscribe(0, 2, "");
+    assert_eq!([client.next(), client.put()], ["push [2]"; 2]);
+}
+
+#[test]
+fn an_invalid_expression_matches_everything() {
+    let broker = Broker::start();
+    let mut client = Client::connect(&broker, "priority");
+    client.open(0, READ | WRITE);
+    client.subscribe(0, 0, "price = 5");
+    assert_eq!(client.put(), "push [0]");
+}
