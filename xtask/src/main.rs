@@ -13,6 +13,7 @@ mod peers;
 mod pictures;
 mod readme;
 mod record;
+mod semver;
 mod steps;
 mod test;
 mod toolchain;

@@ -5,7 +5,7 @@ use anyhow::{Result, bail};
 use crate::command::Cmd;
 use crate::toolchain::{self, BARE_METAL, NIGHTLY, WASM};
 use crate::workspace::{NO_PANIC, Workspace};
-use crate::{core_rules, fuzz, no_panic, peers, readme, tools, web};
+use crate::{core_rules, fuzz, no_panic, peers, readme, semver, tools, web};
 
 /// A check.
 pub(crate) struct Step {
@@ -47,6 +47,7 @@ pub(crate) const STEPS: &[Step] = &[
     Step::new("readme", "the commands in the READMEs print the shown output", readme::check),
     Step::new("web", "the npm package and the page build, and their tests pass", web::check),
     Step::new("benches", "each benchmark runs once", benches),
+    Step::new("semver", "the published crates are compatible with the last release", semver::check),
     Step { is_slow: true, ..Step::new("miri", "no undefined behaviour, in both byte orders", miri) },
     Step {
         is_slow: true,
