@@ -1,9 +1,38 @@
 //! The parts of a session that do not depend on the protocol.
 
+mod pending;
+
+pub use pending::Pending;
+
 use crate::frame::{FrameDecoder, FrameHeader};
 use alloc::vec::Vec;
 use core::mem;
 use core::time::Duration;
+
+/// A map for keys that this side chooses. A peer that chose them could make them collide.
+// Hidden, so that the two crates do not become part of the API.
+#[doc(hidden)]
+pub type IdMap<K, V> = hashbrown::HashMap<K, V, rustc_hash::FxBuildHasher>;
+
+/// The fill level of a client.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct Fill {
+    /// The number of messages or requests that wait for their result.
+    pub pending: usize,
+    /// The bytes that the session stores for them, which count towards its limit.
+    pub stored_bytes: usize,
+    /// The bytes that the next `transmit` returns.
+    pub unsent_bytes: usize,
+}
+
+impl Fill {
+    #[doc(hidden)]
+    #[must_use]
+    pub const fn new(pending: usize, stored_bytes: usize, unsent_bytes: usize) -> Self {
+        Self { pending, stored_bytes, unsent_bytes }
+    }
+}
 
 /// The minimum size of a read.
 const SMALL: usize = 8 * 1024;
