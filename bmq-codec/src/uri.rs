@@ -63,6 +63,20 @@ impl UriErrorKind {
             Self::QueueNameTooLong => "QUEUE_NAME_TOO_LONG",
         }
     }
+
+    /// Says what is wrong and what was expected.
+    #[cfg(feature = "alloc")]
+    pub(crate) const fn explanation(self) -> &'static str {
+        match self {
+            Self::InvalidScheme => "the URI is invalid: its scheme must be bmq://",
+            Self::MissingDomain => "the URI is invalid: the domain is missing; expected bmq://domain/queue",
+            Self::EmptyTier => "the URI is invalid: the tier after .~ is missing",
+            Self::MissingQueue => "the URI is invalid: the queue is missing; expected bmq://domain/queue",
+            Self::UnsupportedChar => "the URI is invalid: a character is not a letter, a digit, - _ or .",
+            Self::BadQuery => "the URI is invalid: its query must be ?id=application",
+            Self::QueueNameTooLong => "the URI is invalid: the queue's name has more than 64 characters",
+        }
+    }
 }
 
 /// The error for a text that is not a queue URI.

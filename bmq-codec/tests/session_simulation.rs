@@ -85,6 +85,8 @@ struct Link {
     /// The broker's consumer.
     consumer: Option<(Handle, u32)>,
     stalled_until: Duration,
+    has_stalled: bool,
+    is_closing: bool,
     /// The client's queue.
     handle: Option<Handle>,
 }
@@ -122,6 +124,8 @@ impl World {
             puts: Vec::new(),
             consumer: None,
             stalled_until: Duration::ZERO,
+            has_stalled: false,
+            is_closing: false,
             handle: None,
         }
     }
@@ -138,6 +142,7 @@ impl World {
         link.requests.clear();
         link.puts.clear();
         link.stalled_until = self.now;
+        link.has_stalled = false;
         let (input, output) = &mut link.client;
         input.reconnect(self.now, output);
     }
@@ -264,10 +269,13 @@ impl Results {
         let (input, output) = &mut link.client;
         while let Some(event) = input.next(output)? {
             match event {
+                // The queue was closed before it was open.
+                client::ClientEvent::Opened(_, Err(_)) if link.is_closing => {}
                 client::ClientEvent::Opened(handle, result) => {
                     assert_eq!((result, Some(handle)), (Ok(()), link.handle))
                 }
                 client::ClientEvent::Closed(_) => {
+                    link.is_closing = false;
                     let subscriptions = [Subscription::default()];
                     link.handle = Some(output.open(QUEUE, QueueFlags::READ, &subscriptions)?);
                 }
@@ -344,6 +352,7 @@ fn simulate(seed: u64) -> (u32, u32) {
                 world.reconnect(link);
             }
             if world.is_rough && world.rng.once_in(300) {
+                link.has_stalled = true;
                 link.stalled_until = world.now + Duration::from_millis(world.rng.below(8000) as u64);
             }
             if link.stalled_until <= world.now {
@@ -355,15 +364,17 @@ fn simulate(seed: u64) -> (u32, u32) {
             let handled = results.handle(&mut world, link, has_guids);
             if let Err(error) = served.and(handled) {
                 assert_eq!(error, Error::Silent);
+                assert!(link.has_stalled, "a healthy connection has ended");
                 world.reconnect(link);
             }
         }
         if world.is_rough && world.rng.once_in(200) {
             let (output, handle) = (&mut consumer.client.1, consumer.handle.unwrap());
-            // This fails while the queue is not open.
+            // This fails while the queue is busy.
             let _ = if world.rng.once_in(2) {
                 output.configure(handle, &[Subscription { priority: 5, ..Subscription::default() }])
             } else {
+                consumer.is_closing = true;
                 output.close(handle)
             };
         }

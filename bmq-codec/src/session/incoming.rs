@@ -65,13 +65,14 @@ impl Incoming {
 
     /// Returns bytes of the first event.
     pub(super) fn bytes(&self, range: Range<usize>) -> &[u8] {
+        debug_assert!(range.end <= self.frames.pending().len());
         self.frames.pending().get(range).unwrap_or_default()
     }
 
     /// Removes the first event from the buffer.
     fn skip(&mut self) {
         self.position = 0;
-        // This cannot fail: the event is complete.
-        let _ = self.frames.next();
+        let skipped = self.frames.next();
+        debug_assert!(matches!(skipped, Ok(Some(_))), "the event is complete");
     }
 }

@@ -13,10 +13,14 @@
 //!
 //! | step | calls |
 //! |---|---|
-//! | 1. Send the pending bytes. | `output.transmit()` |
-//! | 2. Wait for bytes, but not beyond the deadline. | `output.deadline()` |
+//! | 1. Take the pending bytes, if the last ones are written. | `output.transmit()` or `output.transmit_into(&mut buffer)` |
+//! | 2. Write and read at the same time, but not beyond the deadline. | `output.deadline()` |
 //! | 3. Report the result. | `input.space()`, then `input.received(len, now, &mut output)`; or `output.timed_out(now)` |
 //! | 4. Handle all events. | `input.next(&mut output)` until it returns `None` |
+//!
+//! A peer can stop reading until you have read its answers, so a loop that writes everything first can hang. A
+//! client with a blocking socket can instead limit what it writes, with a `max_unacknowledged_bytes` that fits
+//! into the socket's buffer.
 //!
 //! The session does what the protocol prescribes, such as heartbeats. Everything that you decide is an event.
 //! If an event needs an answer, it contains a value that the answering method consumes, so you cannot answer
@@ -25,13 +29,15 @@
 //! # Memory
 //!
 //! The receive buffer grows with the received bytes, up to the size of one event and one read. The bytes to
-//! send grow with your requests and those of the peer. Transmit them before you read more, so that a peer
-//! cannot make them grow without limit.
+//! send grow with your requests and those of the peer. A broker should stop reading from a client that does not
+//! read its answers.
 
 pub mod broker;
 pub mod client;
 mod incoming;
 mod outgoing;
+
+pub use codec_common::session::Fill;
 
 use crate::schema::{ClientIdentity, ClientType};
 use crate::{DecodeError, EncodeError, FrameError, MessageGuid};
@@ -57,7 +63,7 @@ pub struct Handle {
 pub struct Subscription {
     /// The id of the subscription, chosen by the client. Each delivered message contains it.
     pub id: u32,
-    /// A condition on the properties of messages; empty for all messages.
+    /// A [condition](crate::expression) on the properties of messages; empty for all messages.
     pub expression: String,
     /// The maximum number of unconfirmed messages. The broker stops delivering at this limit.
     pub max_unconfirmed_messages: i64,
@@ -192,9 +198,11 @@ impl Guids {
     /// Returns the GUID of the message with this number.
     fn make(&self, number: u64, now: Duration) -> MessageGuid {
         let counter = u32::try_from(number % Self::COUNTERS).unwrap_or_default();
-        let tick = now.saturating_sub(self.began).as_nanos() % Self::TICKS;
+        // Each round of the counter adds a tick, so that GUIDs differ even if the clock stands still.
+        let rounds = u128::from(number / Self::COUNTERS);
+        let tick = now.saturating_sub(self.began).as_nanos().wrapping_add(rounds) % Self::TICKS;
         let guid = MessageGuid::from_fields(counter, u64::try_from(tick).unwrap_or_default(), self.client_id);
-        // The fields were reduced to their widths.
+        debug_assert!(guid.is_some(), "the fields were reduced to their widths");
         guid.unwrap_or_default()
     }
 }

@@ -1,26 +1,33 @@
 //! The side that connects: producers and consumers.
 //!
 //! ```
+//! use bmq_codec::compression::Inflater;
 //! use bmq_codec::schema::QueueFlags;
+//! use bmq_codec::session::Subscription;
 //! use bmq_codec::session::client::{ClientEvent, Settings, connect};
 //! # fn read(space: &mut [u8]) -> Option<usize> { None }
 //! # fn write(bytes: &[u8]) {}
 //! # fn now() -> core::time::Duration { core::time::Duration::ZERO }
 //!
 //! let (mut input, mut output) = connect(Settings::new([1, 2, 3, 4, 5, 6]), now());
-//! let queue = output.open("bmq://bmq.test.mem.priority/orders", QueueFlags::WRITE, &[])?;
+//! let flags = QueueFlags::READ | QueueFlags::WRITE;
+//! let queue = output.open("bmq://bmq.test.mem.priority/orders", flags, &[Subscription::default()])?;
 //! output.put(queue, &[], b"hello")?;
+//! let mut inflater = Inflater::new();
 //! loop {
+//!     // One small message fits into the socket's buffer. With more, read while you write.
 //!     write(&output.transmit());
 //!     let Some(len) = read(input.space()) else { break };
 //!     input.received(len, now(), &mut output);
-//!     while let Some(event) = input.next(&mut output)? {
+//!     while let Some(event) = input.next(&mut output).transpose() {
 //!         match event {
-//!             ClientEvent::Ack(ack) => println!("message {} is stored: {:?}", ack.number, ack.status),
-//!             ClientEvent::Delivered(unconfirmed, message) => {
-//!                 println!("{:?}", message.plain_payload()?);
+//!             Ok(ClientEvent::Ack(ack)) => println!("stored as {}", output.outcome(&ack)?),
+//!             Ok(ClientEvent::Delivered(unconfirmed, message)) => {
+//!                 println!("{:?}", message.contents(&mut inflater, 64 << 20)?.payload);
 //!                 output.confirm(unconfirmed);
 //!             }
+//!             Ok(ClientEvent::Refused(refusal) | ClientEvent::Opened(_, Err(refusal))) => Err(refusal)?,
+//!             Err(error) if error.is_fatal() => Err(error)?,
 //!             other => println!("{other:?}"),
 //!         }
 //!     }
@@ -30,20 +37,35 @@
 //!
 //! # After a lost connection
 //!
-//! Connect again, call [`Input::reconnect`], and continue the loop. The session opens all queues again and
-//! resends the messages without an acknowledgement. The broker recognises them by their GUIDs.
+//! Call [`Input::reconnect`] for each attempt to connect, and continue the loop. All calls work in the meantime.
+//! The session opens the queues again, and gives one up only if the broker refuses it with a category other than
+//! `E_NOT_READY`.
+//!
+//! A message without an acknowledgement is sent again if the broker will recognise its GUID: within the queue's
+//! deduplication time, and not in a broadcast queue. Otherwise its result is [`PutError::Unknown`].
 
+mod connection;
+mod consume;
+mod events;
+mod options;
 mod output;
+mod produce;
+mod queue;
 mod queues;
+mod reconcile;
+mod requests;
+mod routes;
 mod unacknowledged;
 
+pub use events::{Ack, ClientEvent, PutError, Refusal, Unconfirmed};
+pub use options::{PutOptions, Timeout};
 pub use output::Output;
+pub use queue::QueueState;
 
 use super::incoming::Incoming;
-use super::{Credentials, Error, Handle, Identity};
-use crate::schema::StatusCategory;
-use crate::{AckStatus, EncodingType, MessageGuid, PushMessage, limits};
-use alloc::string::String;
+use super::{Credentials, Error, Identity};
+use crate::{EncodingType, PushMessage, limits};
+use connection::Link;
 use core::ops::Range;
 use core::time::Duration;
 
@@ -64,9 +86,10 @@ pub struct Settings {
     pub guid_client_id: Option<[u8; 6]>,
     /// True to compress payloads of 1 KiB or more.
     pub compresses: bool,
-    /// The time to wait for the response to a request.
+    /// The time to wait for the response to a request; 0 means forever. See also [`Output::set_timeout`].
     pub timeout: Duration,
-    /// The maximum total size of messages that wait for their acknowledgement, in bytes.
+    /// The maximum total size of messages that wait for their acknowledgement, in bytes, with headers and
+    /// properties. An empty session accepts one message of any size.
     pub max_unacknowledged_bytes: usize,
 }
 
@@ -92,82 +115,6 @@ pub fn connect(settings: Settings, now: Duration) -> (Input, Output) {
     (Input { incoming: Incoming::new(limits::client()) }, Output::new(settings, now))
 }
 
-/// A message of the broker, or the result of a request.
-#[derive(Debug)]
-pub enum ClientEvent<'i> {
-    /// The broker accepted the client. Its queues are being opened.
-    Connected(Identity),
-    /// The broker refused the client. Close the connection.
-    Refused(Refusal),
-    /// A queue is open, for the first time or again. If that failed, its handle is invalid.
-    Opened(Handle, Result<(), Refusal>),
-    /// The subscriptions of a queue were replaced. If that failed, the old ones remain.
-    Configured(Handle, Result<(), Refusal>),
-    /// A queue is closed, and its handle is invalid.
-    Closed(Handle),
-    /// The result of sending a message.
-    Ack(Ack),
-    /// A message for a consumer.
-    Delivered(Unconfirmed, PushMessage<'i>),
-    /// The broker has confirmed the disconnect. Close the connection.
-    Disconnected,
-}
-
-/// The reason why a request failed.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Refusal {
-    /// The category; `E_TIMEOUT` if the broker did not answer.
-    pub category: StatusCategory,
-    /// The broker's explanation.
-    pub message: String,
-}
-
-/// The result of sending a message.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Ack {
-    /// The queue.
-    pub handle: Handle,
-    /// The number that [`Output::put`] returned.
-    pub number: u64,
-    /// The GUID under which consumers get the message.
-    pub guid: MessageGuid,
-    /// `SUCCESS` if the broker has stored the message, otherwise the reason of the failure. `None` if the
-    /// result will never be known.
-    pub status: Option<AckStatus>,
-}
-
-/// A message that waits for its confirmation.
-///
-/// Pass it to [`Output::confirm`] after processing the message. Otherwise the broker delivers it again when
-/// the queue or the connection is closed.
-#[derive(Debug)]
-#[must_use = "the broker delivers an unconfirmed message again"]
-pub struct Unconfirmed {
-    handle: Handle,
-    guid: MessageGuid,
-    subscription: u32,
-}
-
-impl Unconfirmed {
-    /// The queue.
-    #[must_use]
-    pub const fn handle(&self) -> Handle {
-        self.handle
-    }
-
-    /// The GUID of the message.
-    #[must_use]
-    pub const fn guid(&self) -> MessageGuid {
-        self.guid
-    }
-
-    /// Your id of the matching subscription.
-    #[must_use]
-    pub const fn subscription(&self) -> u32 {
-        self.subscription
-    }
-}
-
 /// The receive buffer of a connection.
 #[derive(Debug)]
 pub struct Input {
@@ -182,34 +129,50 @@ impl Input {
 
     /// Adds the first `len` bytes of the last [`space`](Self::space).
     pub fn received(&mut self, len: usize, now: Duration, output: &mut Output) {
-        self.incoming.received(len);
-        if len > 0 {
-            output.heard(now);
+        if !output.link.is_over() {
+            self.incoming.received(len);
         }
+        output.received(len, now);
     }
 
-    /// Returns the next event; `None` if more bytes are needed.
+    /// Returns the next event; `None` if more bytes are needed. Timers that are due run after the last
+    /// received event.
     ///
     /// # Errors
-    /// If the received bytes are invalid, or [`Error::Silent`]. See [`Error::is_fatal`].
+    /// If the received bytes are invalid, or the broker does not answer. See [`Error::is_fatal`].
     pub fn next(&mut self, output: &mut Output) -> Result<Option<ClientEvent<'_>>, Error> {
         loop {
             if let Some(event) = output.events.pop_front() {
                 return Ok(Some(event));
             }
-            output.check()?;
-            match self.incoming.next(|event, position| output.take(event, position))? {
-                None => return Ok(None),
-                Some(Found::Events) => {}
-                Some(Found::Delivered(unconfirmed, range)) => {
+            match output.link {
+                Link::Failed { error, ref mut is_reported } => {
+                    *is_reported = true;
+                    return Err(error);
+                }
+                Link::Refused | Link::Disconnected => return Ok(None),
+                _ => {}
+            }
+            match self.incoming.next(|event, position| output.take(event, position)) {
+                Ok(Some(Found::Events)) => {}
+                Ok(Some(Found::Delivered(unconfirmed, range))) => {
                     let message = PushMessage::decode(self.incoming.bytes(range))?;
                     return Ok(Some(ClientEvent::Delivered(unconfirmed, message)));
                 }
+                Ok(None) => {
+                    output.run_timers();
+                    if output.events.is_empty() && !output.link.is_over() {
+                        return Ok(None);
+                    }
+                }
+                Err(error) if error.is_fatal() => output.fail(error),
+                Err(_) if output.link.is_starting() => output.fail(Error::NoNegotiation),
+                Err(error) => return Err(error),
             }
         }
     }
 
-    /// Starts a new connection after the old one was lost.
+    /// Starts a new connection after the old one was lost. Discard any bytes that you have not written yet.
     pub fn reconnect(&mut self, now: Duration, output: &mut Output) {
         self.incoming = Incoming::new(limits::client());
         output.reconnect(now);

@@ -1,152 +1,241 @@
-//! Messages without an acknowledgement.
+//! The store of messages that wait for their result.
 
 use crate::session::{Guids, Handle};
-use crate::{AckMessage, CorrelationId, MessageGuid};
-use alloc::collections::BTreeMap;
+use crate::{CorrelationId, MessageGuid};
+use alloc::collections::VecDeque;
 use alloc::vec::Vec;
-use core::fmt;
+use codec_common::Secret;
+use codec_common::session::{IdMap, Pending};
 use core::time::Duration;
 
-/// Messages that are sent or wait to be sent, by number.
-#[derive(Debug)]
+/// A quarter of all correlation ids, so that a free one is easy to find.
+const MAX_MESSAGES: usize = 1 << 22;
+
+/// The number of messages without an acknowledgement whose refusal can still be reported.
+const MAX_UNTRACKED: usize = 1 << 16;
+
+/// The capacity of all buffers that are kept for later messages.
+const MAX_SPARE_BYTES: usize = 256 * 1024;
+
+/// Messages by their id on the wire: a GUID or a correlation id.
+#[derive(Debug, Default)]
 pub(super) struct Unacknowledged {
-    messages: BTreeMap<u64, Message>,
+    pub(super) messages: Pending<MessageGuid, Message>,
     bytes: usize,
-    last: u64,
+    next_number: u64,
+    last_correlation_id: u32,
     /// `None` to use correlation ids.
     guids: Option<Guids>,
+    /// The queues and numbers of recent messages that asked for no acknowledgement.
+    untracked: IdMap<MessageGuid, (Handle, u64)>,
+    untracked_order: VecDeque<MessageGuid>,
+    spare: Vec<Secret<Vec<u8>>>,
+    spare_bytes: usize,
 }
 
-/// A message as a complete event, which can be sent again.
+#[derive(Debug)]
 pub(super) struct Message {
     pub(super) handle: Handle,
-    /// The GUID or the correlation id.
-    pub(super) id: MessageGuid,
-    pub(super) event: Vec<u8>,
-    pub(super) was_sent: bool,
+    pub(super) number: u64,
+    /// A complete event, which can be sent again.
+    pub(super) event: Secret<Vec<u8>>,
+    pub(super) wants_ack: bool,
+    pub(super) has_new_properties: bool,
+    /// The number of the transmission that first contained the message.
+    pub(super) transmission: Option<u64>,
 }
 
-impl fmt::Debug for Message {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.debug_struct("Message").field("handle", &self.handle).field("id", &self.id).finish_non_exhaustive()
+impl Message {
+    pub(super) const fn was_sent(&self) -> bool {
+        self.transmission.is_some()
     }
 }
 
 impl Unacknowledged {
-    pub(super) const fn new(guids: Option<Guids>) -> Self {
-        // The first number is 0.
-        Self { messages: BTreeMap::new(), bytes: 0, last: u64::MAX, guids }
+    pub(super) fn new(guids: Option<Guids>) -> Self {
+        Self { guids, ..Self::default() }
     }
 
     pub(super) const fn has_guids(&self) -> bool {
         self.guids.is_some()
     }
 
-    /// Returns true if a message of `len` bytes fits. The first one always fits.
+    pub(super) const fn bytes(&self) -> usize {
+        self.bytes
+    }
+
+    /// Returns true if an event of `len` bytes fits. The first one always fits.
     pub(super) fn has_room(&self, len: usize, max_bytes: usize) -> bool {
-        let count = u64::try_from(self.messages.len()).unwrap_or(u64::MAX);
-        // More messages would have the same bits in their ids.
-        count < Guids::COUNTERS && (self.bytes == 0 || self.bytes.saturating_add(len) <= max_bytes)
+        self.messages.len() < MAX_MESSAGES && (self.bytes == 0 || self.bytes.saturating_add(len) <= max_bytes)
     }
 
-    /// Returns the number and the id of the next message.
-    pub(super) fn next(&self, now: Duration) -> (u64, MessageGuid) {
-        let number = self.last.wrapping_add(1);
-        let id = match &self.guids {
-            Some(guids) => guids.make(number, now),
-            // 0 means that there is no correlation id.
-            None => {
-                CorrelationId::new(counter(number).saturating_add(1)).unwrap_or(CorrelationId::MIN).into()
-            }
-        };
-        (number, id)
-    }
-
-    pub(super) fn insert(&mut self, number: u64, message: Message) {
-        self.last = number;
-        self.bytes = self.bytes.saturating_add(message.event.len());
-        self.messages.insert(number, message);
-    }
-
-    pub(super) fn remove(&mut self, number: u64) -> Option<Message> {
-        let message = self.messages.remove(&number)?;
-        self.bytes = self.bytes.saturating_sub(message.event.len());
-        Some(message)
-    }
-
-    /// Removes the message of an acknowledgement, if it was not acknowledged before.
-    pub(super) fn acknowledge(&mut self, ack: &AckMessage) -> Option<(u64, Message)> {
-        let (id, low) = match ack.correlation_id {
-            None => (ack.guid, ack.guid.counter()),
-            Some(id) => (id.into(), id.get().wrapping_sub(1)),
-        };
-        // The id contains only the low bits of the number, which are unique among the stored messages.
-        let (first, _) = self.messages.first_key_value()?;
-        let distance = u64::from(low.wrapping_sub(counter(*first))) % Guids::COUNTERS;
-        let number = first.wrapping_add(distance);
-        if self.messages.get(&number)?.id != id {
-            return None;
+    /// Returns the id of the next message.
+    pub(super) fn next_id(&mut self, now: Duration) -> MessageGuid {
+        if let Some(guids) = &self.guids {
+            return guids.make(self.next_number, now);
         }
-        self.remove(number).map(|message| (number, message))
+        loop {
+            let id =
+                CorrelationId::new(self.last_correlation_id.wrapping_add(1)).unwrap_or(CorrelationId::MIN);
+            if self.messages.get(id.into()).is_none() {
+                self.untracked.remove(&MessageGuid::from(id));
+                return id.into();
+            }
+            self.last_correlation_id = id.get();
+        }
     }
 
-    /// Returns the messages of a queue in order.
-    pub(super) fn of(&mut self, handle: Handle) -> impl Iterator<Item = (u64, &mut Message)> {
-        let messages = self.messages.iter_mut().map(|(number, message)| (*number, message));
-        messages.filter(move |(_, message)| message.handle == handle)
+    /// Uses up the id from [`next_id`](Self::next_id), and returns the number of its message.
+    pub(super) fn take_number(&mut self) -> u64 {
+        let id = CorrelationId::new(self.last_correlation_id.wrapping_add(1));
+        self.last_correlation_id = id.unwrap_or(CorrelationId::MIN).get();
+        let number = self.next_number;
+        self.next_number = number.wrapping_add(1);
+        number
     }
 
-    /// Returns the numbers of the messages that were sent.
-    pub(super) fn sent(&self) -> Vec<u64> {
-        self.messages.iter().filter(|(_, message)| message.was_sent).map(|(number, _)| *number).collect()
+    /// Stores a message. It never expires if the timeout is 0.
+    pub(super) fn insert(&mut self, id: MessageGuid, mut message: Message, timeout: Duration) {
+        let len = message.event.0.len();
+        // A small message must not occupy the buffer of a large one, which the limit would not count.
+        message.event.0.shrink_to(len.saturating_mul(4));
+        self.bytes = self.bytes.saturating_add(len);
+        self.messages.insert(id, message, timeout);
+    }
+
+    pub(super) fn remove(&mut self, id: MessageGuid) -> Option<Message> {
+        self.messages.remove(id).inspect(|message| self.subtract(message))
+    }
+
+    pub(super) fn expire(&mut self, now: Duration) -> Option<(MessageGuid, Message)> {
+        self.messages.expire(now).inspect(|(_, message)| self.subtract(message))
+    }
+
+    const fn subtract(&mut self, message: &Message) {
+        self.bytes = self.bytes.saturating_sub(message.event.0.len());
+    }
+
+    /// Keeps only the identity of a message, because the broker reports a refusal without being asked.
+    pub(super) fn untrack(&mut self, id: MessageGuid, message: Message) {
+        if self.untracked_order.len() == MAX_UNTRACKED
+            && let Some(oldest) = self.untracked_order.pop_front()
+        {
+            self.untracked.remove(&oldest);
+        }
+        self.untracked_order.push_back(id);
+        self.untracked.insert(id, (message.handle, message.number));
+        self.recycle(message.event.0);
+    }
+
+    pub(super) fn remove_untracked(&mut self, id: MessageGuid) -> Option<(Handle, u64)> {
+        self.untracked.remove(&id)
+    }
+
+    /// Returns an empty buffer for an event.
+    pub(super) fn buffer(&mut self) -> Vec<u8> {
+        let Secret(buffer) = self.spare.pop().unwrap_or_default();
+        self.spare_bytes = self.spare_bytes.saturating_sub(buffer.capacity());
+        buffer
+    }
+
+    pub(super) fn recycle(&mut self, mut buffer: Vec<u8>) {
+        let bytes = self.spare_bytes.saturating_add(buffer.capacity());
+        if bytes <= MAX_SPARE_BYTES {
+            buffer.clear();
+            self.spare.push(Secret(buffer));
+            self.spare_bytes = bytes;
+        }
     }
 }
 
-/// Returns the bits of a number that an id contains.
-fn counter(number: u64) -> u32 {
-    u32::try_from(number % Guids::COUNTERS).unwrap_or_default()
+/// The stored messages of one queue, in order.
+#[derive(Debug, Default)]
+pub(super) struct Backlog {
+    /// Ids and numbers. Those of removed messages remain until they are the majority.
+    entries: Vec<(MessageGuid, u64)>,
+    len: usize,
+}
+
+impl Backlog {
+    pub(super) const fn is_empty(&self) -> bool {
+        self.len == 0
+    }
+
+    pub(super) fn push(&mut self, id: MessageGuid, number: u64, store: &Unacknowledged) {
+        if self.entries.len() / 4 > self.len {
+            self.clean(store);
+        }
+        self.entries.push((id, number));
+        self.len = self.len.saturating_add(1);
+    }
+
+    /// Records that one of the messages has left the store.
+    pub(super) fn removed(&mut self) {
+        debug_assert!(self.len > 0);
+        self.len = self.len.saturating_sub(1);
+        if self.len == 0 {
+            self.entries.clear();
+            self.entries.shrink_to(1024);
+        }
+    }
+
+    pub(super) fn ids(&mut self, store: &Unacknowledged) -> Vec<MessageGuid> {
+        self.clean(store);
+        self.entries.iter().map(|(id, _)| *id).collect()
+    }
+
+    fn clean(&mut self, store: &Unacknowledged) {
+        // A correlation id may belong to a later message by now.
+        self.entries
+            .retain(|(id, number)| store.messages.get(*id).is_some_and(|found| found.number == *number));
+        debug_assert_eq!(self.entries.len(), self.len);
+    }
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::AckStatus;
 
-    fn filled(guids: Option<Guids>, numbers: core::ops::Range<u64>) -> (Unacknowledged, Vec<AckMessage>) {
-        let uses_guids = guids.is_some();
-        let mut messages = Unacknowledged::new(guids);
-        messages.last = numbers.start.wrapping_sub(1);
-        let acks = numbers.map(|expected| {
-            let (number, id) = messages.next(Duration::from_nanos(7));
-            assert_eq!(number, expected);
-            let message = Message { handle: Handle::default(), id, event: [0; 9].into(), was_sent: true };
-            messages.insert(number, message);
-            if uses_guids {
-                return AckMessage::new(AckStatus::SUCCESS, None, id, 0);
-            }
-            let [_, a, b, c, ..] = id.0;
-            let id = CorrelationId::new(u32::from_be_bytes([0, a, b, c]));
-            assert!(id.is_some());
-            AckMessage::new(AckStatus::SUCCESS, id, MessageGuid([9; 16]), 0)
-        });
-        let acks = acks.collect();
-        (messages, acks)
+    fn message(number: u64) -> Message {
+        let (handle, event) = (Handle::default(), Secret([0; 9].into()));
+        Message { handle, number, event, wants_ack: true, has_new_properties: false, transmission: None }
+    }
+
+    fn add(store: &mut Unacknowledged) -> (MessageGuid, u64) {
+        let (id, number) = (store.next_id(Duration::ZERO), store.take_number());
+        store.insert(id, message(number), Duration::ZERO);
+        (id, number)
     }
 
     #[test]
-    fn finds_messages_in_any_order_and_only_once() {
-        let guids = || Guids { client_id: [1; 6], began: Duration::ZERO };
-        // The counters start again in the second range.
-        for start in [0, Guids::COUNTERS - 2, 3 * Guids::COUNTERS - 1] {
-            for guids in [None, Some(guids())] {
-                let (mut messages, acks) = filled(guids, start..start + 5);
-                for index in [2, 0, 4, 1, 3] {
-                    let (number, _) = messages.acknowledge(&acks[index]).unwrap();
-                    assert_eq!(number, start + index as u64);
-                    assert!(messages.acknowledge(&acks[index]).is_none());
-                }
-                assert_eq!(messages.bytes, 0);
+    fn an_old_message_hides_no_later_one_when_the_ids_start_again() {
+        for guids in [None, Some(Guids { client_id: [1; 6], began: Duration::ZERO })] {
+            let mut store = Unacknowledged::new(guids);
+            let mut all = Vec::from([add(&mut store)]);
+            (store.next_number, store.last_correlation_id) = (Guids::COUNTERS - 2, 0xFF_FFFD);
+            all.extend((0..5).map(|_| add(&mut store)));
+            for (id, number) in all.into_iter().rev() {
+                assert_eq!(store.remove(id).unwrap().number, number);
+                assert!(store.remove(id).is_none());
+            }
+            assert_eq!(store.bytes(), 0);
+        }
+    }
+
+    #[test]
+    fn leftovers_of_finished_messages_are_limited() {
+        let (mut store, mut backlog) = (Unacknowledged::new(None), Backlog::default());
+        for _ in 0..MAX_UNTRACKED + 9 {
+            let (id, number) = add(&mut store);
+            backlog.push(id, number, &store);
+            if number > 0 {
+                let message = store.remove(id).unwrap();
+                store.untrack(id, message);
+                backlog.removed();
             }
         }
+        assert!(backlog.entries.len() < 20);
+        assert_eq!((store.untracked.len(), store.spare.len()), (MAX_UNTRACKED, MAX_SPARE_BYTES / 9));
+        assert_eq!(store.buffer().capacity(), 9);
     }
 }

@@ -1,4 +1,4 @@
-//! The client's side of a session, tested with recorded brokers and with brokers that do not answer.
+//! The client's side of a session, tested with recorded brokers and with a scripted one.
 #![cfg(feature = "alloc")]
 #![allow(
     clippy::arithmetic_side_effects,
@@ -7,6 +7,10 @@
     clippy::unwrap_used,
     reason = "tests"
 )]
+
+mod laws;
+#[path = "../simulation/client/mod.rs"]
+mod simulation;
 
 use bmq_codec::build::authentication_event;
 use bmq_codec::compression::Inflater;

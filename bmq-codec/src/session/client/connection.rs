@@ -1,0 +1,271 @@
+//! The life of a connection: authentication, negotiation, disconnecting and reconnecting.
+
+use super::consume::Delivering;
+use super::output::{Output, Timer};
+use super::queue::Goal;
+use super::routes::Routes;
+use super::{ClientEvent, Refusal};
+use crate::build::{authentication_event, control_event, negotiation_event};
+use crate::schema::{
+    AuthenticationMessage, AuthenticationRequest, BrokerResponse, ClientLanguage, ClientType, ControlMessage,
+    Disconnect, GuidInfo, NegotiationMessage, Status, StatusCategory,
+};
+use crate::session::outgoing::Outgoing;
+use crate::session::{Credentials, Error, Identity};
+use crate::{EncodingType, Features, SchemaEvent};
+use alloc::format;
+use alloc::string::{String, ToString};
+use alloc::vec::Vec;
+use codec_common::Secret;
+use codec_common::session::{Heartbeat, Pending};
+use core::time::Duration;
+
+/// The shortest time between renewals, whatever lifetime the broker announces.
+const MIN_RENEWAL: Duration = Duration::from_millis(10);
+
+/// The state of the connection.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Link {
+    Authenticating,
+    Negotiating,
+    Open,
+    /// `disconnect` waits for acknowledgements, which the broker would drop.
+    Draining,
+    /// The request with this id was sent. The broker ignores whatever follows it.
+    Disconnecting(i32),
+    Disconnected,
+    Refused,
+    /// The connection is unusable. Calls are kept for the next one.
+    Failed {
+        error: Error,
+        is_reported: bool,
+    },
+}
+
+impl Link {
+    /// Returns true if requests and messages can be sent.
+    pub(super) const fn is_up(&self) -> bool {
+        matches!(self, Self::Open | Self::Draining)
+    }
+
+    pub(super) const fn is_starting(&self) -> bool {
+        matches!(self, Self::Authenticating | Self::Negotiating)
+    }
+
+    const fn is_leaving(&self) -> bool {
+        matches!(self, Self::Draining | Self::Disconnecting(_))
+    }
+
+    /// Returns true if nothing more happens on this connection.
+    pub(super) const fn is_over(&self) -> bool {
+        matches!(self, Self::Disconnected | Self::Refused | Self::Failed { .. })
+    }
+
+    pub(super) const fn check_call(&self) -> Result<(), Error> {
+        match self {
+            Self::Authenticating | Self::Negotiating | Self::Open | Self::Failed { .. } => Ok(()),
+            Self::Refused => Err(Error::Usage("the broker has refused the client")),
+            _ => Err(Error::Usage("the session is disconnected")),
+        }
+    }
+}
+
+/// Properties of the broker, from the negotiation.
+#[derive(Clone, Copy, Debug, Default)]
+pub(super) struct Broker {
+    pub(super) configures_streams: bool,
+    pub(super) reads_new_properties: bool,
+}
+
+impl Output {
+    /// Replaces the credentials for the next renewal or [`reconnect`](super::Input::reconnect).
+    pub fn set_credentials(&mut self, credentials: Credentials) {
+        self.settings.credentials = Some(credentials);
+    }
+
+    /// Returns the time at which the session authenticates again: after 80 % of the credentials' lifetime.
+    #[must_use]
+    pub const fn renews_at(&self) -> Option<Duration> {
+        self.renews_at
+    }
+
+    /// Ends the session. Continue the loop until [`ClientEvent::Disconnected`], which follows the results of all
+    /// earlier calls. Later calls fail.
+    ///
+    /// With a connection, the session first waits for all acknowledgements, up to the timeout. Without one, it
+    /// ends at once: call this to get the remaining results if you do not reconnect.
+    pub fn disconnect(&mut self) {
+        if self.link == Link::Open {
+            self.link = Link::Draining;
+            self.timers.insert(Timer::Disconnect, (), self.timeouts.disconnect);
+            self.leave_if_drained();
+        } else if !self.link.is_leaving() && self.link != Link::Disconnected {
+            self.finish();
+        }
+    }
+
+    pub(super) fn leave_if_drained(&mut self) {
+        if matches!(self.link, Link::Draining) && self.unacknowledged.messages.is_empty() {
+            self.leave();
+        }
+    }
+
+    /// Takes the next step of disconnecting.
+    pub(super) fn leave(&mut self) {
+        if self.link != Link::Draining {
+            return self.finish();
+        }
+        let id = self.next_request_id();
+        let request = ControlMessage::new(id, Disconnect {});
+        let result = control_event(self.outgoing.events(), self.settings.encoding, &request);
+        debug_assert!(result.is_ok(), "the negotiation was written in this encoding");
+        self.link = Link::Disconnecting(id);
+        self.renews_at = None;
+        self.timers.insert(Timer::Disconnect, (), self.timeouts.disconnect);
+    }
+
+    /// Gives each open call its result. Queues that were open remain for a reconnect.
+    fn finish(&mut self) {
+        self.link = Link::Disconnected;
+        let refusal = Refusal::cancelled("the session was disconnected");
+        for handle in self.queues.handles() {
+            if self.queues.get(handle).is_some_and(|queue| queue.was_open && queue.goal == Goal::Open) {
+                self.fail_change(handle, &refusal);
+                self.fail_messages(handle, |_| true);
+            } else {
+                self.remove(handle, &refusal);
+            }
+        }
+        self.events.push_back(ClientEvent::Disconnected);
+    }
+
+    /// Ends the connection with a fatal error.
+    pub(super) fn fail(&mut self, error: Error) {
+        self.end(Link::Failed { error, is_reported: false });
+    }
+
+    fn refuse(&mut self, status: &Status<'_>) {
+        self.events.push_back(ClientEvent::Refused(Refusal::decode(status)));
+        self.end(Link::Refused);
+    }
+
+    fn end(&mut self, link: Link) {
+        self.renews_at = None;
+        if self.link.is_leaving() {
+            self.finish();
+        } else if !self.link.is_over() {
+            self.link = link;
+        }
+    }
+
+    /// Starts a new connection with the same queues and messages.
+    pub(super) fn reconnect(&mut self, now: Duration) {
+        self.queues.handles().into_iter().for_each(|handle| self.recall_messages(handle));
+        // The outage may have been long, so the last messages count as sent before it.
+        self.unacknowledged.messages.start(self.now);
+        self.now = now;
+        self.end(Link::Disconnected);
+        let refusal = Refusal::new(StatusCategory::E_NOT_CONNECTED, "the connection was lost");
+        self.queues.handles().into_iter().for_each(|handle| self.detach(handle, &refusal));
+        self.outgoing = Outgoing::default();
+        self.broker = Broker::default();
+        self.requests.clear();
+        self.timers = Pending::default();
+        self.routes = Routes::default();
+        self.delivering = Delivering::default();
+        self.introduce();
+    }
+
+    /// Sends the first message of a connection.
+    pub(super) fn introduce(&mut self) {
+        self.heartbeat = Heartbeat::new(self.timeouts.connect, 0, self.now);
+        self.link = Link::Authenticating;
+        if self.settings.credentials.is_some() { self.authenticate() } else { self.negotiate() }
+    }
+
+    pub(super) fn authenticate(&mut self) {
+        let Some(credentials) = &self.settings.credentials else { return };
+        let message = AuthenticationMessage::AuthenticationRequest(AuthenticationRequest {
+            mechanism: credentials.mechanism.as_str().into(),
+            data: Some(Secret(&credentials.data)),
+        });
+        if authentication_event(self.outgoing.events(), self.settings.encoding, &message).is_err() {
+            self.fail(Error::Ended("the credentials are too long, or the encoding is unknown"));
+        }
+    }
+
+    fn negotiate(&mut self) {
+        self.link = Link::Negotiating;
+        let encoding = self.settings.encoding;
+        let features = match encoding {
+            EncodingType::JSON => "PROTOCOL_ENCODING:JSON;MPS:MESSAGE_PROPERTIES_EX",
+            _ => "PROTOCOL_ENCODING:BER,JSON;MPS:MESSAGE_PROPERTIES_EX",
+        };
+        let bytes = self.settings.guid_client_id.iter().flatten();
+        let client_id: String = bytes.map(|byte| format!("{byte:02X}")).collect();
+        let mut identity = self.settings.identity.encode(ClientType::E_TCPCLIENT, features);
+        // The broker refuses old versions of the libraries that it knows. This is not one of them.
+        identity.sdk_language = ClientLanguage::E_UNKNOWN;
+        identity.guid_info = GuidInfo { client_id: client_id.as_str().into(), nano_seconds_from_epoch: 0 };
+        let message = NegotiationMessage::ClientIdentity(identity);
+        if negotiation_event(self.outgoing.events(), encoding, &message).is_err() {
+            self.fail(Error::Ended("the identity is too long, or the encoding is unknown"));
+        }
+    }
+
+    pub(super) fn authentication(&mut self, message: &SchemaEvent<'_>) -> Result<(), Error> {
+        match message.authentication(&mut Vec::new())? {
+            AuthenticationMessage::AuthenticationResponse(response) if response.status.is_success() => {
+                // The Java SDK authenticates again after the same part of the time.
+                let wait = response.lifetime_ms.map(|ms| Duration::from_millis(ms.saturating_sub(ms / 5)));
+                let wait = wait.filter(|_| !matches!(self.link, Link::Disconnecting(_)));
+                self.renews_at = wait.map(|wait| self.now.saturating_add(wait.max(MIN_RENEWAL)));
+                if self.link == Link::Authenticating {
+                    self.negotiate();
+                }
+            }
+            AuthenticationMessage::AuthenticationResponse(response) => self.refuse(&response.status),
+            _ if self.link.is_starting() => return Err(Error::NoNegotiation),
+            _ => {}
+        }
+        Ok(())
+    }
+
+    pub(super) fn control(&mut self, message: &SchemaEvent<'_>) -> Result<(), Error> {
+        let mut space = Vec::new();
+        if self.link.is_starting() {
+            let NegotiationMessage::BrokerResponse(response) = message.negotiation(&mut space)? else {
+                return Err(Error::NoNegotiation);
+            };
+            if response.result.is_success() {
+                self.connected(&response)
+            } else {
+                self.refuse(&response.result)
+            }
+            return Ok(());
+        }
+        let message = message.control(&mut space)?;
+        match message.r_id {
+            Some(id) if self.link == Link::Disconnecting(id) => self.finish(),
+            Some(id) => self.response(id, &message.choice),
+            None => {}
+        }
+        Ok(())
+    }
+
+    fn connected(&mut self, response: &BrokerResponse<'_>) {
+        let most = u32::try_from(response.max_missed_heartbeats).unwrap_or(0);
+        // A broker turns heartbeats off with a maximum of 0, and still announces an interval.
+        let millis = if most == 0 { 0 } else { u64::try_from(response.heartbeat_interval_ms).unwrap_or(0) };
+        self.heartbeat = Heartbeat::new(Duration::from_millis(millis), most, self.now);
+        let features = response.broker_identity.features.to_string();
+        let features = Features::new(&features);
+        self.broker = Broker {
+            configures_streams: features.has(Features::SUBSCRIPTIONS, Features::CONFIGURE_STREAM),
+            reads_new_properties: features.has(Features::MPS, Features::MESSAGE_PROPERTIES_EX),
+        };
+        self.link = Link::Open;
+        self.events.push_back(ClientEvent::Connected(Identity::decode(&response.broker_identity)));
+        self.queues.handles().into_iter().for_each(|handle| self.advance(handle));
+    }
+}

@@ -1,0 +1,198 @@
+//! Sending messages, and reporting their results.
+
+use super::output::{CONGESTED, Output};
+use super::queue::{Goal, Stage};
+use super::unacknowledged::Message;
+use super::{Ack, ClientEvent, PutError, PutOptions};
+use crate::schema::QueueFlags;
+use crate::session::{Error, Handle};
+use crate::{AckMessage, AckStatus, MessageGuid, NewProperty, NewPut, PutBuilder, PutFlags, SchemaId};
+use alloc::vec::Vec;
+use codec_common::Secret;
+use core::time::Duration;
+
+impl Output {
+    /// Sends a message and returns its number. Exactly one [`Ack`] with this number follows.
+    ///
+    /// You can send messages as soon as you have a handle. The session stores them until the queue is open
+    /// and the broker has acknowledged them. It gives up on a message that was first sent longer ago than the
+    /// queue's deduplication time, or than [`Settings::timeout`](super::Settings::timeout) if there is none.
+    ///
+    /// # Errors
+    /// [`Error::Usage`] if the queue is not open for writing or the session has ended, [`Error::Full`] if too
+    /// many messages wait, [`Error::Encode`] if the message is invalid, for example empty.
+    pub fn put(
+        &mut self,
+        handle: Handle,
+        properties: &[NewProperty<'_>],
+        payload: &[u8],
+    ) -> Result<u64, Error> {
+        self.put_with(handle, properties, payload, PutOptions::default())
+    }
+
+    /// Sends a message with its own options.
+    ///
+    /// # Errors
+    /// Those of [`put`](Self::put).
+    pub fn put_with(
+        &mut self,
+        handle: Handle,
+        properties: &[NewProperty<'_>],
+        payload: &[u8],
+        options: PutOptions,
+    ) -> Result<u64, Error> {
+        self.link.check_call()?;
+        let queue = self.queues.wanted(handle).ok().filter(|queue| queue.flags.contains(QueueFlags::WRITE));
+        let queue = queue.ok_or(Error::Usage("the queue is not open for writing"))?;
+        let (store, max_bytes) = (&mut self.unacknowledged, self.settings.max_unacknowledged_bytes);
+        // Messages without an acknowledgement occupy only the send buffer.
+        if self.outgoing.len() > max_bytes.saturating_add(CONGESTED) {
+            return Err(Error::Full);
+        }
+        let (id, wants_ack) = (store.next_id(self.now), !options.is_without_ack);
+        let has_new_properties = self.broker.reads_new_properties && !properties.is_empty();
+        let put = NewPut {
+            queue_id: handle.queue_id,
+            guid: id,
+            flags: if wants_ack { PutFlags::ACK_REQUESTED } else { PutFlags::default() },
+            schema_id: if has_new_properties { SchemaId::NO_SCHEMA } else { SchemaId(0) },
+            properties,
+            payload,
+            ..NewPut::default()
+        };
+        let mut event = PutBuilder::new(store.buffer());
+        if options.compresses.unwrap_or(self.settings.compresses) {
+            event.push_compressed(&put, self.deflater.get_or_insert_default())?;
+        } else {
+            event.push(&put)?;
+        }
+        let event = Secret(event.into_buffer());
+        if !store.has_room(event.0.len(), max_bytes) {
+            store.recycle(event.0);
+            return Err(Error::Full);
+        }
+        let number = store.take_number();
+        queue.backlog.push(id, number, store);
+        let message = Message { handle, number, event, wants_ack, has_new_properties, transmission: None };
+        if queue.remote.stage == Stage::Ready && self.link.is_up() {
+            let deduplication = queue.deduplication;
+            self.send_first_time(id, message, deduplication);
+        } else {
+            store.insert(id, message, Duration::ZERO);
+        }
+        Ok(number)
+    }
+
+    /// Returns the GUID of a stored message, or the reason why it may not be stored.
+    ///
+    /// Call this when you handle the event. After the next turn of the loop, a message that was never sent
+    /// counts as [`PutError::Unknown`].
+    ///
+    /// # Errors
+    /// If the status is not `SUCCESS`.
+    pub fn outcome(&self, ack: &Ack) -> Result<MessageGuid, PutError> {
+        match ack.status {
+            Some(AckStatus::SUCCESS) => Ok(ack.guid),
+            Some(status) => Err(PutError::Refused(status)),
+            None if self.never_sent.contains(&ack.number) => Err(PutError::NeverSent),
+            None => Err(PutError::Unknown),
+        }
+    }
+
+    fn send_first_time(&mut self, id: MessageGuid, mut message: Message, deduplication: Duration) {
+        self.outgoing.put(&message.event.0);
+        message.transmission = Some(self.transmission);
+        if message.wants_ack {
+            let timeout = if deduplication.is_zero() { self.settings.timeout } else { deduplication };
+            self.unacknowledged.insert(id, message, timeout);
+        } else if let Some(queue) = self.queues.get_mut(message.handle) {
+            queue.backlog.removed();
+            self.unacknowledged.untrack(id, message);
+        }
+    }
+
+    /// Sends the messages that waited for a queue to open.
+    pub(super) fn send_backlog(&mut self, handle: Handle) {
+        let queue = self.queues.get(handle).filter(|queue| self.link.is_up() && !queue.backlog.is_empty());
+        let Some(deduplication) = queue.map(|queue| queue.deduplication) else { return };
+        // The timers run after the received events, which is too late to prevent a repetition.
+        self.expire_messages();
+        if !self.broker.reads_new_properties {
+            self.fail_messages(handle, |message| message.has_new_properties);
+        }
+        for id in self.backlog(handle) {
+            if let Some(message) = self.unacknowledged.messages.get(id).filter(|message| message.was_sent()) {
+                self.outgoing.put(&message.event.0);
+            } else if let Some(message) = self.unacknowledged.remove(id) {
+                self.send_first_time(id, message, deduplication);
+            }
+        }
+    }
+
+    /// Marks the messages of a queue as unsent if they were only in a send buffer that is discarded.
+    pub(super) fn recall_messages(&mut self, handle: Handle) {
+        for id in self.backlog(handle) {
+            let store = &mut self.unacknowledged;
+            if store.messages.get(id).is_some_and(|message| message.transmission == Some(self.transmission))
+                && let Some(message) = store.remove(id)
+            {
+                store.insert(id, Message { transmission: None, ..message }, Duration::ZERO);
+            }
+        }
+    }
+
+    fn backlog(&mut self, handle: Handle) -> Vec<MessageGuid> {
+        self.queues.get_mut(handle).map_or_else(Vec::new, |queue| queue.backlog.ids(&self.unacknowledged))
+    }
+
+    pub(super) fn acknowledged(&mut self, ack: &AckMessage) {
+        let id = ack.correlation_id.map_or(ack.guid, Into::into);
+        let (guid, status) = (ack.guid, Some(ack.status));
+        // A late or repeated acknowledgement finds no message.
+        if let Some(message) = self.unacknowledged.remove(id) {
+            if let Some(closing) = self.report(message, guid, status) {
+                self.advance(closing);
+            }
+        } else if ack.status != AckStatus::SUCCESS
+            && let Some((handle, number)) = self.unacknowledged.remove_untracked(id)
+        {
+            self.events.push_back(ClientEvent::Ack(Ack { handle, number, guid, status }));
+        }
+    }
+
+    pub(super) fn expire_messages(&mut self) {
+        while let Some((id, message)) = self.unacknowledged.expire(self.now) {
+            if let Some(closing) = self.give_up(id, message) {
+                self.advance(closing);
+            }
+        }
+    }
+
+    /// Gives up on the selected messages of a queue.
+    pub(super) fn fail_messages(&mut self, handle: Handle, selects: fn(&Message) -> bool) {
+        for id in self.backlog(handle) {
+            if self.unacknowledged.messages.get(id).is_some_and(selects)
+                && let Some(message) = self.unacknowledged.remove(id)
+            {
+                self.give_up(id, message);
+            }
+        }
+    }
+
+    fn give_up(&mut self, id: MessageGuid, message: Message) -> Option<Handle> {
+        if !message.was_sent() {
+            self.never_sent.insert(message.number);
+        }
+        self.report(message, if self.unacknowledged.has_guids() { id } else { MessageGuid::UNSET }, None)
+    }
+
+    /// Reports the result of a message. Returns its queue if that waited for it in order to close.
+    fn report(&mut self, message: Message, guid: MessageGuid, status: Option<AckStatus>) -> Option<Handle> {
+        let Message { handle, number, event, .. } = message;
+        self.unacknowledged.recycle(event.0);
+        self.events.push_back(ClientEvent::Ack(Ack { handle, number, guid, status }));
+        let queue = self.queues.get_mut(handle)?;
+        queue.backlog.removed();
+        (queue.goal == Goal::Close && queue.backlog.is_empty()).then_some(handle)
+    }
+}

@@ -1,0 +1,157 @@
+//! One queue: what the application wants, what the broker has confirmed, and the step between the two.
+
+use super::unacknowledged::Backlog;
+use crate::schema::QueueFlags;
+use crate::session::Subscription;
+use alloc::string::String;
+use alloc::vec::Vec;
+use core::time::Duration;
+
+/// The state of a queue, from [`Output::queue_state`](super::Output::queue_state).
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub enum QueueState {
+    /// The queue waits for a connection or for the broker. New messages are stored, unless the session has ended.
+    Opening,
+    /// The queue is open.
+    Open,
+    /// The queue is open, and a call of `configure` waits for its result.
+    Configuring,
+    /// A call of `close` waits for its result.
+    Closing,
+}
+
+#[derive(Debug, Default)]
+pub(super) struct Queue {
+    pub(super) uri: String,
+    pub(super) flags: QueueFlags,
+    pub(super) goal: Goal,
+    /// The subscriptions of `open`, or of the last successful `configure`.
+    pub(super) subscriptions: Vec<Subscription>,
+    /// The subscriptions of a `configure` that waits for its result.
+    pub(super) change: Option<Vec<Subscription>>,
+    /// True after `open` has succeeded. From then on, only a refusal takes the queue from the application.
+    pub(super) was_open: bool,
+    pub(super) backlog: Backlog,
+    pub(super) is_broadcast: bool,
+    /// The time for which the broker recognises a repeated message.
+    pub(super) deduplication: Duration,
+    pub(super) remote: Remote,
+}
+
+/// The wish of the application.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub(super) enum Goal {
+    #[default]
+    Open,
+    Close,
+    /// The application has all its results. The queue remains only until the broker has closed it too.
+    Forget,
+}
+
+/// The broker's side of a queue. It ends with the connection.
+#[derive(Debug, Default)]
+pub(super) struct Remote {
+    pub(super) stage: Stage,
+    pub(super) stream: Stream,
+    /// The request whose answer counts, with its id.
+    pub(super) request: Option<(i32, Request)>,
+    /// True while the queue waits to ask a broker again that was not ready.
+    pub(super) is_paused: bool,
+}
+
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub(super) enum Stage {
+    #[default]
+    Closed,
+    /// The broker has accepted `openQueue`.
+    Accepted,
+    /// The application was told that the queue is open, and messages are sent.
+    Ready,
+    /// `closeQueue` was sent. The broker discards whatever follows it.
+    Released,
+}
+
+/// The subscriptions that the broker has.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub(super) enum Stream {
+    #[default]
+    None,
+    /// Those of [`Queue::subscriptions`].
+    Agreed,
+    /// Perhaps others, because a request was given up.
+    Stale,
+    /// The broker did not confirm that it stopped delivering.
+    Unstopped,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Request {
+    Open,
+    /// Sends [`Queue::subscriptions`].
+    Subscribe,
+    /// Sends [`Queue::change`].
+    Change,
+    /// A configuration that nobody wants any more. Its answer only says that the broker is responsive again.
+    Obsolete,
+    /// Removes all subscriptions before the queue is closed.
+    Stop,
+    Close,
+}
+
+pub(super) enum Step {
+    Send(Request),
+    /// Report the queue as open, and send its messages.
+    Announce,
+    Remove,
+}
+
+impl Queue {
+    /// Returns the step that brings the broker closer to the goal; `None` to wait.
+    pub(super) fn next_step(&self) -> Option<Step> {
+        let Remote { stage, stream, request, is_paused } = self.remote;
+        let stays = self.goal == Goal::Open;
+        let may_send = match request {
+            None => !(stays && is_paused),
+            // The broker applies configurations in order, so a new call need not wait for an obsolete one.
+            Some((_, Request::Obsolete)) => !stays || self.change.is_some(),
+            Some(_) => false,
+        };
+        let lacks_subscriptions = self.flags.contains(QueueFlags::READ) && stream != Stream::Agreed;
+        Some(match (self.goal, stage) {
+            _ if !may_send => return None,
+            (Goal::Open, Stage::Closed) => Step::Send(Request::Open),
+            (Goal::Open, _) if self.change.is_some() => Step::Send(Request::Change),
+            (Goal::Open, _) if lacks_subscriptions => Step::Send(Request::Subscribe),
+            (Goal::Open | Goal::Close, Stage::Accepted) => Step::Announce,
+            (Goal::Open, _) => return None,
+            (_, Stage::Closed | Stage::Released) => Step::Remove,
+            _ if matches!(stream, Stream::Agreed | Stream::Stale) => Step::Send(Request::Stop),
+            // The broker drops the acknowledgements of a closed queue.
+            _ if !self.backlog.is_empty() => return None,
+            _ => Step::Send(Request::Close),
+        })
+    }
+
+    /// Marks a pending configuration as no longer wanted.
+    pub(super) const fn give_up_configuration(&mut self) {
+        if let Some((_, request @ (Request::Subscribe | Request::Change))) = &mut self.remote.request {
+            *request = Request::Obsolete;
+            self.remote.stream = Stream::Stale;
+        }
+    }
+
+    /// Returns true if the broker was asked to change the subscriptions of the open queue.
+    pub(super) const fn is_changing(&self) -> bool {
+        matches!(self.remote, Remote { stage: Stage::Ready, request: Some((_, Request::Change)), .. })
+    }
+
+    /// Returns the URI without the application.
+    pub(super) fn name(&self) -> &str {
+        self.uri.split_once('?').map_or(&self.uri, |(name, _)| name)
+    }
+
+    pub(super) fn app(&self) -> Option<&str> {
+        self.uri.split_once("?id=").map(|(_, app)| app)
+    }
+}

@@ -1,0 +1,287 @@
+//! Opening, configuring and closing queues.
+//!
+//! Calls and timeouts change the goal of a queue, and answers change what is known of the broker. After each
+//! change, [`Output::advance`] sends whatever closes the difference.
+
+use super::output::{Output, Timer};
+use super::queue::{Goal, Queue, QueueState, Remote, Request, Stage, Step, Stream};
+use super::{ClientEvent, Refusal};
+use crate::QueueUri;
+use crate::expression::Expression;
+use crate::schema::{ControlChoice, OpenQueueResponse, QueueFlags, RoutingFlags, StatusCategory};
+use crate::session::{Error, Handle, Subscription};
+use core::mem;
+use core::time::Duration;
+
+/// The wait before a broker that was not ready is asked again.
+const RETRY: Duration = Duration::from_secs(1);
+
+/// The number of queues that may wait for a late answer after the application has lost them.
+const MAX_FORGOTTEN: usize = 16_384;
+
+impl Output {
+    /// Opens a queue, and returns its handle. [`ClientEvent::Opened`] follows.
+    ///
+    /// `flags` are `READ`, `WRITE` or both. A consumer needs subscriptions: pass `&[Subscription::default()]`
+    /// to get all messages.
+    ///
+    /// # Errors
+    /// [`Error::Usage`] if the URI or an expression is invalid, if the queue is already open, or if the session
+    /// has ended. [`QueueUri::parse`] and [`Expression::parse`] give the position of a mistake.
+    pub fn open(
+        &mut self,
+        uri: &str,
+        flags: QueueFlags,
+        subscriptions: &[Subscription],
+    ) -> Result<Handle, Error> {
+        self.link.check_call()?;
+        let parsed = QueueUri::parse(uri).map_err(|error| Error::Usage(error.kind().explanation()))?;
+        if parsed.app_id().is_some() && flags.contains(QueueFlags::WRITE) {
+            return Err(Error::Usage("a producer's URI has no application"));
+        }
+        check(subscriptions)?;
+        let queue = Queue { uri: uri.into(), flags, subscriptions: subscriptions.into(), ..Queue::default() };
+        let handle = self.queues.insert(queue)?;
+        self.advance(handle);
+        Ok(handle)
+    }
+
+    /// Replaces the subscriptions of a consumer. [`ClientEvent::Configured`] follows. Without subscriptions, the
+    /// broker stops delivering.
+    ///
+    /// While the queue is [opening](QueueState::Opening), the session keeps the last call for later. A call
+    /// that is replaced fails with `E_CANCELED`.
+    ///
+    /// # Errors
+    /// [`Error::Usage`] if an expression is invalid, if the queue is closed or
+    /// [configuring](QueueState::Configuring), or if the session has ended.
+    pub fn configure(&mut self, handle: Handle, subscriptions: &[Subscription]) -> Result<(), Error> {
+        self.link.check_call()?;
+        check(subscriptions)?;
+        if self.queue_state(handle) == Some(QueueState::Configuring) {
+            return Err(Error::Usage("the queue is busy with another configuration"));
+        }
+        self.fail_change(handle, &Refusal::cancelled("a later call replaced the subscriptions"));
+        self.queues.wanted(handle)?.change = Some(subscriptions.into());
+        self.advance(handle);
+        Ok(())
+    }
+
+    /// Closes a queue, in any state. [`ClientEvent::Closed`] follows the results of all earlier calls for it.
+    ///
+    /// With a connection, the session first waits for the acknowledgements of the queue, up to the timeout.
+    ///
+    /// The broker delivers unconfirmed messages again, and confirmations after this call can be too late. To
+    /// avoid that, call [`configure`](Self::configure) without subscriptions, wait for its result, confirm all
+    /// messages, and then close.
+    ///
+    /// # Errors
+    /// [`Error::Usage`] if the queue is closed or closing, or if the session has ended.
+    pub fn close(&mut self, handle: Handle) -> Result<(), Error> {
+        self.link.check_call()?;
+        let queue = self.queues.wanted(handle)?;
+        queue.goal = Goal::Close;
+        queue.give_up_configuration();
+        self.fail_change(handle, &Refusal::cancelled(CLOSED));
+        if self.link.is_up() {
+            self.timers.insert(Timer::Close(handle), (), self.timeouts.close);
+            self.advance(handle);
+        } else {
+            self.remove(handle, &Refusal::cancelled(CLOSED));
+        }
+        Ok(())
+    }
+
+    /// Returns the state of a queue; `None` if the handle is invalid.
+    #[must_use]
+    pub fn queue_state(&self, handle: Handle) -> Option<QueueState> {
+        let queue = self.queues.get(handle)?;
+        Some(match queue.goal {
+            Goal::Forget => return None,
+            Goal::Close => QueueState::Closing,
+            Goal::Open if queue.remote.stage != Stage::Ready || !self.link.is_up() => QueueState::Opening,
+            Goal::Open if queue.change.is_some() => QueueState::Configuring,
+            Goal::Open => QueueState::Open,
+        })
+    }
+
+    /// Takes all steps towards the goal of a queue that are possible now.
+    pub(super) fn advance(&mut self, handle: Handle) {
+        while let Some(step) = self.queues.get(handle).and_then(Queue::next_step) {
+            match step {
+                Step::Remove => self.remove(handle, &Refusal::cancelled(CLOSED)),
+                Step::Announce => self.announce(handle),
+                Step::Send(request) if self.link.is_up() => self.send(handle, request),
+                Step::Send(_) => return,
+            }
+        }
+    }
+
+    fn announce(&mut self, handle: Handle) {
+        let queue = self.queues.get_mut(handle).filter(|queue| queue.remote.stage == Stage::Accepted);
+        let Some(queue) = queue else { return };
+        queue.remote.stage = Stage::Ready;
+        queue.was_open = true;
+        self.events.push_back(ClientEvent::Opened(handle, Ok(())));
+        self.send_backlog(handle);
+    }
+
+    /// Handles the answer to a request, whether it is in time or late.
+    pub(super) fn response(&mut self, id: i32, response: &ControlChoice<'_>) {
+        use ControlChoice::{ConfigureQueueStreamResponse, ConfigureStreamResponse};
+        let Some(&handle) = self.requests.get(&id) else { return };
+        let Some((_, request)) = self.queues.get(handle).and_then(|queue| queue.remote.request) else {
+            return;
+        };
+        match (request, response) {
+            (_, ControlChoice::Status(status)) => self.refused(handle, Refusal::decode(status)),
+            (Request::Open, ControlChoice::OpenQueueResponse(response)) => self.opened(handle, response),
+            (Request::Close, ControlChoice::CloseQueueResponse(_)) => _ = self.take_request(handle),
+            (
+                Request::Subscribe | Request::Change | Request::Obsolete | Request::Stop,
+                ConfigureStreamResponse(_) | ConfigureQueueStreamResponse(_),
+            ) => self.configured(handle),
+            _ => {
+                let message = "the broker sent the response to another request";
+                self.refused(handle, Refusal::new(StatusCategory::E_UNKNOWN, message));
+            }
+        }
+        self.advance(handle);
+    }
+
+    fn opened(&mut self, handle: Handle, response: &OpenQueueResponse<'_>) {
+        self.take_request(handle);
+        let Some(queue) = self.queues.get_mut(handle) else { return };
+        queue.remote.stage = Stage::Accepted;
+        queue.is_broadcast = response.routing_configuration.flags.contains(RoutingFlags::AT_MOST_ONCE);
+        let millis = u64::try_from(response.deduplication_time_ms).unwrap_or(0);
+        let old = mem::replace(&mut queue.deduplication, Duration::from_millis(millis));
+        // The domain may have been reconfigured during the outage.
+        if queue.is_broadcast || queue.deduplication < old {
+            self.fail_messages(handle, |message| message.was_sent());
+        }
+    }
+
+    fn configured(&mut self, handle: Handle) {
+        let request = self.take_request(handle);
+        let Some(queue) = self.queues.get_mut(handle) else { return };
+        self.routes.accept(handle);
+        queue.remote.stream = match request {
+            Some(Request::Stop) => Stream::None,
+            Some(Request::Obsolete) => Stream::Stale,
+            _ => Stream::Agreed,
+        };
+        if let Some(subscriptions) = queue.change.take_if(|_| request == Some(Request::Change)) {
+            queue.subscriptions = subscriptions;
+            self.announce(handle);
+            self.events.push_back(ClientEvent::Configured(handle, Ok(())));
+        }
+    }
+
+    pub(super) fn refused(&mut self, handle: Handle, refusal: Refusal) {
+        let Some(request) = self.take_request(handle) else { return };
+        let Some(queue) = self.queues.get_mut(handle) else { return };
+        if !matches!(request, Request::Open | Request::Close) {
+            self.routes.reject(handle);
+        }
+        let is_ready = queue.remote.stage == Stage::Ready;
+        match request {
+            Request::Stop => queue.remote.stream = Stream::Unstopped,
+            Request::Close if queue.remote.stream == Stream::Unstopped => {
+                self.fail(Error::Ended("the broker did not stop delivering for a closed queue"));
+            }
+            Request::Close | Request::Obsolete => {}
+            _ if queue.was_open && !is_ready && refusal.category == StatusCategory::E_NOT_READY => {
+                queue.remote.is_paused = true;
+                self.timers.insert(Timer::Retry(handle), (), RETRY);
+            }
+            Request::Change => self.fail_change(handle, &refusal),
+            Request::Subscribe if is_ready => {
+                self.fail(Error::Ended("the broker refused to restore the subscriptions of a queue"));
+            }
+            Request::Open | Request::Subscribe => self.forget(handle, &refusal),
+        }
+    }
+
+    /// Handles the timeout of a request. An answer that changes anything is still awaited, to undo it.
+    pub(super) fn overdue(&mut self, handle: Handle) {
+        let Some(queue) = self.queues.get_mut(handle) else { return };
+        let Some((_, request)) = queue.remote.request else { return };
+        match request {
+            Request::Stop | Request::Close => self.refused(handle, Refusal::timeout()),
+            _ if !queue.was_open || queue.goal != Goal::Open => self.forget(handle, &Refusal::timeout()),
+            _ if queue.is_changing() && queue.remote.stream != Stream::Stale => {
+                self.fail_change(handle, &Refusal::timeout());
+                self.timers.insert(Timer::Request(handle), (), self.timeouts.configure);
+            }
+            // The queue and its messages survive, and the next connection starts from a known state.
+            _ => self.fail(Error::Ended("the broker did not restore a queue in time")),
+        }
+        if self.forgotten > MAX_FORGOTTEN {
+            self.fail(Error::Ended("the broker has left too many requests unanswered"));
+        }
+    }
+
+    /// Reports a waiting `configure` as failed.
+    pub(super) fn fail_change(&mut self, handle: Handle, refusal: &Refusal) {
+        if let Some(queue) = self.queues.get_mut(handle)
+            && queue.change.take().is_some()
+        {
+            queue.give_up_configuration();
+            self.events.push_back(ClientEvent::Configured(handle, Err(refusal.clone())));
+        }
+    }
+
+    /// Gives each open call for a queue its result, and makes the handle invalid.
+    pub(super) fn forget(&mut self, handle: Handle, refusal: &Refusal) {
+        let Some(queue) = self.queues.get_mut(handle).filter(|queue| queue.goal != Goal::Forget) else {
+            return;
+        };
+        let goal = mem::replace(&mut queue.goal, Goal::Forget);
+        queue.give_up_configuration();
+        self.forgotten = self.forgotten.saturating_add(1);
+        self.routes.remove(handle);
+        self.timers.remove(Timer::Close(handle));
+        self.timers.remove(Timer::Retry(handle));
+        if goal == Goal::Open || !queue.was_open {
+            self.events.push_back(ClientEvent::Opened(handle, Err(refusal.clone())));
+        }
+        self.fail_change(handle, refusal);
+        self.fail_messages(handle, |_| true);
+        if goal == Goal::Close {
+            self.events.push_back(ClientEvent::Closed(handle));
+        }
+    }
+
+    /// Removes a queue that the broker does not have.
+    pub(super) fn remove(&mut self, handle: Handle, refusal: &Refusal) {
+        self.forget(handle, refusal);
+        self.take_request(handle);
+        self.routes.remove(handle);
+        self.queues.remove(handle);
+        self.forgotten = self.forgotten.saturating_sub(1);
+    }
+
+    /// Drops the broker's side of a queue after the connection was lost.
+    pub(super) fn detach(&mut self, handle: Handle, refusal: &Refusal) {
+        if self.queues.get(handle).is_some_and(Queue::is_changing) {
+            self.fail_change(handle, refusal);
+        }
+        let Ok(queue) = self.queues.wanted(handle) else { return self.remove(handle, refusal) };
+        queue.remote = Remote::default();
+        if queue.is_broadcast || queue.deduplication.is_zero() || !self.unacknowledged.has_guids() {
+            // The broker would not recognise a repetition.
+            self.fail_messages(handle, |message| message.was_sent());
+        }
+    }
+}
+
+const CLOSED: &str = "the queue was closed";
+
+/// The broker accepts an invalid expression, and lets it match all messages.
+fn check(subscriptions: &[Subscription]) -> Result<(), Error> {
+    for subscription in subscriptions.iter().filter(|subscription| !subscription.expression.is_empty()) {
+        Expression::parse(&subscription.expression).map_err(|error| Error::Usage(error.reason()))?;
+    }
+    Ok(())
+}

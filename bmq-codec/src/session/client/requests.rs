@@ -1,0 +1,144 @@
+//! Writes the requests about queues.
+
+use super::Refusal;
+use super::output::{Output, Timer};
+use super::queue::{Queue, Request, Stage};
+use crate::build::control_event;
+use crate::schema::{
+    self, CloseQueue, ConfigureQueueStream, ConfigureStream, ConsumerInfo, ControlChoice, ControlMessage,
+    Expression, ExpressionVersion, OpenQueue, QueueFlags, QueueHandleParameters, QueueStreamParameters,
+    StatusCategory, StreamParameters, SubQueueIdInfo,
+};
+use crate::session::{DEFAULT_APP, Handle, Subscription};
+use alloc::string::ToString;
+use alloc::vec::Vec;
+
+impl Output {
+    pub(super) fn next_request_id(&mut self) -> i32 {
+        loop {
+            self.last_request = self.last_request.checked_add(1).unwrap_or(1);
+            if !self.requests.contains_key(&self.last_request) {
+                return self.last_request;
+            }
+        }
+    }
+
+    /// Sends a request and starts its timer. A request that cannot be written counts as refused.
+    pub(super) fn send(&mut self, handle: Handle, request: Request) {
+        self.take_request(handle);
+        let id = self.next_request_id();
+        let Some(queue) = self.queues.get_mut(handle) else { return };
+        queue.remote.request = Some((id, request));
+        let timeout = match request {
+            Request::Stop | Request::Close => self.timeouts.close,
+            _ if queue.remote.stage == Stage::Ready => self.timeouts.configure,
+            _ => self.timeouts.open,
+        };
+        self.requests.insert(id, handle);
+        self.timers.insert(Timer::Request(handle), (), timeout);
+        if let Err(refusal) = self.write_request(handle, id, request) {
+            self.refused(handle, refusal);
+        }
+    }
+
+    /// Stops waiting for the answer to a queue's request.
+    pub(super) fn take_request(&mut self, handle: Handle) -> Option<Request> {
+        let (id, request) = self.queues.get_mut(handle)?.remote.request.take()?;
+        self.requests.remove(&id);
+        self.timers.remove(Timer::Request(handle));
+        Some(request)
+    }
+
+    fn write_request(&mut self, handle: Handle, id: i32, request: Request) -> Result<(), Refusal> {
+        let is_final = request == Request::Close && self.queues.release(handle);
+        let Some(queue) = self.queues.get(handle) else { return Ok(()) };
+        let mut write = |choice: ControlChoice<'_>| {
+            let message = ControlMessage::new(id, choice);
+            match control_event(self.outgoing.events(), self.settings.encoding, &message) {
+                Ok(_) => Ok(()),
+                Err(error) => Err(Refusal::new(StatusCategory::E_INVALID_ARGUMENT, &error.to_string())),
+            }
+        };
+        let handle_parameters = parameters(handle, queue);
+        let subscriptions = match (request, &queue.change) {
+            (Request::Open, _) => return write(OpenQueue { handle_parameters }.into()),
+            (Request::Close, _) => return write(CloseQueue { handle_parameters, is_final }.into()),
+            (Request::Stop, _) => &[],
+            (_, change) => change.as_ref().unwrap_or(&queue.subscriptions).as_slice(),
+        };
+        let q_id = handle.queue_id;
+        if !self.broker.configures_streams {
+            let ids = subscriptions.first().map(|first| (handle.sub_queue_id, first.id));
+            self.routes.propose(handle, ids.into_iter().collect());
+            let stream_parameters = old_stream(handle_parameters.sub_id_info, subscriptions)?;
+            return write(ConfigureQueueStream { q_id, stream_parameters }.into());
+        }
+        let consumers: Vec<_> = subscriptions.iter().map(|subscription| [consumer(subscription)]).collect();
+        let (mut ids, mut wire) = (Vec::new(), Vec::new());
+        for (subscription, consumers) in subscriptions.iter().zip(&consumers) {
+            // The ids are new, because the broker uses the old ones until it has answered. 0 is reserved.
+            self.last_subscription = self.last_subscription.checked_add(1).unwrap_or(1);
+            ids.push((self.last_subscription, subscription.id));
+            wire.push(schema::Subscription {
+                s_id: self.last_subscription,
+                expression: expression(&subscription.expression),
+                consumers: consumers[..].into(),
+            });
+        }
+        self.routes.propose(handle, ids);
+        let app_id = queue.app().unwrap_or(DEFAULT_APP).into();
+        let stream_parameters = StreamParameters { app_id, subscriptions: wire[..].into() };
+        write(ConfigureStream { q_id, stream_parameters }.into())
+    }
+}
+
+fn parameters(handle: Handle, queue: &Queue) -> QueueHandleParameters<'_> {
+    QueueHandleParameters {
+        uri: queue.uri.as_str().into(),
+        q_id: handle.queue_id,
+        sub_id_info: queue
+            .app()
+            .map(|app| SubQueueIdInfo { sub_id: handle.sub_queue_id, app_id: app.into() }),
+        flags: queue.flags,
+        read_count: queue.flags.contains(QueueFlags::READ).into(),
+        write_count: queue.flags.contains(QueueFlags::WRITE).into(),
+        admin_count: 0,
+    }
+}
+
+/// Returns the configuration for a broker without `configureStream`.
+fn old_stream<'a>(
+    sub_id_info: Option<SubQueueIdInfo<'a>>,
+    subscriptions: &[Subscription],
+) -> Result<QueueStreamParameters<'a>, Refusal> {
+    let consumer = match subscriptions {
+        [] => ConsumerInfo::default(),
+        [only] if only.expression.is_empty() => consumer(only),
+        _ => {
+            let message = "the broker supports only one subscription, without an expression";
+            return Err(Refusal::new(StatusCategory::E_NOT_SUPPORTED, message));
+        }
+    };
+    Ok(QueueStreamParameters {
+        sub_id_info,
+        max_unconfirmed_messages: consumer.max_unconfirmed_messages,
+        max_unconfirmed_bytes: consumer.max_unconfirmed_bytes,
+        consumer_priority: consumer.consumer_priority,
+        consumer_priority_count: consumer.consumer_priority_count,
+    })
+}
+
+fn expression(text: &str) -> Expression<'_> {
+    let version =
+        if text.is_empty() { ExpressionVersion::E_UNDEFINED } else { ExpressionVersion::E_VERSION_1 };
+    Expression { version, text: text.into() }
+}
+
+fn consumer(subscription: &Subscription) -> ConsumerInfo {
+    ConsumerInfo {
+        max_unconfirmed_messages: subscription.max_unconfirmed_messages,
+        max_unconfirmed_bytes: subscription.max_unconfirmed_bytes,
+        consumer_priority: subscription.priority,
+        consumer_priority_count: 1,
+    }
+}
