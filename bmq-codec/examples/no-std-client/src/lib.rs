@@ -16,7 +16,9 @@ pub trait Device {
     fn read(&mut self, buffer: &mut [u8]) -> usize;
     /// Sends all bytes.
     fn write(&mut self, bytes: &[u8]);
-    /// Its serial number.
+    /// Shows a problem to the operator.
+    fn warn(&mut self, problem: &dyn core::fmt::Display);
+    /// Six bytes that differ for each device and each start, such as a serial number and a count of starts.
     fn id(&self) -> [u8; 6];
 }
 
@@ -34,7 +36,8 @@ pub fn run(device: &mut impl Device) -> Result<(), Error> {
     loop {
         if let Some(value) = device.measure() {
             match output.put(queue, &[], &value) {
-                Ok(_) | Err(Error::Full) => {}
+                Ok(_) => {}
+                Err(Error::Full) => device.warn(&Error::Full),
                 Err(error) => return Err(error),
             }
         }
@@ -42,10 +45,20 @@ pub fn run(device: &mut impl Device) -> Result<(), Error> {
         let len = device.read(&mut received);
         input.space()[..len].copy_from_slice(&received[..len]);
         input.received(len, device.now(), &mut output);
-        output.timed_out(device.now());
-        while let Some(event) = input.next(&mut output)? {
-            if let ClientEvent::Refused(_) | ClientEvent::Opened(_, Err(_)) = event {
-                return Ok(());
+        while let Some(event) = input.next(&mut output).transpose() {
+            match event {
+                Ok(ClientEvent::Ack(ack)) => {
+                    if let Err(error) = output.outcome(&ack) {
+                        device.warn(&error);
+                    }
+                }
+                Ok(ClientEvent::Refused(refusal) | ClientEvent::Opened(_, Err(refusal))) => {
+                    device.warn(&refusal);
+                    return Err(Error::Ended("the broker refused the device or its queue"));
+                }
+                Ok(_) => {}
+                Err(error) if error.is_fatal() => return Err(error),
+                Err(error) => device.warn(&error),
             }
         }
     }
