@@ -41,9 +41,19 @@
 //! # example().unwrap();
 //! ```
 //!
+//! # Two laws
+//!
+//! **If a sender returns a message, the broker accepts it.** A header that the broker would refuse is left out. A payload,
+//! address or id that it would refuse is an error that is not retried. This cannot cover what depends on your broker:
+//! permissions, which queues exist, and the largest payload of RabbitMQ, Service Bus, Fila and AMQP 1.0 brokers.
+//!
+//! **The report names everything that is lost or changed, and nothing else.** It does not name what a mapping's table
+//! prescribes for all messages: a number that becomes text, a time in whole seconds, a creation time that the destination
+//! has no place for, the subject in place of the header `gobridge.subject` on AMQP 0.9.1, and identity and expiry on SQS.
+//!
 //! # Differences from gobridge
 //!
-//! The defaults are what a running bridge does, by its source code of October 2026. Where its page "Message mapping between
+//! The defaults follow gobridge's source code of October 2026; it was not run. Where its page "Message mapping between
 //! transports" or other documents say something else, an option selects that: [`RetryHeaders`], [`Lifted`],
 //! [`Unclassified`], [`RejectedRule`].
 //!
@@ -52,8 +62,18 @@
 //! - **Headers are a map** in the byte order of their names, so every mapping gives the same message every time.
 //! - **Times have milliseconds**, as SQS and AMQP have them.
 //! - **SNS notifications** are recognised by the exact names of their members, not in any case.
-//! - **SQS attributes** that SQS would refuse (empty values, invalid characters) are left out and counted. gobridge sends
-//!   them, and SQS refuses the whole message each time.
+//! - **SQS attributes** that SQS would refuse (empty values, invalid characters, numbers out of range) are left out and
+//!   counted. gobridge sends them, and SQS refuses the whole message each time.
+//! - **Limits of SQS and Service Bus** are checked before sending: see [`envelope_to_sqs`] and [`envelope_to_asb`].
+//! - **A standard SQS queue with a configured group** gets no deduplication id, which only FIFO queues have.
+//! - **MQTT properties with control characters or non-characters** are left out, and such topics are refused, as are topics
+//!   of over 201 levels. Mosquitto closes the connection for them.
+//! - **MQTT topics** may start with `$`, except with `$share/`. Older versions of gobridge refuse them all.
+//! - **Values that RabbitMQ refuses** are left out, and an expiry is at most ten years away: see [`envelope_to_amqp091`].
+//! - **A message at its expiry** lives for 1 millisecond on AMQP 0.9.1 and Service Bus, and not forever.
+//! - **An AMQP `absolute-expiry-time` of 0** means no expiry, as in Qpid Proton.
+//! - **Lists and maps** are not sent as application properties of AMQP 1.0 and Service Bus, which do not allow them.
+//! - **Numbers** are sent with 64 bits to Service Bus, and inside lists and tables of AMQP 0.9.1.
 //! - **An empty `amqp10.message-id`** gives way to the identity.
 //! - **AMQP conditions** are also recognised without `amqp:`.
 //! - **Tables of AMQP 0.9.1** get signed numbers instead of unsigned ones. The library that gobridge uses refuses the whole
@@ -61,15 +81,16 @@
 //! - **UUIDs of Azure Service Bus** become text. gobridge keeps them as they are, and only AMQP senders can send that.
 //! - **Malformed SQS messages** stay in the queue. They are deleted after `poison_max_receives` receives.
 //! - **MQTT publishes with too many properties** are detected before any property is kept, with the Packet Identifier to
-//!   acknowledge. A packet that MQTT calls malformed or a protocol error closes the connection.
-//! - **AMQP sections** must be in their order, and only parts of the body may repeat. Text fields may be strings or symbols,
-//!   and a missing body is an empty one.
+//!   acknowledge. One with an invalid Response Topic is dropped too. Any other packet that MQTT calls malformed or a protocol
+//!   error closes the connection.
+//! - **AMQP sections** must be in their order, except that the footer may precede the body. Only parts of the body may
+//!   repeat. Text fields may be strings or symbols, and a missing body is an empty one.
 //!
 //! # Features
 //!
 //! | feature | what it adds |
 //! |---|---|
-//! | `std` (default) | the same as `alloc` |
+//! | `std` (default) | `alloc`, and `Timestamp` from `SystemTime` |
 //! | `alloc` | messages and mappings; without it only names, times, error codes and brokers' answers are available |
 //! | `mqtt` | `MqttPacket`: PUBLISH packets of MQTT 5 |
 //! | `amqp` | `AmqpSections`: the sections of AMQP 1.0 messages |
@@ -112,8 +133,12 @@ mod properties;
 #[cfg(feature = "alloc")]
 mod report;
 #[cfg(feature = "alloc")]
+mod room;
+#[cfg(feature = "alloc")]
 mod route;
 pub mod sqs;
+#[cfg(feature = "std")]
+mod system_time;
 mod time;
 
 #[cfg(feature = "alloc")]

@@ -92,6 +92,12 @@ pub fn is_internal_only(name: &str) -> bool {
     among(&INTERNAL_ONLY, name)
 }
 
+/// Returns true if a header is never sent under its own name.
+#[cfg(feature = "alloc")]
+pub(crate) fn is_private(name: &str) -> bool {
+    is_internal_only(name) || name == crate::mx::BODY_TYPE
+}
+
 /// Returns true if a name is one of [`BRIDGE_TO_BRIDGE`], in any case.
 #[must_use]
 pub fn is_bridge_to_bridge(name: &str) -> bool {
@@ -133,15 +139,20 @@ pub(crate) fn is_same(one: &str, other: &str) -> bool {
     one.chars().map(fold).eq(other.chars().map(fold))
 }
 
-/// Returns the value of a reserved name. The exact name takes precedence over variants in other case, and
-/// among those the first one in byte order.
+/// Removes the entry with a reserved name and returns its text, unless `text` finds none or it is empty. The exact name
+/// takes precedence over variants in other case, and among those the first one in byte order.
 #[cfg(feature = "alloc")]
-pub(crate) fn deciding<'e, V>(entries: &'e [(alloc::string::String, V)], wanted: &str) -> Option<&'e V> {
+pub(crate) fn take_reserved<V>(
+    entries: &mut alloc::vec::Vec<(alloc::string::String, V)>,
+    wanted: &str,
+    text: impl FnOnce(&V) -> Option<&str>,
+) -> Option<alloc::string::String> {
     // If a name is repeated, the last value is used.
-    let variants = entries.iter().rev().filter(|(name, _)| is_same(name, wanted));
-    let rank = |name: &str| name != wanted;
-    let first = variants.min_by(|(one, _), (other, _)| (rank(one), one).cmp(&(rank(other), other)));
-    first.map(|(_, value)| value)
+    let variants = entries.iter().enumerate().rev().filter(|(_, (name, _))| is_same(name, wanted));
+    let (index, (_, value)) = variants.min_by_key(|&(_, (name, _))| (name != wanted, name))?;
+    let text = text(value).filter(|text| !text.is_empty())?.into();
+    entries.remove(index);
+    Some(text)
 }
 
 #[cfg(test)]

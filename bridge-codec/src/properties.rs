@@ -23,4 +23,18 @@ impl Properties<'_> {
         let value = read(self.headers.get(&name)?);
         value.map_err(|why| self.report.leave_out(name, why)).ok()
     }
+
+    /// Returns `preferred`, or else reads the header. A header with another value is reported.
+    pub(crate) fn read_unless<T: PartialEq>(
+        &mut self,
+        preferred: Option<T>,
+        name: &str,
+        read: impl FnOnce(&HeaderValue) -> Result<T, Why>,
+    ) -> Option<T> {
+        let header = self.read(name, |value| match (read(value)?, &preferred) {
+            (value, Some(preferred)) if value != *preferred => Err(Why::Superseded),
+            (value, _) => Ok(value),
+        });
+        preferred.or(header)
+    }
 }

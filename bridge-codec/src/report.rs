@@ -1,8 +1,12 @@
 //! Reports of what is lost in a conversion.
 
 use alloc::{collections::BTreeMap, string::String, vec::Vec};
+use core::fmt;
 
 use crate::Counter;
+
+/// The name of the expiry in reports.
+pub(crate) const EXPIRY: &str = "expiry";
 
 /// Why a header, attribute or property was left out.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
@@ -81,7 +85,9 @@ pub struct Lost {
     pub counter: Option<Counter>,
 }
 
-/// Everything that a conversion left out, in the order in which it was found.
+/// Everything that a conversion left out or changed, in the order in which it was found.
+///
+/// It is displayed as one line for a log, without values: `"sig": not_text, "expiry": out_of_range`.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Report {
     lost: Vec<Lost>,
@@ -122,6 +128,16 @@ impl Report {
 
     pub(crate) fn count(&mut self, name: impl Into<String>, why: Why, counter: Counter) {
         self.lost.push(Lost { name: name.into(), why, counter: Some(counter) });
+    }
+}
+
+impl fmt::Display for Report {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        for (index, lost) in self.lost.iter().enumerate() {
+            let separator = if index == 0 { "" } else { ", " };
+            write!(f, "{separator}{:?}: {}", lost.name, lost.why.name())?;
+        }
+        Ok(())
     }
 }
 

@@ -41,7 +41,8 @@ fn every_delivery_keeps_its_body_and_its_identity() {
         assert_eq!(&*got.value.payload, body.as_bytes());
         assert_eq!(Some(got.value.id().as_str()), text("messageId").as_deref());
         assert_eq!(Some(got.value.created_at), Timestamp::from_rfc3339(&text("createdAt").unwrap()));
-        assert!(got.report.is_empty(), "{:?}", got.report);
+        let is_changed = payload.get("body").unwrap().as_text().is_some_and(|text| text.has_lone_surrogate());
+        assert_eq!(got.report.to_string(), if is_changed { r#""body": characters"# } else { "" });
         deliveries += 1;
     });
     assert!(read.is_none() || deliveries > 10, "{deliveries} deliveries");

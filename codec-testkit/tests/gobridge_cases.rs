@@ -38,7 +38,11 @@ fn all_cases_give_the_expected_result() {
 }
 
 /// Intended differences from gobridge: the start of the names of their cases, and the reason.
-const ON_PURPOSE: [(&str, &str); 3] = [
+const ON_PURPOSE: [(&str, &str); 4] = [
+    (
+        "address/mqtt-topic/0-refused",
+        "later versions of gobridge refuse only `$share/`, as AWS IoT needs `$aws/`",
+    ),
     (
         "sqs_in/sns/member-names",
         "SNS writes its member names in one case only, so a body with others is not a notification",

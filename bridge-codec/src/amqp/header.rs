@@ -1,10 +1,41 @@
 //! Converts between AMQP values and header values.
 
+use alloc::string::String;
+
 use super::{AmqpValue, print};
-use crate::{HeaderValue, Headers};
+use crate::envelope::Narrow;
+use crate::{HeaderValue, Headers, Report, Why};
 
 /// The maximum depth at which lists and maps keep their type. Deeper ones become text.
 const MAX_DEPTH: u8 = 16;
+
+/// Sets a header to the converted value, and reports the one that it replaces. A number keeps its width for [`simple`].
+pub(crate) fn set_header(
+    headers: &mut Headers,
+    name: String,
+    value: AmqpValue,
+    convert: fn(AmqpValue) -> HeaderValue,
+    report: &mut Report,
+) {
+    if headers.get(&name).is_some() {
+        report.leave_out(&name, Why::Superseded);
+    }
+    let narrow = narrow(&value);
+    headers.insert_narrow(name, convert(value), narrow);
+}
+
+fn narrow(value: &AmqpValue) -> Option<Narrow> {
+    Some(match *value {
+        AmqpValue::Byte(number) => Narrow::I8(number),
+        AmqpValue::Short(number) => Narrow::I16(number),
+        AmqpValue::Int(number) => Narrow::I32(number),
+        AmqpValue::Ubyte(number) => Narrow::U8(number),
+        AmqpValue::Ushort(number) => Narrow::U16(number),
+        AmqpValue::Uint(number) => Narrow::U32(number),
+        AmqpValue::Float(number) => Narrow::F32(number),
+        _ => return None,
+    })
+}
 
 /// Converts an AMQP 1.0 value to a header value. Types that headers do not have become text.
 pub(super) fn printed(value: AmqpValue) -> HeaderValue {
@@ -55,9 +86,21 @@ fn widened(number: f32) -> f64 {
     alloc::format!("{number}").parse().unwrap_or_else(|_| number.into())
 }
 
-/// Converts a header value to an AMQP value.
-pub(crate) fn typed(value: &HeaderValue) -> AmqpValue {
-    match value {
+/// Converts a header value to a simple AMQP value. Application properties cannot be lists or maps (AMQP 1.0,
+/// section 3.2.5).
+pub(crate) fn simple(value: &HeaderValue, narrow: Option<Narrow>) -> Result<AmqpValue, Why> {
+    if let Some(narrow) = narrow {
+        return Ok(match narrow {
+            Narrow::I8(number) => AmqpValue::Byte(number),
+            Narrow::I16(number) => AmqpValue::Short(number),
+            Narrow::I32(number) => AmqpValue::Int(number),
+            Narrow::U8(number) => AmqpValue::Ubyte(number),
+            Narrow::U16(number) => AmqpValue::Ushort(number),
+            Narrow::U32(number) => AmqpValue::Uint(number),
+            Narrow::F32(number) => AmqpValue::Float(number),
+        });
+    }
+    Ok(match value {
         HeaderValue::Text(text) => AmqpValue::String(text.clone()),
         HeaderValue::Int(number) => AmqpValue::Long(*number),
         HeaderValue::Short(number) => AmqpValue::Long((*number).into()),
@@ -66,10 +109,7 @@ pub(crate) fn typed(value: &HeaderValue) -> AmqpValue {
         HeaderValue::Bool(value) => AmqpValue::Boolean(*value),
         HeaderValue::Time(time) => AmqpValue::Timestamp(*time),
         HeaderValue::Bytes(bytes) => AmqpValue::Binary(bytes.clone()),
-        HeaderValue::List(items) => AmqpValue::List(items.iter().map(typed).collect()),
-        HeaderValue::Map(entries) => AmqpValue::Map(
-            entries.iter().map(|(name, value)| (AmqpValue::String(name.into()), typed(value))).collect(),
-        ),
         HeaderValue::Null => AmqpValue::Null,
-    }
+        HeaderValue::List(_) | HeaderValue::Map(_) => return Err(Why::UnsupportedType),
+    })
 }

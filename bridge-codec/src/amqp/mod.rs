@@ -19,7 +19,7 @@ mod send;
 mod value;
 
 #[cfg(feature = "alloc")]
-pub(crate) use header::{nested, typed};
+pub(crate) use header::{nested, set_header, simple};
 #[cfg(feature = "alloc")]
 pub use message::{AmqpBody, AmqpHeader, AmqpMessage, AmqpProperties};
 pub use outcome::{AmqpOutcome, RejectedRule};

@@ -2,12 +2,15 @@
 
 use alloc::{string::String, vec::Vec};
 
-use super::{AmqpBody, AmqpMessage, AmqpProperties, AmqpValue, PREFIX, header::printed, print};
-use crate::names::{AMQP_DELIVERY_COUNT, GENERATED_ID, LIFTED, deciding, is_reserved};
+use super::{AmqpBody, AmqpMessage, AmqpProperties, AmqpValue, PREFIX, header::printed, print, set_header};
+use crate::names::{AMQP_DELIVERY_COUNT, GENERATED_ID, LIFTED, is_reserved, take_reserved};
 use crate::{
     Counter, Envelope, Headers, Identity, Mapped, Payload, Poison, PoisonClass, Report, Settle, Timestamp,
     Why,
 };
+
+/// The priority of a message that has none.
+const DEFAULT_PRIORITY: u8 = 4;
 
 /// The settings of an AMQP 1.0 receiver.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -25,7 +28,8 @@ pub struct AmqpReceiver {
 /// | `subject` | subject, and header `amqp10.subject` |
 /// | other properties except `user-id` | headers `amqp10.<name>` |
 /// | `creation-time` | creation time |
-/// | `absolute-expiry-time`, else the receive time plus `ttl`, if that is not 0 | expiry |
+/// | `absolute-expiry-time`, else the receive time plus `ttl` | expiry. For both, 0 counts as missing |
+/// | `user-id`, a `priority` other than the default | left out |
 /// | `delivery-count` | header `amqp10.delivery-count`, if there is a header section |
 /// | application properties | headers of the same name. Binary becomes hexadecimal text; UUIDs, symbols, lists and maps become text. Names that start with `x-bridge.` or `amqp10.` are left out |
 /// | application properties `x-bridge.idempotency-key`, `.dedup-id`, `.ordering-key` | headers of those names, if they are text |
@@ -42,7 +46,9 @@ pub fn amqp_to_envelope(
     let mut report = Report::default();
     let mut headers = Headers::new();
     application_properties(message.application_properties.unwrap_or_default(), &mut headers, &mut report);
-    let properties = message.properties.unwrap_or_default();
+    let mut properties = message.properties.unwrap_or_default();
+    // Qpid Proton writes 0 for no expiry.
+    properties.absolute_expiry_time.take_if(|time| time.as_millis() == 0);
     let given = properties.message_id.as_ref().map(print::id).and_then(Identity::new);
     let id = given.unwrap_or_else(|| {
         headers.insert(GENERATED_ID, "true");
@@ -53,6 +59,9 @@ pub fn amqp_to_envelope(
     envelope.expires_at = properties.absolute_expiry_time;
     if let Some(header) = message.header {
         headers.insert(AMQP_DELIVERY_COUNT, u64::from(header.delivery_count.unwrap_or(0)));
+        if header.priority.is_some_and(|priority| priority != DEFAULT_PRIORITY) {
+            report.leave_out("priority", Why::TransportName);
+        }
         if let Some(ttl @ 1..) = header.ttl {
             envelope.expires_at = envelope.expires_at.or(Some(now.plus_millis(ttl.into())));
         }
@@ -89,12 +98,21 @@ fn joined(mut all: Vec<u8>, section: &Payload) -> Vec<u8> {
     all
 }
 
-fn application_properties(properties: Vec<(String, AmqpValue)>, headers: &mut Headers, report: &mut Report) {
+fn text(value: &AmqpValue) -> Option<&str> {
+    match value {
+        AmqpValue::String(text) | AmqpValue::Symbol(text) => Some(text),
+        _ => None,
+    }
+}
+
+fn application_properties(
+    mut properties: Vec<(String, AmqpValue)>,
+    headers: &mut Headers,
+    report: &mut Report,
+) {
     for name in LIFTED {
-        if let Some(AmqpValue::String(text) | AmqpValue::Symbol(text)) = deciding(&properties, name)
-            && !text.is_empty()
-        {
-            headers.insert(name, text.as_str());
+        if let Some(text) = take_reserved(&mut properties, name, text) {
+            headers.insert(name, text);
         }
     }
     for (name, value) in properties {
@@ -103,7 +121,7 @@ fn application_properties(properties: Vec<(String, AmqpValue)>, headers: &mut He
         } else if name.starts_with(PREFIX) {
             report.leave_out(name, Why::TransportName);
         } else {
-            headers.insert(name, printed(value));
+            set_header(headers, name, value, printed, report);
         }
     }
 }

@@ -3,11 +3,11 @@
 use alloc::{string::String, vec, vec::Vec};
 
 use super::{AmqpBody, AmqpHeader, AmqpId, AmqpMessage, AmqpProperties, AmqpValue, PREFIX};
-use super::{header::typed, properties::TEXTS};
+use super::{header::simple, properties::TEXTS};
 use crate::address::check_configured;
-use crate::names::{is_bridge_to_bridge, is_internal_only, is_reserved};
+use crate::names::{is_bridge_to_bridge, is_private, is_reserved};
 use crate::properties::Properties;
-use crate::{Envelope, HeaderValue, Headers, MapError, Mapped, Report, Timestamp, Why};
+use crate::{Envelope, HeaderValue, MapError, Mapped, Report, Timestamp, Why};
 
 /// The settings of an AMQP 1.0 sender.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -51,14 +51,14 @@ pub enum Unclassified {
 /// | header `amqp10.creation-time`, if it is a time, else creation time | `creation-time` |
 /// | expiry, else header `amqp10.absolute-expiry-time` | `absolute-expiry-time` |
 /// | [`AmqpSender::durable`] | header section |
-/// | other headers | application properties of the same name, except `amqp10.*` and reserved headers that are not between bridges |
+/// | other headers | application properties of the same name, except lists, maps, `amqp10.*` and reserved headers that are not between bridges. Numbers from AMQP keep their type |
 ///
 /// # Errors
 /// [`Code::InvalidTopic`](crate::Code::InvalidTopic): the address is not that of the link.
 pub fn envelope_to_amqp(envelope: &Envelope, options: &AmqpSender) -> Result<Mapped<AmqpMessage>, MapError> {
     check_configured(options.address.as_deref(), options.configured_address.as_deref())?;
     let mut report = Report::default();
-    let application = application_properties(&envelope.headers, options.unclassified, &mut report);
+    let application = application_properties(envelope, options.unclassified, &mut report);
     let value = AmqpMessage {
         header: options.durable.then(|| AmqpHeader { durable: Some(true), ..AmqpHeader::default() }),
         properties: Some(properties(envelope, &mut report)),
@@ -78,7 +78,7 @@ fn properties(envelope: &Envelope, report: &mut Report) -> AmqpProperties {
         subject: envelope.subject().map(String::from),
         group_sequence: own.read("group-sequence", sequence),
         creation_time: own.read("creation-time", time).or(Some(envelope.created_at)),
-        absolute_expiry_time: envelope.expires_at.or(own.read("absolute-expiry-time", time)),
+        absolute_expiry_time: own.read_unless(envelope.expires_at, "absolute-expiry-time", time),
         ..AmqpProperties::default()
     };
     for name in TEXTS {
@@ -124,23 +124,27 @@ fn sequence(value: &HeaderValue) -> Result<u32, Why> {
 }
 
 fn application_properties(
-    headers: &Headers,
+    envelope: &Envelope,
     unclassified: Unclassified,
     report: &mut Report,
 ) -> Vec<(String, AmqpValue)> {
     let mut properties = Vec::new();
-    for (name, value) in headers.iter() {
+    for (name, value) in envelope.headers.iter() {
         let drop = unclassified == Unclassified::Drop;
         if let Some(own) = name.strip_prefix(PREFIX) {
-            if !is_property(own) {
+            let is_sent = is_property(own) || (own == "subject" && envelope.is_subject(value));
+            if !is_sent {
                 report.leave_out(name, Why::TransportName);
             }
-        } else if is_internal_only(name) {
+        } else if is_private(name) {
             report.leave_out(name, Why::Private);
         } else if drop && is_reserved(name) && !is_bridge_to_bridge(name) {
             report.leave_out(name, Why::Reserved);
         } else {
-            properties.push((name.into(), typed(value)));
+            match simple(value, envelope.headers.narrow(name)) {
+                Ok(value) => properties.push((name.into(), value)),
+                Err(why) => report.leave_out(name, why),
+            }
         }
     }
     properties

@@ -1,12 +1,14 @@
 //! AMQP 0.9.1, the protocol of RabbitMQ.
 
+mod limits;
 mod message;
 mod receive;
 mod send;
 
+pub use limits::MAX_SHORT;
 pub use message::Amqp091Message;
 pub use receive::amqp091_to_envelope;
-pub use send::{Amqp091Sender, MAX_SHORT, envelope_to_amqp091};
+pub use send::{Amqp091Sender, envelope_to_amqp091};
 
 /// The prefix of headers for AMQP 0.9.1 properties.
 const PREFIX: &str = "amqp091.";

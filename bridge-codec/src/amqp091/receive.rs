@@ -3,7 +3,7 @@
 use alloc::{format, string::String};
 
 use super::{Amqp091Message, PREFIX};
-use crate::amqp::nested;
+use crate::amqp::{nested, set_header};
 use crate::names::{GENERATED_ID, is_reserved};
 use crate::own::SUBJECT;
 use crate::{AmqpValue, Envelope, HeaderValue, Headers, Identity, Mapped, Report, Timestamp, Why};
@@ -31,13 +31,15 @@ pub fn amqp091_to_envelope(
     let mut subject = String::new();
     for (name, value) in message.headers {
         match (name.as_str(), value) {
-            (SUBJECT, AmqpValue::String(text)) => subject = text,
+            (SUBJECT, AmqpValue::String(text)) => {
+                if !core::mem::replace(&mut subject, text).is_empty() {
+                    report.leave_out(name, Why::Superseded);
+                }
+            }
             (SUBJECT, _) => report.leave_out(name, Why::NotText),
             _ if is_reserved(&name) => report.leave_out(name, Why::Reserved),
             _ if name.starts_with(PREFIX) => report.leave_out(name, Why::TransportName),
-            (_, value) => {
-                headers.insert(name, nested(value));
-            }
+            (_, value) => set_header(&mut headers, name, value, nested, &mut report),
         }
     }
     let id = message.message_id.clone().and_then(Identity::new).unwrap_or_else(|| {

@@ -5,15 +5,16 @@ use alloc::{
     vec::Vec,
 };
 
+use super::limits::{DIRECT_REPLY, MAX_EXPIRATION, MAX_SHORT, ROUTING_HEADERS, entry_len, table_room};
 use super::{Amqp091Message, PREFIX};
-use crate::amqp::typed;
-use crate::names::{CONTENT_TYPE, is_internal_only};
+use crate::amqp::simple;
+use crate::envelope::Narrow;
+use crate::names::{CONTENT_TYPE, is_private};
 use crate::own::SUBJECT;
 use crate::properties::Properties;
+use crate::report::EXPIRY;
+use crate::room::fit;
 use crate::{AmqpValue, Code, Envelope, HeaderValue, MapError, Mapped, Report, Timestamp, Why};
-
-/// The maximum length of a name or text property, in bytes.
-pub const MAX_SHORT: usize = 255;
 
 /// The properties that are sent from a header `amqp091.<name>`.
 const PROPERTIES: [&str; 11] = [
@@ -62,19 +63,25 @@ impl Default for Amqp091Sender {
 /// | header `amqp091.delivery-mode`, else [`Amqp091Sender::durable`] | `delivery-mode`: 1 or 2, `transient` or `persistent` |
 /// | header `amqp091.priority` | `priority`: a whole number from 0 to 255, or its text |
 /// | header `amqp091.timestamp` | `timestamp`: a time, its RFC 3339 text, or seconds since 1970 |
-/// | expiry, else header `amqp091.expiration` | `expiration`: the milliseconds that are left |
+/// | expiry, else header `amqp091.expiration` | `expiration`: the milliseconds that are left, at least 1 and at most ten years |
 /// | other headers | entries of the table `headers`, except `amqp091.*` and private headers. Numbers without a sign become signed ones, as RabbitMQ has none of 64 bits |
 ///
-/// Names and text properties of over 255 bytes are left out.
+/// Values that RabbitMQ would refuse are left out: names and text properties of over 255 bytes, `CC` and `BCC` unless they
+/// are lists, times before 1970, NaN and infinities, the `reply-to` `amq.rabbitmq.reply-to`, and headers that do not fit
+/// into a frame of 128 KiB with the other properties.
 ///
 /// # Errors
-/// - [`Code::InvalidTopic`]: there is no routing key, or it is over 255 bytes.
+/// - [`Code::InvalidConfig`]: the exchange is over 255 bytes.
+/// - [`Code::InvalidTopic`]: there is no routing key, even for a fan-out exchange, or it is over 255 bytes.
 /// - [`Code::PayloadTooLarge`]: the identity is over 255 bytes.
 pub fn envelope_to_amqp091(
     envelope: &Envelope,
     options: &Amqp091Sender,
     now: Timestamp,
 ) -> Result<Mapped<Amqp091Message>, MapError> {
+    if options.exchange.len() > MAX_SHORT {
+        return Err(MapError::new(Code::InvalidConfig, "exchange", "is over 255 bytes"));
+    }
     let address = options.address.as_deref().filter(|address| !address.is_empty());
     let routing_key = address.or(options.routing_key.as_deref()).unwrap_or_default();
     if !(1..=MAX_SHORT).contains(&routing_key.len()) {
@@ -86,8 +93,12 @@ pub fn envelope_to_amqp091(
     if message_id.len() > MAX_SHORT {
         return Err(MapError::new(Code::PayloadTooLarge, "identity", "is over 255 bytes"));
     }
-    let left = envelope.expires_at.map(|expiry| expiry.millis_since(now)).filter(|left| *left > 0);
-    let expiration = own.read("expiration", short);
+    let left = envelope.millis_left(now);
+    if left.is_some_and(|left| left > MAX_EXPIRATION) {
+        own.report.leave_out(EXPIRY, Why::OutOfRange);
+    }
+    let left = left.map(|left| left.min(MAX_EXPIRATION).to_string());
+    let expiration = own.read_unless(left, "expiration", expiration);
     let content_type = own.read("content-type", short);
     let fallback = envelope.headers.get(CONTENT_TYPE).and_then(|value| short(value).ok());
     let mut value = Amqp091Message {
@@ -97,21 +108,22 @@ pub fn envelope_to_amqp091(
         correlation_id: own.read("correlation-id", short),
         content_type: content_type.or(fallback),
         content_encoding: own.read("content-encoding", short),
-        reply_to: own.read("reply-to", short),
+        reply_to: own.read("reply-to", reply_to),
         kind: own.read("type", short),
         app_id: own.read("app-id", short),
         delivery_mode: own.read("delivery-mode", delivery_mode).or(Some(if options.durable { 2 } else { 1 })),
         priority: own.read("priority", priority),
-        timestamp: own.read("timestamp", timestamp),
-        expiration: left.map(|left| left.to_string()).or(expiration),
+        timestamp: own.read("timestamp", |value| timestamp(value).and_then(unsigned)),
+        expiration,
         body: envelope.payload.clone(),
         ..Amqp091Message::default()
     };
-    value.headers = table(envelope, &mut report);
+    let table = table(envelope, value.content_type.as_deref(), &mut report);
+    value.headers = fit(table, table_room(&value), entry_len, &mut report);
     Ok(Mapped { value, report })
 }
 
-fn table(envelope: &Envelope, report: &mut Report) -> Vec<(String, AmqpValue)> {
+fn table(envelope: &Envelope, content_type: Option<&str>, report: &mut Report) -> Vec<(String, AmqpValue)> {
     let subject =
         envelope.subject().or_else(|| envelope.headers.text(SUBJECT).filter(|text| !text.is_empty()));
     let mut table = Vec::new();
@@ -119,11 +131,21 @@ fn table(envelope: &Envelope, report: &mut Report) -> Vec<(String, AmqpValue)> {
     for (name, value) in envelope.headers.iter() {
         let why = match name.strip_prefix(PREFIX) {
             Some(own) if PROPERTIES.contains(&own) => continue,
-            None if name == SUBJECT => continue,
+            None if name == SUBJECT => match value.as_text() {
+                None => Why::NotText,
+                Some("") => Why::Empty,
+                Some(_) => continue,
+            },
+            None if name == CONTENT_TYPE && content_type.is_some() && content_type == value.as_text() => {
+                continue;
+            }
             Some(_) => Why::TransportName,
-            None if is_internal_only(name) => Why::Private,
+            None if is_private(name) => Why::Private,
             None if name.len() > MAX_SHORT => Why::TooLong,
-            None => match entry(value) {
+            None if ROUTING_HEADERS.contains(&name) && !matches!(value, HeaderValue::List(_)) => {
+                Why::UnsupportedType
+            }
+            None => match entry(value, envelope.headers.narrow(name)) {
                 Ok(value) => {
                     table.push((name.to_string(), value));
                     continue;
@@ -137,16 +159,23 @@ fn table(envelope: &Envelope, report: &mut Report) -> Vec<(String, AmqpValue)> {
 }
 
 /// Converts a header value to an entry of the table `headers`.
-fn entry(value: &HeaderValue) -> Result<AmqpValue, Why> {
+fn entry(value: &HeaderValue, narrow: Option<Narrow>) -> Result<AmqpValue, Why> {
     Ok(match value {
         HeaderValue::Uint(number) => AmqpValue::Long(i64::try_from(*number).map_err(|_| Why::OutOfRange)?),
-        HeaderValue::List(items) => AmqpValue::List(items.iter().map(entry).collect::<Result<_, _>>()?),
+        HeaderValue::List(items) => {
+            AmqpValue::List(items.iter().map(|item| entry(item, None)).collect::<Result<_, _>>()?)
+        }
+        HeaderValue::Time(time) => AmqpValue::Timestamp(unsigned(*time)?),
+        HeaderValue::Float(number) if !number.is_finite() => return Err(Why::OutOfRange),
+        HeaderValue::Map(entries) if entries.iter().any(|(name, _)| name.len() > MAX_SHORT) => {
+            return Err(Why::TooLong);
+        }
         HeaderValue::Map(entries) => {
             let entries =
-                entries.iter().map(|(name, value)| Ok((AmqpValue::String(name.into()), entry(value)?)));
+                entries.iter().map(|(name, value)| Ok((AmqpValue::String(name.into()), entry(value, None)?)));
             AmqpValue::Map(entries.collect::<Result<_, _>>()?)
         }
-        other => typed(other),
+        other => simple(other, narrow)?,
     })
 }
 
@@ -157,6 +186,20 @@ fn short(value: &HeaderValue) -> Result<String, Why> {
         Some(text) if text.len() > MAX_SHORT => Err(Why::TooLong),
         Some(text) => Ok(text.to_string()),
     }
+}
+
+fn expiration(value: &HeaderValue) -> Result<String, Why> {
+    let text = short(value)?;
+    if matches!(text.parse(), Ok(0..=MAX_EXPIRATION)) { Ok(text) } else { Err(Why::OutOfRange) }
+}
+
+fn reply_to(value: &HeaderValue) -> Result<String, Why> {
+    if value.as_text() == Some(DIRECT_REPLY) { Err(Why::InvalidName) } else { short(value) }
+}
+
+/// Checks that a time fits a `timestamp`, which has no sign.
+fn unsigned(time: Timestamp) -> Result<Timestamp, Why> {
+    if time.as_millis() < 0 { Err(Why::OutOfRange) } else { Ok(time) }
 }
 
 fn delivery_mode(value: &HeaderValue) -> Result<u8, Why> {

@@ -1,5 +1,6 @@
-//! Azure Service Bus.
+//! Azure Service Bus. The mapping follows its documentation, and is not tested with the service.
 
+mod limits;
 mod message;
 mod receive;
 mod send;

@@ -3,7 +3,7 @@
 use alloc::{format, string::String};
 
 use super::{AsbMessage, PREFIX};
-use crate::amqp::nested;
+use crate::amqp::{nested, set_header};
 use crate::names::{ASB_DELIVERY_COUNT, GENERATED_ID, is_reserved};
 use crate::{AmqpValue, Envelope, HeaderValue, Headers, Identity, Mapped, Report, Timestamp, Why};
 
@@ -47,7 +47,8 @@ pub fn asb_to_envelope(
         headers.insert(GENERATED_ID, "true");
         new_id()
     });
-    let deliveries = i64::from(message.delivery_count).saturating_add(earlier_deliveries(&message));
+    let earlier = earlier_deliveries(&message);
+    let deliveries = i64::from(message.delivery_count).saturating_add(earlier.unwrap_or(0));
     headers.insert(ASB_DELIVERY_COUNT, deliveries);
     let subject = message.subject.clone().unwrap_or_default();
     for (name, text) in [
@@ -75,10 +76,12 @@ pub fn asb_to_envelope(
         }
     }
     for (name, value) in message.application_properties {
-        if is_reserved(&name) {
-            report.leave_out(name, Why::Reserved);
-        } else if headers.insert(name.as_str(), nested(value)).is_some() {
-            report.leave_out(name, Why::Superseded);
+        match (name.as_str(), value) {
+            // These two have become the identity and a part of the count.
+            (ORIGINAL_ID, AmqpValue::String(text)) if id == *text => {}
+            (EARLIER_DELIVERIES, _) if earlier.is_some() => {}
+            _ if is_reserved(&name) => report.leave_out(name, Why::Reserved),
+            (_, value) => set_header(&mut headers, name, value, nested, &mut report),
         }
     }
     let mut envelope = Envelope::new(id, message.body, now);
@@ -100,8 +103,8 @@ fn identity(message: &AsbMessage, options: &AsbReceiver) -> Option<Identity> {
     original.or_else(|| message.message_id.clone().and_then(Identity::new)).or_else(by_number)
 }
 
-/// Returns the deliveries before the message was scheduled again. An invalid or negative count is 0.
-fn earlier_deliveries(message: &AsbMessage) -> i64 {
+/// Returns the deliveries before the message was scheduled again, unless the count is invalid or negative.
+fn earlier_deliveries(message: &AsbMessage) -> Option<i64> {
     let count = property(&message.application_properties, EARLIER_DELIVERIES);
     let count = count.and_then(|count| match nested(count.clone()) {
         HeaderValue::Text(text) => text.parse().ok(),
@@ -109,7 +112,7 @@ fn earlier_deliveries(message: &AsbMessage) -> i64 {
         HeaderValue::Float(number) => Some(number as i64),
         value => value.as_whole().and_then(|number| number.try_into().ok()),
     });
-    count.unwrap_or(0_i64).max(0)
+    count.filter(|count: &i64| *count >= 0)
 }
 
 fn property<'m>(properties: &'m [(String, AmqpValue)], wanted: &str) -> Option<&'m AmqpValue> {

@@ -5,12 +5,14 @@ use alloc::{
     vec::Vec,
 };
 
+use super::limits::{MAX_PROPERTY, application_room, is_id, property_len};
 use super::{AsbMessage, PREFIX};
 use crate::address::check_configured;
-use crate::amqp::typed;
-use crate::names::is_internal_only;
+use crate::amqp::simple;
+use crate::names::is_private;
 use crate::properties::Properties;
-use crate::{AmqpValue, Envelope, HeaderValue, MapError, Mapped, Report, Timestamp, Why};
+use crate::room::fit;
+use crate::{AmqpValue, Code, Envelope, HeaderValue, MapError, Mapped, Report, Timestamp, Why};
 
 /// The properties that are sent from a header `asb.<name>`.
 const PROPERTIES: [&str; 6] =
@@ -36,40 +38,78 @@ pub struct AsbSender {
 /// | subject | `Subject`. The header `asb.subject` is not used |
 /// | header `asb.session-id`, else [`AsbSender::session_id`] | `SessionId` |
 /// | headers `asb.correlation-id`, `.partition-key`, `.content-type`, `.to`, `.reply-to` | properties of those names, if they are text |
-/// | expiry | `TimeToLive`: the time that is left. An expired message has none |
-/// | other headers | application properties of the same name, except `asb.*` and private headers |
+/// | expiry | `TimeToLive`: the time that is left, at least 1 millisecond |
+/// | other headers | application properties of the same name, except lists, maps, `asb.*` and private headers |
+///
+/// Values that Service Bus would refuse are left out: properties over 32 KiB, headers that do not fit into 64 KiB with the
+/// other properties, and a partition key that is over 128 characters or differs from the session.
 ///
 /// # Errors
-/// [`Code::InvalidTopic`](crate::Code::InvalidTopic): the address is not that of the sender.
+/// - [`Code::InvalidTopic`]: the address is not that of the sender.
+/// - [`Code::InvalidConfig`]: the sender's session is over 128 characters.
+/// - [`Code::PayloadTooLarge`]: identity or session are over 128 characters, or the system's properties over 64 KiB.
 pub fn envelope_to_asb(
     envelope: &Envelope,
     options: &AsbSender,
     now: Timestamp,
 ) -> Result<Mapped<AsbMessage>, MapError> {
     check_configured(options.address.as_deref(), options.configured_address.as_deref())?;
+    check_ids(envelope, options)?;
     let mut report = Report::default();
     let mut own = Properties { prefix: PREFIX, headers: &envelope.headers, report: &mut report };
-    let left = envelope.expires_at.map(|expiry| expiry.millis_since(now));
+    // An empty header means that the message has no session.
+    let session_id = own.read("session-id", text).or(options.session_id.clone()).filter(|id| !id.is_empty());
     let mut value = AsbMessage {
         message_id: Some(envelope.id().to_string()),
         body: envelope.payload.clone(),
         subject: envelope.subject().map(String::from),
         correlation_id: own.read("correlation-id", text),
-        // An empty header means that the message has no session.
-        session_id: own.read("session-id", text).or(options.session_id.clone()).filter(|id| !id.is_empty()),
-        partition_key: own.read("partition-key", text),
+        partition_key: own.read("partition-key", |value| partition_key(value, session_id.as_deref())),
+        session_id,
         content_type: own.read("content-type", text),
         to: own.read("to", text),
         reply_to: own.read("reply-to", text),
-        time_to_live: left.filter(|left| *left > 0),
+        time_to_live: envelope.millis_left(now),
         ..AsbMessage::default()
     };
-    value.application_properties = application_properties(envelope, &mut report);
+    if value.subject.take_if(|subject| subject.len() > MAX_PROPERTY).is_some() {
+        report.leave_out("asb.subject", Why::TooLong);
+    }
+    let room = application_room(&value)
+        .ok_or_else(|| MapError::new(Code::PayloadTooLarge, "properties", "are over 64 KiB"))?;
+    let properties = application_properties(envelope, &mut report);
+    value.application_properties = fit(properties, room, property_len, &mut report);
     Ok(Mapped { value, report })
 }
 
+/// Checks the ids. They cannot be left out, as they decide about duplicates and order.
+fn check_ids(envelope: &Envelope, options: &AsbSender) -> Result<(), MapError> {
+    for (code, part, id) in [
+        (Code::InvalidConfig, "session_id", options.session_id.as_deref()),
+        (Code::PayloadTooLarge, "identity", Some(envelope.id().as_str())),
+        (Code::PayloadTooLarge, "asb.session-id", envelope.headers.text("asb.session-id")),
+    ] {
+        if !id.is_none_or(is_id) {
+            return Err(MapError::new(code, part, "is over 128 characters"));
+        }
+    }
+    Ok(())
+}
+
 fn text(value: &HeaderValue) -> Result<String, Why> {
-    value.as_text().map(String::from).ok_or(Why::NotText)
+    match value.as_text() {
+        None => Err(Why::NotText),
+        Some(text) if text.len() > MAX_PROPERTY => Err(Why::TooLong),
+        Some(text) => Ok(text.to_string()),
+    }
+}
+
+fn partition_key(value: &HeaderValue, session: Option<&str>) -> Result<String, Why> {
+    match text(value)? {
+        key if !is_id(&key) => Err(Why::TooLong),
+        key if session.is_some_and(|session| session != key) => Err(Why::Superseded),
+        key => Ok(key),
+    }
 }
 
 fn application_properties(envelope: &Envelope, report: &mut Report) -> Vec<(String, AmqpValue)> {
@@ -77,9 +117,17 @@ fn application_properties(envelope: &Envelope, report: &mut Report) -> Vec<(Stri
     for (name, value) in envelope.headers.iter() {
         match name.strip_prefix(PREFIX) {
             Some(own) if PROPERTIES.contains(&own) => {}
+            Some("message-id") if envelope.is_id(value) => {}
+            Some("subject") if envelope.is_subject(value) => {}
             Some(_) => report.leave_out(name, Why::TransportName),
-            None if is_internal_only(name) => report.leave_out(name, Why::Private),
-            None => properties.push((name.to_string(), typed(value))),
+            None if is_private(name) => report.leave_out(name, Why::Private),
+            None => match simple(value, None) {
+                Ok(value) if property_len(name, &value) > MAX_PROPERTY => {
+                    report.leave_out(name, Why::TooLong)
+                }
+                Ok(value) => properties.push((name.to_string(), value)),
+                Err(why) => report.leave_out(name, why),
+            },
         }
     }
     properties

@@ -1,16 +1,23 @@
-//! Converts envelopes to BlazingMQ messages.
+//! Converts envelopes to BlazingMQ messages. The limits are those in `docs/blazingmq-wire-format.md`.
 
 use alloc::string::String;
 
 use super::{BmqMessage, BmqValue, PREFIX};
 use crate::own::{MESSAGE_ID, SUBJECT, as_text, outgoing, queue};
-use crate::{Code, Envelope, HeaderValue, MapError, Mapped, MqttText, Report, Why, sqs};
+use crate::room::{rank, total};
+use crate::{Code, Envelope, HeaderValue, MapError, Mapped, MqttText, Report, Why};
 
 /// The maximum number of properties of a message.
 pub const MAX_PROPERTIES: usize = 255;
 
 /// The maximum length of a property name, in bytes.
 pub const MAX_NAME: usize = 4095;
+
+/// The maximum length of payload and properties together.
+const MAX_DATA: usize = 64 << 20;
+
+/// The maximum length of a property value, in bytes.
+const MAX_VALUE: usize = 67_104_745;
 
 /// The settings of a BlazingMQ sender.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -38,6 +45,7 @@ pub struct BmqSender {
 /// # Errors
 /// - [`Code::InvalidTopic`]: there is no queue.
 /// - [`Code::InvalidPayload`]: the payload is empty.
+/// - [`Code::PayloadTooLarge`]: payload and properties are over 64 MiB.
 pub fn envelope_to_bmq(envelope: &Envelope, options: &BmqSender) -> Result<Mapped<BmqMessage>, MapError> {
     let mut report = Report::default();
     let queue = queue(options.address.as_deref(), options.default_queue.as_deref())?;
@@ -54,7 +62,7 @@ pub fn envelope_to_bmq(envelope: &Envelope, options: &BmqSender) -> Result<Mappe
         report.leave_out(name, Why::TransportName);
     }
     let mut headers = outgoing(envelope, PREFIX, &mut report);
-    headers.sort_by_key(|(name, _)| sqs::rank(name));
+    headers.sort_by_key(|(name, _)| rank(name));
     let mut kept: alloc::vec::Vec<(MqttText, BmqValue)> = alloc::vec::Vec::new();
     for (name, header) in headers {
         match value(name, header) {
@@ -67,7 +75,23 @@ pub fn envelope_to_bmq(envelope: &Envelope, options: &BmqSender) -> Result<Mappe
     }
     kept.sort_by(|(one, _), (other, _)| one.cmp(other));
     made.properties.append(&mut kept);
+    if !fits(&made) {
+        return Err(MapError::new(Code::PayloadTooLarge, "message", "is over 64 MiB"));
+    }
     Ok(Mapped { value: made, report })
+}
+
+fn fits(message: &BmqMessage) -> bool {
+    let len = |value: &BmqValue| match value {
+        BmqValue::String(text) => text.as_bytes().len(),
+        BmqValue::Binary(bytes) => bytes.len(),
+        _ => 8,
+    };
+    // The area and each property have a header of 6 bytes, and the area has up to 4 bytes of padding.
+    let properties =
+        message.properties.iter().flat_map(|(name, value)| [6, name.as_bytes().len(), len(value)]);
+    total(properties.chain([6, 4, message.payload.len()])) <= MAX_DATA
+        && message.properties.iter().all(|(_, value)| len(value) <= MAX_VALUE)
 }
 
 fn value(name: &str, header: &HeaderValue) -> Result<BmqValue, Why> {

@@ -4,37 +4,54 @@ use alloc::{
     collections::{BTreeMap, btree_map},
     string::String,
 };
+use core::fmt;
 
 use super::HeaderValue;
 use crate::names::is_same;
 
 /// The headers of a message, sorted by the bytes of their names. Names are case-sensitive.
-#[derive(Clone, Debug, Default, PartialEq)]
-pub struct Headers(pub(super) BTreeMap<String, HeaderValue>);
+#[derive(Clone, Default)]
+pub struct Headers {
+    pub(super) values: BTreeMap<String, HeaderValue>,
+    /// The numbers that arrived with fewer bits than their values have. Only senders can tell the difference.
+    pub(super) narrow: BTreeMap<String, Narrow>,
+}
+
+/// A number of fewer than 64 bits.
+#[derive(Clone, Copy, Debug)]
+pub(crate) enum Narrow {
+    I8(i8),
+    I16(i16),
+    I32(i32),
+    U8(u8),
+    U16(u16),
+    U32(u32),
+    F32(f32),
+}
 
 impl Headers {
     /// Creates an empty map.
     #[must_use]
     pub const fn new() -> Self {
-        Self(BTreeMap::new())
+        Self { values: BTreeMap::new(), narrow: BTreeMap::new() }
     }
 
     /// Returns the number of headers.
     #[must_use]
     pub fn len(&self) -> usize {
-        self.0.len()
+        self.values.len()
     }
 
     /// Returns true if there are no headers.
     #[must_use]
     pub fn is_empty(&self) -> bool {
-        self.0.is_empty()
+        self.values.is_empty()
     }
 
     /// Returns the value of a header.
     #[must_use]
     pub fn get(&self, name: &str) -> Option<&HeaderValue> {
-        self.0.get(name)
+        self.values.get(name)
     }
 
     /// Returns the value of a header if it is text.
@@ -45,28 +62,61 @@ impl Headers {
 
     /// Sets a header, and returns the value that it replaces.
     pub fn insert(&mut self, name: impl Into<String>, value: impl Into<HeaderValue>) -> Option<HeaderValue> {
-        self.0.insert(name.into(), value.into())
+        self.insert_narrow(name.into(), value.into(), None)
+    }
+
+    /// Sets a header, and remembers the number as it arrived until the header changes.
+    pub(crate) fn insert_narrow(
+        &mut self,
+        name: String,
+        value: HeaderValue,
+        narrow: Option<Narrow>,
+    ) -> Option<HeaderValue> {
+        match narrow {
+            Some(narrow) => self.narrow.insert(name.clone(), narrow),
+            None => self.narrow.remove(&name),
+        };
+        self.values.insert(name, value)
+    }
+
+    /// Returns the number of a header as it arrived, if it had fewer than 64 bits.
+    pub(crate) fn narrow(&self, name: &str) -> Option<Narrow> {
+        self.narrow.get(name).copied()
     }
 
     /// Removes a header, and returns its value.
     pub fn remove(&mut self, name: &str) -> Option<HeaderValue> {
-        self.0.remove(name)
+        self.narrow.remove(name);
+        self.values.remove(name)
     }
 
     /// Removes all headers for which `keep` returns `false`.
     pub fn retain(&mut self, mut keep: impl FnMut(&str, &HeaderValue) -> bool) {
-        self.0.retain(|name, value| keep(name, value));
+        self.values.retain(|name, value| keep(name, value));
+        self.narrow.retain(|name, _| self.values.contains_key(name));
     }
 
     /// Returns true if there is a header with this reserved name, in any case.
     #[must_use]
     pub fn contains_reserved(&self, name: &str) -> bool {
-        self.0.keys().any(|known| is_same(known, name))
+        self.values.keys().any(|known| is_same(known, name))
     }
 
     /// Returns all headers, sorted by the bytes of their names.
     pub fn iter(&self) -> impl Iterator<Item = (&str, &HeaderValue)> {
-        self.0.iter().map(|(name, value)| (name.as_str(), value))
+        self.values.iter().map(|(name, value)| (name.as_str(), value))
+    }
+}
+
+impl PartialEq for Headers {
+    fn eq(&self, other: &Self) -> bool {
+        self.values == other.values
+    }
+}
+
+impl fmt::Debug for Headers {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_tuple("Headers").field(&self.values).finish()
     }
 }
 
@@ -75,13 +125,14 @@ impl IntoIterator for Headers {
     type IntoIter = btree_map::IntoIter<String, HeaderValue>;
 
     fn into_iter(self) -> Self::IntoIter {
-        self.0.into_iter()
+        self.values.into_iter()
     }
 }
 
 impl<N: Into<String>, V: Into<HeaderValue>> FromIterator<(N, V)> for Headers {
     /// If a name is repeated, the last value is used.
     fn from_iter<I: IntoIterator<Item = (N, V)>>(headers: I) -> Self {
-        Self(headers.into_iter().map(|(name, value)| (name.into(), value.into())).collect())
+        let values = headers.into_iter().map(|(name, value)| (name.into(), value.into())).collect();
+        Self { values, ..Self::new() }
     }
 }

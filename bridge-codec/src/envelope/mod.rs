@@ -7,6 +7,7 @@ mod stored;
 mod value;
 
 pub use headers::Headers;
+pub(crate) use headers::Narrow;
 pub use identity::Identity;
 pub use payload::Payload;
 pub use value::HeaderValue;
@@ -72,6 +73,21 @@ impl Envelope {
     #[must_use]
     pub fn is_expired(&self, now: Timestamp) -> bool {
         self.expires_at.is_some_and(|expires_at| now > expires_at)
+    }
+
+    /// Returns the milliseconds until the expiry. An expired message gets 1, as it would live forever without any.
+    pub(crate) fn millis_left(&self, now: Timestamp) -> Option<u64> {
+        self.expires_at.map(|expiry| expiry.millis_since(now).max(1))
+    }
+
+    /// Returns true if a header repeats the identity, so that nothing is lost without it.
+    pub(crate) fn is_id(&self, header: &HeaderValue) -> bool {
+        header.as_text() == Some(self.id.as_str())
+    }
+
+    /// Returns true if a header repeats the subject, so that nothing is lost without it.
+    pub(crate) fn is_subject(&self, header: &HeaderValue) -> bool {
+        self.subject.is_some() && header.as_text() == self.subject()
     }
 }
 

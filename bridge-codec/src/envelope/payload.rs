@@ -42,6 +42,13 @@ impl From<Vec<u8>> for Payload {
     }
 }
 
+impl From<&[u8]> for Payload {
+    /// Copies the bytes.
+    fn from(bytes: &[u8]) -> Self {
+        Self(Bytes::copy_from_slice(bytes))
+    }
+}
+
 impl From<String> for Payload {
     fn from(text: String) -> Self {
         Self(text.into())

@@ -23,7 +23,10 @@ impl Headers {
     pub(crate) fn store(&mut self) -> Result<(), MapError> {
         let unfit =
             |name| MapError::new(Code::InvalidPayload, name, "is a number that an outbox cannot store");
-        self.0.iter_mut().try_for_each(|(name, value)| if store(value) { Ok(()) } else { Err(unfit(name)) })
+        self.narrow.clear();
+        self.values
+            .iter_mut()
+            .try_for_each(|(name, value)| if store(value) { Ok(()) } else { Err(unfit(name)) })
     }
 }
 
@@ -38,7 +41,7 @@ fn store(value: &mut HeaderValue) -> bool {
         HeaderValue::Bytes(bytes) => HeaderValue::Text(STANDARD.encode(&**bytes)),
         HeaderValue::Time(time) => HeaderValue::Text(time.to_string()),
         HeaderValue::List(items) => return items.iter_mut().all(store),
-        HeaderValue::Map(entries) => return entries.0.values_mut().all(store),
+        HeaderValue::Map(entries) => return entries.store().is_ok(),
         HeaderValue::Text(_) | HeaderValue::Bool(_) | HeaderValue::Null => return true,
     };
     true

@@ -18,6 +18,8 @@ pub enum PoisonClass {
     Body,
     /// SQS: the JSON object is not a valid message.
     Malformed,
+    /// MQTT: the Response Topic is empty or contains a wildcard.
+    ResponseTopic,
 }
 
 impl PoisonClass {
@@ -30,6 +32,7 @@ impl PoisonClass {
             Self::Metadata => "metadata",
             Self::Body => "body",
             Self::Malformed => "malformed",
+            Self::ResponseTopic => "response_topic",
         }
     }
 }
@@ -80,6 +83,7 @@ impl fmt::Display for Poison {
             PoisonClass::Metadata => "topic and properties are too long",
             PoisonClass::Body => "the body is not bytes",
             PoisonClass::Malformed => "the message is malformed",
+            PoisonClass::ResponseTopic => "the Response Topic is empty or contains a wildcard",
         };
         write!(f, "not converted: {text}")
     }

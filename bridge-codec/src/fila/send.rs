@@ -7,7 +7,7 @@ use crate::names::IDEMPOTENCY_KEY;
 use crate::own::{MESSAGE_ID, SUBJECT, as_text, outgoing, queue};
 use crate::{Code, Envelope, MapError, Mapped, Report, Why};
 
-/// The maximum length of a string, in bytes.
+/// The maximum length of a string, in bytes: its length field has 16 bits.
 pub const MAX_STRING: usize = 65_535;
 
 /// The settings of a Fila sender.

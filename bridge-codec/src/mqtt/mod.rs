@@ -7,6 +7,8 @@ mod content_hash;
 #[cfg(feature = "alloc")]
 mod header;
 #[cfg(feature = "alloc")]
+mod limits;
+#[cfg(feature = "alloc")]
 mod message;
 #[cfg(feature = "mqtt")]
 pub mod packet;
@@ -25,6 +27,8 @@ mod user;
 #[cfg(feature = "alloc")]
 pub use content_hash::ContentHash;
 #[cfg(feature = "alloc")]
+pub use limits::{MAX_FIELD, check_topic};
+#[cfg(feature = "alloc")]
 pub use message::MqttPublish;
 #[cfg(feature = "mqtt")]
 pub use packet::{MqttPacket, MqttPacketError};
@@ -32,7 +36,7 @@ pub use reason::{disconnect_reason, publish_reason, subscribe_reason};
 #[cfg(feature = "alloc")]
 pub use receive::{MqttProtocol, MqttReceiver, mqtt_to_envelope};
 #[cfg(feature = "alloc")]
-pub use send::{MAX_FIELD, MqttSender, check_topic, envelope_to_mqtt};
+pub use send::{MqttSender, envelope_to_mqtt};
 #[cfg(feature = "alloc")]
 pub use size::{MAX_METADATA, MAX_REMAINING, metadata_len, packet_len};
 #[cfg(feature = "alloc")]

@@ -3,13 +3,11 @@
 use alloc::{string::String, vec::Vec};
 use base64::{Engine, engine::general_purpose::URL_SAFE_NO_PAD};
 
-use super::size::{MAX_REMAINING, packet_len, remaining_len};
+use super::limits::{check_fields, check_size, invalid_topic, is_disallowed, is_response_topic, refusal};
 use super::{MESSAGE_ID, MqttProtocol, MqttPublish, MqttText, QOS, RESPONSE_TOPIC, RETAINED, SUBJECT, TOPIC};
-use crate::names::{CONTENT_TYPE, CORRELATION_DATA, CORRELATION_ID, is_internal_only};
+use crate::names::{CONTENT_TYPE, CORRELATION_DATA, CORRELATION_ID, is_private};
+use crate::report::EXPIRY;
 use crate::{Code, Counter, Envelope, Headers, MapError, Mapped, Payload, Report, Timestamp, Why};
-
-/// The maximum length of a topic, property, key or value.
-pub const MAX_FIELD: usize = 65_535;
 
 /// The settings of an MQTT sender.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -42,10 +40,14 @@ pub struct MqttSender {
 /// | expiry | Message Expiry Interval: the whole seconds that are left, at least 1 |
 /// | other text headers | user properties of the same name. Headers of other types are left out and counted. `mqtt.topic`, `mqtt.qos`, `mqtt.retained` and private headers are left out |
 ///
+/// A property with a control character or a non-character is left out, as the broker may close the connection for it.
+/// This includes identity and subject.
+///
 /// MQTT 3.1.1 has only topic, payload, QoS and RETAIN flag. Identity, subject, headers and expiry are not sent there.
 ///
 /// # Errors
-/// - [`Code::InvalidTopic`]: there is no topic, or the address fails [`check_topic`].
+/// - [`Code::InvalidTopic`]: there is no topic, or the address fails [`check_topic`](super::check_topic), has a control
+///   character or a non-character, or has over 201 levels.
 /// - [`Code::PayloadTooLarge`]: a field is over 65,535 bytes, or the packet is over the broker's maximum.
 /// - [`Code::InvalidPayload`]: a text contains U+0000.
 /// - [`Code::InvalidConfig`]: QoS or default topic are invalid.
@@ -70,7 +72,7 @@ pub fn envelope_to_mqtt(
         }
     };
     check_fields(&publish)?;
-    match fault(&publish.topic) {
+    match refusal(&publish.topic) {
         Some(text) if address.is_some() || publish.topic.is_empty() => return Err(invalid_topic(text)),
         Some(text) => return Err(MapError::new(Code::InvalidConfig, "default_topic", text)),
         None => {}
@@ -86,9 +88,14 @@ fn properties(envelope: &Envelope, now: Timestamp, report: &mut Report) -> MqttP
     MqttPublish {
         user_properties: user_properties(envelope, report),
         correlation_data: correlation(headers, report),
-        content_type: native(headers, CONTENT_TYPE, report),
-        response_topic: response_topic(headers, report),
-        message_expiry_interval: envelope.expires_at.map(|expiry| seconds_left(expiry, now)),
+        content_type: native(headers, CONTENT_TYPE, |text| !is_disallowed(text), report),
+        response_topic: native(
+            headers,
+            RESPONSE_TOPIC,
+            |text| !is_disallowed(text) && is_response_topic(text),
+            report,
+        ),
+        message_expiry_interval: envelope.millis_left(now).map(|millis| interval(millis, report)),
         ..MqttPublish::default()
     }
 }
@@ -97,7 +104,7 @@ fn without_properties(envelope: &Envelope, report: &mut Report) -> MqttPublish {
     let parts = [
         (MESSAGE_ID, true),
         (SUBJECT, envelope.subject().is_some()),
-        ("expiry", envelope.expires_at.is_some()),
+        (EXPIRY, envelope.expires_at.is_some()),
     ];
     let parts = parts.into_iter().filter_map(|(name, is_there)| is_there.then_some(name));
     for name in parts.chain(envelope.headers.iter().map(|(name, _)| name)) {
@@ -106,66 +113,42 @@ fn without_properties(envelope: &Envelope, report: &mut Report) -> MqttPublish {
     MqttPublish::default()
 }
 
-/// Checks a topic to publish to, such as an address that was rendered. Empty levels (`a//b`) are valid.
-///
-/// # Errors
-/// [`Code::InvalidTopic`]: the topic is empty or over 65,535 bytes, starts with `$`, or contains `+`, `#` or U+0000.
-pub fn check_topic(topic: &str) -> Result<(), MapError> {
-    fault(topic).map_or(Ok(()), |text| Err(invalid_topic(text)))
-}
-
-fn invalid_topic(text: &'static str) -> MapError {
-    MapError::new(Code::InvalidTopic, "topic", text)
-}
-
-/// Returns the reason why a topic is invalid.
-fn fault(topic: &str) -> Option<&'static str> {
-    match topic {
-        "" => Some("is missing"),
-        _ if topic.len() > MAX_FIELD => Some("is over 65,535 bytes"),
-        _ if topic.starts_with('$') => Some("starts with $, which is reserved for the broker"),
-        _ if topic.contains(['+', '#']) => Some("contains a wildcard"),
-        _ if topic.contains('\0') => Some("contains U+0000"),
-        _ => None,
-    }
-}
-
 /// Returns the text of a header for a native property. Empty text counts as missing.
-fn native(headers: &Headers, name: &str, report: &mut Report) -> Option<String> {
+fn native(headers: &Headers, name: &str, is_valid: fn(&str) -> bool, report: &mut Report) -> Option<String> {
     let why = match headers.get(name)?.as_text() {
         None => Why::NotText,
         Some("") => Why::Empty,
+        Some(text) if !is_valid(text) => Why::Characters,
         Some(text) => return Some(text.into()),
     };
     report.leave_out(name, why);
     None
 }
 
-/// Returns the Response Topic. One with a wildcard is left out, as it would be a protocol error.
-fn response_topic(headers: &Headers, report: &mut Report) -> Option<String> {
-    let topic = native(headers, RESPONSE_TOPIC, report)?;
-    if topic.contains(['+', '#']) {
-        report.leave_out(RESPONSE_TOPIC, Why::Characters);
-        return None;
-    }
-    Some(topic)
-}
-
 /// Returns the user properties: identity, subject, then headers by name.
 fn user_properties(envelope: &Envelope, report: &mut Report) -> Vec<(MqttText, MqttText)> {
     let mut properties: Vec<(MqttText, MqttText)> = Vec::new();
-    properties.push((MESSAGE_ID.into(), envelope.id().as_str().into()));
+    let mut put = |name: &str, text: &str, report: &mut Report| {
+        if is_disallowed(name) || is_disallowed(text) {
+            report.leave_out(name, Why::Characters);
+        } else {
+            properties.push((name.into(), text.into()));
+        }
+    };
+    put(MESSAGE_ID, envelope.id(), report);
     if let Some(subject) = envelope.subject() {
-        properties.push((SUBJECT.into(), subject.into()));
+        put(SUBJECT, subject, report);
     }
     for (name, value) in envelope.headers.iter() {
         match name {
+            MESSAGE_ID if envelope.is_id(value) => {}
+            SUBJECT if envelope.is_subject(value) => {}
             MESSAGE_ID | SUBJECT | TOPIC | RETAINED | QOS => report.leave_out(name, Why::TransportName),
             // These become native properties.
             CORRELATION_ID | CORRELATION_DATA | CONTENT_TYPE | RESPONSE_TOPIC => {}
-            _ if is_internal_only(name) => report.leave_out(name, Why::Private),
+            _ if is_private(name) => report.leave_out(name, Why::Private),
             _ => match value.as_text() {
-                Some(text) => properties.push((name.into(), text.into())),
+                Some(text) => put(name, text, report),
                 None => report.count(name, Why::NotText, Counter::MqttNonStringHeaderDropped),
             },
         }
@@ -186,54 +169,14 @@ fn correlation(headers: &Headers, report: &mut Report) -> Option<Payload> {
             None => report.count(CORRELATION_DATA, Why::Undecodable, Counter::MqttNonStringHeaderDropped),
         }
     }
-    native(headers, CORRELATION_ID, report).map(|id| id.into_bytes().into())
+    // Correlation Data is binary, so any character is valid.
+    native(headers, CORRELATION_ID, |_| true, report).map(|id| id.into_bytes().into())
 }
 
-/// Returns the whole seconds until the expiry, at least 1. An expired message gets 1 too, as without an
-/// expiry it would live forever.
-fn seconds_left(expiry: Timestamp, now: Timestamp) -> u32 {
-    u32::try_from(expiry.millis_since(now) / 1000).unwrap_or(u32::MAX).max(1)
-}
-
-/// Checks that all fields fit their length fields, and that texts are valid: the broker would close the
-/// connection.
-pub(super) fn check_fields(publish: &MqttPublish) -> Result<(), MapError> {
-    let refused =
-        |code, part: &str, text| Err(MapError::new(code, part, text).counted(Counter::MqttEgressRejected));
-    let correlation = publish.correlation_data.as_ref().map_or(0, |data| data.len());
-    if correlation > MAX_FIELD {
-        return refused(Code::PayloadTooLarge, "Correlation Data", "is over 65,535 bytes");
-    }
-    let native = [
-        ("topic", Some(&publish.topic)),
-        ("Content Type", publish.content_type.as_ref()),
-        ("Response Topic", publish.response_topic.as_ref()),
-    ];
-    let native = native.into_iter().filter_map(|(part, text)| Some((part, text?.as_bytes())));
-    let user = publish.user_properties.iter();
-    let user = user
-        .flat_map(|(key, value)| [("user property", key.as_bytes()), ("user property", value.as_bytes())]);
-    for (part, text) in native.chain(user) {
-        if text.len() > MAX_FIELD {
-            return refused(Code::PayloadTooLarge, part, "is over 65,535 bytes");
-        }
-        if text.contains(&0) {
-            return refused(Code::InvalidPayload, part, "contains U+0000");
-        }
-        if core::str::from_utf8(text).is_err() {
-            return refused(Code::InvalidPayload, part, "is not UTF-8");
-        }
-    }
-    Ok(())
-}
-
-fn check_size(publish: &MqttPublish, max: Option<usize>) -> Result<(), MapError> {
-    let fits = match max {
-        Some(max) => packet_len(publish) <= max,
-        None => true,
-    };
-    if fits && remaining_len(publish) <= MAX_REMAINING {
-        return Ok(());
-    }
-    Err(MapError::new(Code::PayloadTooLarge, "packet", "is over the broker's maximum"))
+/// Returns the Message Expiry Interval: whole seconds, at least 1.
+fn interval(millis: u64, report: &mut Report) -> u32 {
+    u32::try_from((millis / 1000).max(1)).unwrap_or_else(|_| {
+        report.leave_out(EXPIRY, Why::OutOfRange);
+        u32::MAX
+    })
 }

@@ -33,8 +33,16 @@ impl User {
         let mut user = Self::default();
         for (key, value) in properties {
             match fate(key, value) {
-                Fate::Subject(subject) => user.subject = subject.to_string(),
-                Fate::Id(id) => user.id = Some(id.to_string()),
+                Fate::Subject(subject) => {
+                    if !core::mem::replace(&mut user.subject, subject.to_string()).is_empty() {
+                        report.leave_out(SUBJECT, Why::Superseded);
+                    }
+                }
+                Fate::Id(id) => {
+                    if user.id.replace(id.to_string()).is_some() {
+                        report.leave_out(MESSAGE_ID, Why::Superseded);
+                    }
+                }
                 Fate::Header(name, text) => {
                     if user.headers.insert(name, text).is_some() {
                         report.leave_out(name, Why::Superseded);

@@ -4,7 +4,7 @@ use alloc::string::{String, ToString};
 use base64::{Engine, engine::general_purpose::STANDARD};
 use mx_codec::json::{Object, Raw};
 
-use super::{ENCODING, PREFIX};
+use super::{BODY_TYPE, ENCODING, PREFIX};
 use crate::names::{GENERATED_ID, MX_DELIVERY_COUNT};
 use crate::own::Incoming;
 use crate::{Envelope, HeaderValue, Identity, Mapped, Payload, Report, Timestamp, Why};
@@ -17,12 +17,14 @@ use crate::{Envelope, HeaderValue, Identity, Mapped, Payload, Report, Timestamp,
 /// | `messageId` | identity, if there is no such header; header `mx.message-id` |
 /// | neither | `new_id`, with `x-bridge.generated-id` |
 /// | `body` that is text | payload: the text, or the bytes if the header `gobridge.payload-encoding` is `base64` |
-/// | `body` that is another JSON value | payload: its JSON text |
+/// | `body` that is another JSON value | payload: its JSON text. The header `mx.body-type`, which is never sent, is `json` |
 /// | header `gobridge.subject` | subject, no header |
-/// | other `headers` | headers of the same name: text, true/false, numbers, null. Lists and objects become their JSON text. Names that start with `x-bridge.` or `mx.` are left out |
+/// | other `headers` | headers of the same name: text, true/false, numbers, null. Lists, objects and whole numbers over 63 bits become their JSON text. Names that start with `x-bridge.` or `mx.` are left out |
 /// | `queueName`, `routingKey`, `consumerTag`, `deliveryTag` | headers `mx.queue`, `mx.routing-key`, `mx.consumer-tag`, `mx.delivery-tag`, unless they are empty. None of them is the subject |
 /// | `deliveryCount` | header `mx.delivery-count`, used to count retries |
 /// | `createdAt` | creation time |
+///
+/// Half of a surrogate pair becomes U+FFFD, and the body or header is reported.
 #[must_use]
 pub fn mx_to_envelope(
     delivered: Object<'_>,
@@ -34,8 +36,16 @@ pub fn mx_to_envelope(
     let mut is_base64 = false;
     let given = delivered.get("headers").and_then(|headers| headers.as_object());
     for member in given.iter().flat_map(Object::members) {
+        if member.name.has_lone_surrogate()
+            || member.value.as_text().is_some_and(|text| text.has_lone_surrogate())
+        {
+            report.leave_out(member.name.to_cow(), Why::Characters);
+        }
         if member.name == *ENCODING {
             is_base64 = member.value.as_text().is_some_and(|name| name == *"base64");
+            if !is_base64 {
+                report.leave_out(ENCODING, Why::TransportName);
+            }
         } else {
             incoming.take(&member.name.to_cow(), header(member.value), PREFIX, &mut report);
         }
@@ -66,7 +76,11 @@ pub fn mx_to_envelope(
         }
         time
     });
-    let payload = payload(delivered.get("body"), is_base64, &mut report);
+    let body = delivered.get("body");
+    if body.is_some_and(|body| body.as_text().is_none()) {
+        headers.insert(BODY_TYPE, "json");
+    }
+    let payload = payload(body, is_base64, &mut report);
     let mut envelope = Envelope::new(id, payload, created_at.unwrap_or(now));
     envelope.set_subject(subject);
     envelope.headers = headers;
@@ -84,6 +98,9 @@ fn payload(body: Option<Raw<'_>>, is_base64: bool, report: &mut Report) -> Paylo
         return Payload::default();
     };
     let Some(text) = body.as_text() else { return body.as_str().to_string().into() };
+    if text.has_lone_surrogate() {
+        report.leave_out("body", Why::Characters);
+    }
     let text = text.to_cow();
     if is_base64 {
         match STANDARD.decode(text.as_bytes()) {
@@ -109,7 +126,8 @@ fn header(value: Raw<'_>) -> HeaderValue {
         return HeaderValue::Int(number);
     }
     match text.parse::<f64>() {
-        Ok(number) if number.is_finite() => HeaderValue::Float(number),
+        // A float would round a long whole number.
+        Ok(number) if number.is_finite() && text.contains(['.', 'e', 'E']) => HeaderValue::Float(number),
         _ => HeaderValue::Text(text.to_string()),
     }
 }

@@ -1,4 +1,4 @@
-//! Converts envelopes to MessageX messages.
+//! Converts envelopes to MessageX messages. The limits are those in `docs/messagex-wire-format.md`.
 
 use alloc::{
     format,
@@ -6,9 +6,9 @@ use alloc::{
     vec::Vec,
 };
 use base64::{Engine, engine::general_purpose::STANDARD};
-use mx_codec::json::RawBuf;
+use mx_codec::json::{Raw, RawBuf};
 
-use super::{ENCODING, PREFIX};
+use super::{BODY_TYPE, ENCODING, PREFIX};
 use crate::json::{Members, quoted};
 use crate::own::{MESSAGE_ID, SUBJECT, as_text, outgoing};
 use crate::{Code, Envelope, HeaderValue, MapError, Mapped, Report, Why};
@@ -42,49 +42,84 @@ pub struct MxSender {
 /// |---|---|
 /// | [`MxSender::exchange`] | `exchangeName` |
 /// | address, else the sender's routing key | `routingKey` |
-/// | payload | `message`: text, or base64 text if it is not UTF-8, with the header `gobridge.payload-encoding` |
+/// | payload | `message`: text, or base64 text if it is not UTF-8 or too long with its escapes, with the header `gobridge.payload-encoding` |
+/// | payload, if the header `mx.body-type` is `json` | `message`: that JSON value |
 /// | identity | header `gobridge.message-id` |
 /// | subject | header `gobridge.subject` |
 /// | other headers | `headers` of the same name: text, true/false, null, numbers, lists, maps. Times and whole numbers over 53 bits become text, as the broker would round the latter. Left out: bytes, texts with U+0000, `mx.*` and private headers |
 /// | expiry | not sent, as messages of MessageX do not expire |
 ///
 /// # Errors
-/// - [`Code::InvalidConfig`]: the exchange has no name, or one of over 255 characters.
-/// - [`Code::InvalidTopic`]: the routing key is over 255 characters.
+/// - [`Code::InvalidConfig`]: the exchange has no name, or one of over 255 characters or with U+0000.
+/// - [`Code::InvalidTopic`]: the routing key is over 255 characters or contains U+0000.
 /// - [`Code::PayloadTooLarge`]: the payload is over [`MAX_PAYLOAD_TEXT`].
 pub fn envelope_to_mx(envelope: &Envelope, options: &MxSender) -> Result<Mapped<RawBuf>, MapError> {
-    let mut report = Report::default();
     let address = options.address.as_deref().filter(|address| !address.is_empty());
     let routing_key = address.or(options.routing_key.as_deref()).unwrap_or_default();
-    if options.exchange.trim().is_empty() || is_too_long(&options.exchange) {
-        return Err(MapError::new(Code::InvalidConfig, "exchange", "must have 1 to 255 characters"));
+    let is_blank =
+        options.exchange.chars().all(|character| character.is_whitespace() || character == '\u{FEFF}');
+    if is_blank || !is_name(&options.exchange) {
+        return Err(MapError::new(
+            Code::InvalidConfig,
+            "exchange",
+            "must have 1 to 255 characters, without U+0000",
+        ));
     }
-    if is_too_long(routing_key) {
-        return Err(MapError::new(Code::InvalidTopic, "routing key", "is over 255 characters"));
+    if !is_name(routing_key) {
+        return Err(MapError::new(
+            Code::InvalidTopic,
+            "routing key",
+            "is over 255 characters or contains U+0000",
+        ));
     }
-    let mut members = Members::new();
-    members.text("exchangeName", &options.exchange);
-    members.text("routingKey", routing_key);
-    let text = core::str::from_utf8(&envelope.payload).ok();
-    match text {
-        Some(text) => members.text("message", text),
-        None => members.text("message", &STANDARD.encode(&*envelope.payload)),
+    for form in [Form::Json, Form::Text, Form::Base64] {
+        let Some(message) = form.message(envelope) else { continue };
+        let mut report = Report::default();
+        let mut members = Members::new();
+        members.text("exchangeName", &options.exchange);
+        members.text("routingKey", routing_key);
+        members.json("message", &message);
+        members.json("headers", &headers(envelope, form, &mut report));
+        let payload = members.finish();
+        if payload.len() <= MAX_PAYLOAD_TEXT {
+            let value = RawBuf::new(payload)
+                .map_err(|_| MapError::new(Code::InvalidPayload, "payload", "is not JSON"))?;
+            return Ok(Mapped { value, report });
+        }
     }
-    members.json("headers", &headers(envelope, text.is_none(), &mut report));
-    let payload = members.finish();
-    if payload.len() > MAX_PAYLOAD_TEXT {
-        return Err(MapError::new(Code::PayloadTooLarge, "payload", "is too long to be delivered"));
-    }
-    let value =
-        RawBuf::new(payload).map_err(|_| MapError::new(Code::InvalidPayload, "payload", "is not JSON"))?;
-    Ok(Mapped { value, report })
+    Err(MapError::new(Code::PayloadTooLarge, "payload", "is too long to be delivered"))
 }
 
-fn is_too_long(name: &str) -> bool {
-    name.encode_utf16().count() > MAX_NAME
+/// A way to write a payload as JSON.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Form {
+    Json,
+    Text,
+    Base64,
 }
 
-fn headers(envelope: &Envelope, is_base64: bool, report: &mut Report) -> String {
+impl Form {
+    /// Returns the member `message`, unless the payload cannot have this form.
+    fn message(self, envelope: &Envelope) -> Option<String> {
+        let text = || core::str::from_utf8(&envelope.payload).ok();
+        // A receiver would remove the quotes of a string, and the space around any value.
+        let is_value =
+            |text: &&str| Raw::new(text).is_ok_and(|raw| raw.as_text().is_none()) && text.trim() == *text;
+        match self {
+            _ if envelope.payload.len() > MAX_PAYLOAD_TEXT => None,
+            Self::Json if envelope.headers.text(BODY_TYPE) != Some("json") => None,
+            Self::Json => text().filter(is_value).map(String::from),
+            Self::Text => text().map(quoted),
+            Self::Base64 => Some(quoted(&STANDARD.encode(&*envelope.payload))),
+        }
+    }
+}
+
+fn is_name(name: &str) -> bool {
+    name.encode_utf16().count() <= MAX_NAME && !name.contains('\0')
+}
+
+fn headers(envelope: &Envelope, form: Form, report: &mut Report) -> String {
     let mut members = Members::new();
     let mut put = |name: &str, value: &HeaderValue, report: &mut Report| match json(value) {
         Ok(_) if name.contains('\0') => report.leave_out(name, Why::Characters),
@@ -95,12 +130,14 @@ fn headers(envelope: &Envelope, is_base64: bool, report: &mut Report) -> String 
     if let Some(subject) = envelope.subject() {
         put(SUBJECT, &subject.into(), report);
     }
-    if is_base64 {
+    if form == Form::Base64 {
         put(ENCODING, &"base64".into(), report);
     }
     for (name, _) in envelope.headers.iter().filter(|(name, _)| name.starts_with(PREFIX) || *name == ENCODING)
     {
-        report.leave_out(name, Why::TransportName);
+        if (name, form) != (BODY_TYPE, Form::Json) {
+            report.leave_out(name, Why::TransportName);
+        }
     }
     for (name, value) in outgoing(envelope, PREFIX, report) {
         if name != ENCODING {

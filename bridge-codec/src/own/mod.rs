@@ -3,7 +3,8 @@
 
 use alloc::string::{String, ToString};
 
-use crate::names::{is_internal_only, is_reserved};
+use crate::names::{is_private, is_reserved};
+use crate::report::EXPIRY;
 use crate::{Code, Envelope, HeaderValue, Headers, Identity, MapError, Report, Why, sqs};
 
 /// The header with the identity.
@@ -28,11 +29,16 @@ impl Incoming {
         } else if name.starts_with(prefix) {
             report.leave_out(name, Why::TransportName);
         } else if name == SUBJECT || name == MESSAGE_ID {
-            match value.as_text() {
-                None => report.leave_out(name, Why::NotText),
-                Some("") => report.leave_out(name, Why::Empty),
-                Some(text) if name == SUBJECT => self.subject = text.to_string(),
-                Some(text) => self.id = Identity::new(text),
+            let is_repeated = match value.as_text() {
+                None => return report.leave_out(name, Why::NotText),
+                Some("") => return report.leave_out(name, Why::Empty),
+                Some(text) if name == SUBJECT => {
+                    !core::mem::replace(&mut self.subject, text.to_string()).is_empty()
+                }
+                Some(text) => core::mem::replace(&mut self.id, Identity::new(text)).is_some(),
+            };
+            if is_repeated {
+                report.leave_out(name, Why::Superseded);
             }
         } else if self.headers.insert(name, value).is_some() {
             report.leave_out(name, Why::Superseded);
@@ -40,21 +46,27 @@ impl Incoming {
     }
 }
 
-/// Returns the headers that are sent under their own names.
+/// Returns the headers that are sent under their own names. Reports the others, and the expiry, which none of these
+/// brokers has.
 pub(crate) fn outgoing<'e>(
     envelope: &'e Envelope,
     prefix: &str,
     report: &mut Report,
 ) -> alloc::vec::Vec<(&'e str, &'e HeaderValue)> {
+    if envelope.expires_at.is_some() {
+        report.leave_out(EXPIRY, Why::NotInProtocol);
+    }
     let mut kept = alloc::vec::Vec::new();
     for (name, value) in envelope.headers.iter() {
         let why = match name {
+            MESSAGE_ID if envelope.is_id(value) => continue,
+            SUBJECT if envelope.is_subject(value) => continue,
             MESSAGE_ID | SUBJECT => Why::TransportName,
-            _ if is_internal_only(name) => Why::Private,
             _ if name.starts_with(prefix) => {
                 // The senders read these headers themselves.
                 continue;
             }
+            _ if is_private(name) => Why::Private,
             _ => {
                 kept.push((name, value));
                 continue;

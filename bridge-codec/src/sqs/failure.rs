@@ -8,7 +8,8 @@ const GRACE_SECONDS: u64 = 120;
 /// An error of SQS.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct SqsFailure<'a> {
-    /// The short name of the exception, or the code of a batch entry.
+    /// The name of the exception, or the code of a batch entry. It can be short (`QueueDoesNotExist`), as in the member
+    /// `__type`, or as in the header `x-amzn-query-error`.
     pub code: &'a str,
     /// Whether this is the answer to one entry of a batch, and not to the whole call.
     pub batch: bool,
@@ -22,7 +23,7 @@ impl SqsFailure<'_> {
     /// Returns what the error means for the message.
     #[must_use]
     pub fn failure(&self) -> Failure {
-        match self.code {
+        match self.short_name() {
             "KmsAccessDenied" => Code::TemporaryAuthFailure,
             "KmsThrottled" => Code::Throttled,
             "KmsDisabled" | "KmsInvalidState" | "KmsNotFound" | "KmsOptInRequired" | "KmsInvalidKeyUsage" => {
@@ -36,6 +37,16 @@ impl SqsFailure<'_> {
         .into()
     }
 
+    /// Returns the name without its namespace. The query protocol has other names for some exceptions.
+    fn short_name(&self) -> &str {
+        let name = self.code.split_once([';', ':']).map_or(self.code, |(name, _)| name);
+        let name = name.rsplit_once('#').map_or(name, |(_, name)| name);
+        match name.trim_start_matches("AWS.SimpleQueueService.") {
+            "NonExistentQueue" => "QueueDoesNotExist",
+            name => name,
+        }
+    }
+
     /// Classifies the failure of a batch entry. Missing permissions are not temporary there.
     fn entry(&self) -> Code {
         let is_fault_of_sqs = self.has(&["ServiceUnavailable", "InternalError", "InternalFailure"]);
@@ -43,7 +54,7 @@ impl SqsFailure<'_> {
     }
 
     fn call(&self) -> Code {
-        match self.code {
+        match self.short_name() {
             "QueueDoesNotExist" => Code::NotFound,
             "UnsupportedOperation" => Code::ProtocolError,
             "BatchRequestTooLong" => Code::PayloadTooLarge,

@@ -3,9 +3,11 @@
 use alloc::string::{String, ToString};
 use md5::{Digest, Md5};
 
-use super::SqsSender;
+use super::{SqsSender, limits::is_id};
 use crate::names::{DEDUP_ID, ORDERING_KEY};
 use crate::{Code, Envelope, MapError};
+
+const NO_ID: &str = "must have 1 to 128 ASCII letters, digits or punctuation marks";
 
 /// Returns the deduplication id for a message that has none: the MD5 of payload, subject and identity, joined.
 ///
@@ -23,9 +25,14 @@ pub fn dedup_id(payload: &[u8], subject: &str, id: &str) -> String {
 /// Checks that the settings do not contradict each other.
 pub(super) fn check(sender: &SqsSender) -> Result<(), MapError> {
     let refused = |part, text| Err(MapError::new(Code::InvalidConfig, part, text));
-    let by_url = sender.queue_url.as_deref().is_some_and(|url| url.ends_with(".fifo"));
-    if by_url && !sender.fifo && configured_group(sender).is_none() {
-        return refused("queue_url", "is that of a FIFO queue, which needs message_group_id or fifo");
+    if let Some(part) = fifo_suffix(sender)
+        && !sender.fifo
+        && configured_group(sender).is_none()
+    {
+        return refused(part, "is that of a FIFO queue, which needs message_group_id or fifo");
+    }
+    if !configured_group(sender).is_none_or(is_id) {
+        return refused("message_group_id", NO_ID);
     }
     if is_fifo(sender) && sender.delay_seconds > 0 {
         return refused("delay_seconds", "is not supported by FIFO queues");
@@ -40,15 +47,21 @@ fn configured_group(sender: &SqsSender) -> Option<&str> {
 
 /// Returns true if the queue is a FIFO queue.
 fn is_fifo(sender: &SqsSender) -> bool {
-    sender.fifo || sender.queue_url.as_deref().is_some_and(|url| url.ends_with(".fifo"))
+    sender.fifo || fifo_suffix(sender).is_some()
 }
 
-/// Returns message group and deduplication ID for a FIFO queue, or `None` for other queues.
+/// Returns the name of the setting that ends in `.fifo`.
+fn fifo_suffix(sender: &SqsSender) -> Option<&'static str> {
+    let settings = [("queue_url", &sender.queue_url), ("queue_name", &sender.queue_name)];
+    settings.into_iter().find_map(|(part, text)| text.as_ref()?.ends_with(".fifo").then_some(part))
+}
+
+/// Returns message group and deduplication ID. Only FIFO queues have the latter.
 pub(super) fn fields(
     envelope: &Envelope,
     sender: &SqsSender,
 ) -> Result<(Option<String>, Option<String>), MapError> {
-    if !is_fifo(sender) {
+    if !is_fifo(sender) && configured_group(sender).is_none() {
         return Ok((None, None));
     }
     let header = |name| envelope.headers.text(name).filter(|text| !text.is_empty());
@@ -60,7 +73,14 @@ pub(super) fn fields(
             "is neither in the message nor configured",
         ));
     };
+    if !is_id(group) {
+        return Err(MapError::new(Code::InvalidPayload, "message group", NO_ID));
+    }
+    if !is_fifo(sender) {
+        return Ok((Some(group.to_string()), None));
+    }
     let dedup = match header(DEDUP_ID) {
+        Some(id) if !is_id(id) => return Err(MapError::new(Code::InvalidPayload, "deduplication id", NO_ID)),
         Some(id) => id.to_string(),
         None => dedup_id(&envelope.payload, envelope.subject().unwrap_or_default(), envelope.id()),
     };

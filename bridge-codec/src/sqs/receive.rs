@@ -6,7 +6,7 @@ use alloc::{
 };
 
 use super::{SqsMessage, SqsValue, unwrap_sns};
-use crate::names::{DEDUP_ID, GENERATED_ID, IDEMPOTENCY_KEY, ORDERING_KEY, deciding, is_reserved};
+use crate::names::{DEDUP_ID, GENERATED_ID, IDEMPOTENCY_KEY, ORDERING_KEY, is_reserved, take_reserved};
 use crate::{Envelope, HeaderValue, Headers, Identity, Mapped, Payload, Report, Timestamp, Why};
 
 /// The settings of an SQS receiver.
@@ -29,7 +29,7 @@ pub struct SqsReceiver {
 /// | `MessageDeduplicationId`, `MessageGroupId` | also headers `x-bridge.dedup-id`, `x-bridge.ordering-key` |
 #[must_use]
 pub fn sqs_to_envelope(
-    message: SqsMessage,
+    mut message: SqsMessage,
     options: &SqsReceiver,
     now: Timestamp,
     new_id: impl FnOnce() -> Identity,
@@ -41,8 +41,9 @@ pub fn sqs_to_envelope(
         headers.insert(GENERATED_ID, "true");
         new_id()
     });
-    let key = deciding(&message.attributes, IDEMPOTENCY_KEY);
-    let key = key.filter(|key| key.data_type == "String").and_then(|key| key.as_text().map(str::to_string));
+    let key = take_reserved(&mut message.attributes, IDEMPOTENCY_KEY, |key| {
+        key.as_text().filter(|_| key.data_type == "String")
+    });
     let mut subject = None;
     for (name, attribute) in message.attributes {
         if is_reserved(&name) {
@@ -55,6 +56,9 @@ pub fn sqs_to_envelope(
         };
         if name == "Subject" {
             subject = value.as_text().map(str::to_string);
+        }
+        if headers.get(&name).is_some() {
+            report.leave_out(&name, Why::Superseded);
         }
         headers.insert(name, value);
     }

@@ -2,26 +2,25 @@
 
 use alloc::string::{String, ToString};
 
-use super::{SqsMessage, attributes::attributes, characters, fifo};
+use super::limits::{MAX_DELAY, MAX_MESSAGE_BYTES, is_text};
+use super::{SqsMessage, attributes::attributes, fifo};
 use crate::{Code, Envelope, MapError, Mapped, Report};
-
-/// The default of `max_message_bytes`: 1 MiB.
-pub const MAX_MESSAGE_BYTES: usize = 1_048_576;
 
 /// The settings of an SQS sender.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct SqsSender {
     /// The URL of the queue. A URL that ends in `.fifo` is that of a FIFO queue.
     pub queue_url: Option<String>,
-    /// The name of the queue.
+    /// The name of the queue. A name that ends in `.fifo` is that of a FIFO queue.
     pub queue_name: Option<String>,
     /// Whether the queue is a FIFO queue.
     pub fifo: bool,
-    /// The message group of messages that have none.
+    /// The message group of messages that have none. With it, a standard queue gets groups too, and is a fair queue.
     pub message_group_id: Option<String>,
     /// How many seconds messages stay hidden. FIFO queues do not support this.
     pub delay_seconds: u32,
-    /// The limit for body and attributes together, in bytes. 0 means [`MAX_MESSAGE_BYTES`].
+    /// The limit for body and attributes together, in bytes. 0 means [`MAX_MESSAGE_BYTES`]. A lower limit only leaves
+    /// out headers: body and subject are sent as long as SQS can accept them.
     pub max_message_bytes: usize,
     /// The address of the message. It must name the queue of this sender: by its URL, by its name, or as `sqs:queue`.
     pub address: Option<String>,
@@ -47,29 +46,35 @@ impl SqsSender {
 /// | payload | body. Refused if it is empty, not UTF-8, or has a character that SQS refuses |
 /// | subject | `Subject` attribute |
 /// | headers | attributes of the same name, at most ten with `Subject`, within `max_message_bytes` |
-/// | identity | not sent |
-/// | headers `x-bridge.ordering-key`, `x-bridge.dedup-id` | message group and deduplication id of FIFO queues |
+/// | identity, expiry | never sent, and not reported |
+/// | headers `x-bridge.ordering-key`, `x-bridge.dedup-id` | message group and deduplication id of FIFO queues. A standard queue gets only the group, if one is configured |
 ///
 /// If there is no room for all headers, `traceparent`, `tracestate` and `x-bridge.idempotency-key` are kept
 /// first, and the headers that bridges send to each other last. Left out without being counted: the headers
 /// `Subject` and `sqs.*`, private headers, invalid names, and types that attributes do not support.
 ///
 /// # Errors
-/// - [`Code::InvalidConfig`]: the sender's settings contradict each other.
+/// - [`Code::InvalidConfig`]: the sender's settings are invalid or contradict each other.
 /// - [`Code::InvalidTopic`]: the address is that of another queue.
-/// - [`Code::InvalidPayload`]: SQS refuses the body, or there is no message group.
+/// - [`Code::InvalidPayload`]: SQS refuses the body, the message group or the deduplication id, or there is no group.
+/// - [`Code::PayloadTooLarge`]: the body is over both [`MAX_MESSAGE_BYTES`] and `max_message_bytes`.
 pub fn envelope_to_sqs(envelope: &Envelope, options: &SqsSender) -> Result<Mapped<SqsMessage>, MapError> {
     fifo::check(options)?;
+    if options.delay_seconds > MAX_DELAY {
+        return Err(MapError::new(Code::InvalidConfig, "delay_seconds", "is over 900"));
+    }
     if !options.address.as_deref().is_none_or(|address| options.is_addressed(address)) {
         return Err(MapError::new(Code::InvalidTopic, "address", "is that of another queue"));
     }
     let body = body(&envelope.payload)?.to_string();
     let (message_group_id, message_deduplication_id) = fifo::fields(envelope, options)?;
     let max = if options.max_message_bytes == 0 { MAX_MESSAGE_BYTES } else { options.max_message_bytes };
+    if body.len() > max.max(MAX_MESSAGE_BYTES) {
+        return Err(MapError::new(Code::PayloadTooLarge, "body", "is over the limit of SQS"));
+    }
     let mut report = Report::default();
-    let attributes = attributes(envelope, max, &mut report);
-    let value =
-        SqsMessage { body, attributes, message_group_id, message_deduplication_id, ..SqsMessage::default() };
+    let mut value = SqsMessage { body, message_group_id, message_deduplication_id, ..SqsMessage::default() };
+    value.attributes = attributes(envelope, &value, max, &mut report);
     Ok(Mapped { value, report })
 }
 
@@ -79,7 +84,7 @@ fn body(payload: &[u8]) -> Result<&str, MapError> {
     if text.is_empty() {
         return Err(refused("is empty"));
     }
-    if !characters::is_text(text) {
+    if !is_text(text) {
         return Err(refused("contains a character that SQS refuses"));
     }
     Ok(text)

@@ -223,3 +223,17 @@ fn does_not_copy_payloads() {
     let Some(AmqpBody::Data(parts)) = sections.message.body else { panic!() };
     assert_eq!(parts[0].as_ptr(), bytes[5..].as_ptr());
 }
+
+#[test]
+fn reads_what_other_programs_write_against_the_specification() {
+    for (written, regular) in [
+        ("005378 c10100 005375 a00178", "005375 a00178 005378 c10100"),
+        ("005374 c10502 a3016b 41", "005374 c10502 a1016b 41"),
+        ("005372 40 005374 40", "005372 c10100 005374 c10100"),
+    ] {
+        assert_eq!(decode(&hex(written)), Ok(decode(&hex(regular)).unwrap()));
+    }
+    for repeated in ["005378 40 005375 a000 005378 40", "005377 40 005378 40 005377 40"] {
+        assert!(decode(&hex(repeated)).is_err(), "{repeated}");
+    }
+}

@@ -137,7 +137,6 @@ fn rejects_malformed_packets() {
         ("0b 00", "at byte 2: a property is invalid or repeated"),
         ("0b 80808080 01", "at byte 7: a variable byte integer is longer than four bytes"),
         ("23 0000", "at byte 2: a property is invalid or repeated"),
-        ("08 0001 2b", "at byte 2: the Response Topic is empty or contains a wildcard"),
         ("26 0001 6b 0001 00", "at byte 12: contains U+0000"),
         ("26 0001 6b 0002 c328", "at byte 12: invalid UTF-8"),
         ("26 0001 6b 0009 00", "at byte 12: the packet is truncated"),
@@ -263,5 +262,15 @@ fn damaged_packets_do_not_panic() {
                 assert_eq!(decode(&packet.encode().unwrap()), Ok(packet));
             }
         }
+    }
+}
+
+#[test]
+fn an_invalid_response_topic_does_not_end_the_connection() {
+    for packet in ["320a 000174 0001 03 080000 78", "320d 000174 0001 06 080003722f23 78"] {
+        let Err(MqttPacketError::Poison { poison, packet_id }) = decode(&hex(packet)) else {
+            panic!("{packet}")
+        };
+        assert_eq!((poison.class, packet_id), (PoisonClass::ResponseTopic, NonZeroU16::new(1)));
     }
 }

@@ -4,7 +4,7 @@ use bridge_codec::sqs::api::{
     SqsBackstop, SqsDestination, attributes_md5, body_md5, read_receive_message, read_send_message,
     read_send_message_batch, receive_message, send_message, send_message_batch,
 };
-use bridge_codec::{Code, Counter, Kind, PoisonClass, Settle, SqsAttribute, SqsMessage};
+use bridge_codec::{Code, Counter, Kind, PoisonClass, Settle, SqsAttribute, SqsFailure, SqsMessage};
 
 const TO: SqsDestination<'_> = SqsDestination { queue_url: "http://q/1/a\"b", delay_seconds: None };
 
@@ -198,4 +198,19 @@ fn the_backstop_must_be_above_the_receive_limit_of_the_queue() {
     assert_eq!(check(2, false, None), Ok(()));
     assert_eq!(check(5, false, Some(5)), Err(Code::InvalidConfig));
     assert_eq!(check(6, false, Some(5)), Ok(()));
+}
+
+#[test]
+fn error_replies_and_lambda_events_are_not_an_empty_queue() {
+    for reply in [
+        r#"{"__type":"com.amazonaws.sqs#QueueDoesNotExist"}"#,
+        r#"{"message":"Forbidden"}"#,
+        r#"{"Records":[]}"#,
+    ] {
+        assert!(read_receive_message(reply.as_bytes(), &SqsBackstop::default()).is_err(), "{reply}");
+        assert!(read_send_message_batch(reply.as_bytes(), 1).is_err(), "{reply}");
+    }
+    for code in ["com.amazonaws.sqs#QueueDoesNotExist", "AWS.SimpleQueueService.NonExistentQueue;Sender"] {
+        assert_eq!(SqsFailure { code, ..SqsFailure::default() }.failure().code, Code::NotFound);
+    }
 }

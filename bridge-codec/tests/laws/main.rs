@@ -7,13 +7,17 @@
     reason = "tests"
 )]
 
+mod accepted;
+mod awkward;
 mod make;
+mod reported;
 
 use bridge_codec::{
     Amqp091Sender, AmqpBody, AmqpId, AmqpSender, AsbReceiver, AsbSender, Code, DeliveryMode, Envelope,
-    HeaderValue, Headers, Identity, MqttReceiver, MqttSender, SqsSender, SqsValue, Timestamp,
+    FilaSender, HeaderValue, Headers, Identity, MqttReceiver, MqttSender, SqsSender, SqsValue, Timestamp,
     amqp_to_envelope, amqp091_to_envelope, asb_to_envelope, envelope_to_amqp, envelope_to_amqp091,
-    envelope_to_asb, envelope_to_mqtt, envelope_to_sqs, mqtt, mqtt_to_envelope, names, sqs, sqs_to_envelope,
+    envelope_to_asb, envelope_to_fila, envelope_to_mqtt, envelope_to_sqs, mqtt, mqtt_to_envelope, names, sqs,
+    sqs_to_envelope,
 };
 use make::{amqp_message, envelope, publish, route, sqs_message};
 use proptest::prelude::*;
@@ -267,8 +271,8 @@ proptest! {
     fn floats_read_back_from_their_text(number in any::<f64>()) {
         let mut made = Envelope::new(new_id(), "p", NOW);
         made.headers.insert("f", number);
-        let sent = envelope_to_sqs(&made, &SqsSender::default()).unwrap().value;
-        let text = sent.attribute("f").unwrap().as_text().unwrap();
+        let sender = FilaSender { address: Some("q".into()), default_queue: None };
+        let (_, text) = envelope_to_fila(&made, &sender).unwrap().value.headers.remove(1);
         let read: f64 = text.parse().unwrap();
         prop_assert!(read == number || (read.is_nan() && number.is_nan()), "{} is not {}", text, number);
     }

@@ -253,7 +253,8 @@ fn expiration_is_the_time_that_is_left() {
         envelope_to_amqp091(&made, &sender(), NOW).unwrap().value.expiration.unwrap()
     };
     assert_eq!(expiration(Some(1500)), "1500");
-    assert_eq!((expiration(None), expiration(Some(0))), ("5".to_owned(), "5".to_owned()));
+    assert_eq!((expiration(None), expiration(Some(0))), ("5".to_owned(), "1".to_owned()));
+    assert_eq!(expiration(Some(i64::MAX)), "315360000000");
 }
 
 #[test]
@@ -264,4 +265,28 @@ fn values_over_255_bytes_are_left_out_and_not_truncated() {
     assert_eq!(lost(&sent), ["amqp091.type: too_long".to_owned(), format!("{long}: too_long")]);
     let made = Envelope::new(Identity::new(long).unwrap(), "p", NOW);
     assert_eq!(envelope_to_amqp091(&made, &sender(), NOW).unwrap_err().code(), Code::PayloadTooLarge);
+}
+
+#[test]
+fn leaves_out_values_that_rabbitmq_refuses() {
+    for (name, value, why) in [
+        ("amqp091.expiration", text("1500.5"), "out_of_range"),
+        ("amqp091.expiration", text("315360000001"), "out_of_range"),
+        ("amqp091.reply-to", text("amq.rabbitmq.reply-to"), "invalid_name"),
+        ("amqp091.timestamp", HeaderValue::Int(-1), "out_of_range"),
+        ("CC", text("q"), "unsupported_type"),
+        ("BCC", HeaderValue::Null, "unsupported_type"),
+        ("large", text(&"v".repeat(200_000)), "no_room"),
+        ("table", HeaderValue::Map([("n".repeat(256), true)].into_iter().collect()), "too_long"),
+    ] {
+        let sent = send(&[(name, value)]);
+        assert_eq!((lost(&sent), sent.value), (vec![format!("{name}: {why}")], send(&[]).value));
+    }
+    assert!(send(&[("CC", HeaderValue::List(vec![text("q")]))]).report.is_empty());
+}
+
+#[test]
+fn trace_context_is_kept_first_in_a_full_frame() {
+    let half = text(&"v".repeat(70_000));
+    assert_eq!(lost(&send(&[("a", half.clone()), ("b", text("v")), ("tracestate", half)])), ["a: no_room"]);
 }

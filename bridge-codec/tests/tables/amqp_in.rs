@@ -2,8 +2,8 @@
 
 use super::{NOW, at, lost, new_id, no_id, text};
 use bridge_codec::{
-    AmqpBody, AmqpHeader, AmqpId, AmqpMessage, AmqpProperties, AmqpReceiver, AmqpValue, Counter, Envelope,
-    HeaderValue, Mapped, PoisonClass, Settle, amqp_to_envelope,
+    AmqpBody, AmqpHeader, AmqpId, AmqpMessage, AmqpProperties, AmqpReceiver, AmqpSender, AmqpValue, Counter,
+    Envelope, HeaderValue, Mapped, PoisonClass, Route, Settle, Timestamp, amqp_to_envelope, envelope_to_amqp,
 };
 
 fn properties() -> AmqpProperties {
@@ -239,4 +239,38 @@ fn keys_are_lifted_if_they_are_text() {
     assert_eq!(got.headers.text("x-bridge.idempotency-key"), Some("k"));
     assert_eq!(got.headers.text("x-bridge.dedup-id"), Some("d"));
     assert_eq!(got.headers.get("x-bridge.ordering-key"), None);
+}
+
+#[test]
+fn an_expiry_time_of_0_counts_as_missing() {
+    let mut message =
+        with(AmqpProperties { absolute_expiry_time: Some(Timestamp::default()), ..properties() });
+    assert_eq!(receive(message.clone()).value.expires_at, None);
+    message.header = Some(AmqpHeader { ttl: Some(5), ..AmqpHeader::default() });
+    assert_eq!(receive(message).value.expires_at, Some(NOW.plus_millis(5)));
+}
+
+#[test]
+fn reports_priority_and_repeated_names_but_no_key_that_is_kept() {
+    let mut message =
+        application(&[("x-bridge.dedup-id", string("d")), ("k", string("1")), ("k", string("2"))]);
+    message.header = Some(AmqpHeader { priority: Some(9), ..AmqpHeader::default() });
+    assert_eq!(lost(&receive(message)), ["k: superseded", "priority: transport_name"]);
+}
+
+#[test]
+fn numbers_keep_their_width_until_the_header_changes() {
+    use AmqpValue::{Byte, Double, Float, Int, Long, Short, Ubyte, Uint, Ushort};
+    let sent = |envelope: &Envelope| {
+        let sent = envelope_to_amqp(envelope, &AmqpSender::default()).unwrap().value;
+        sent.application_properties.unwrap().remove(0).1
+    };
+    for number in [Byte(-1), Short(1), Int(1), Ubyte(1), Ushort(1), Uint(1), Float(0.1)] {
+        let got = receive(application(&[("n", number.clone())])).value;
+        let mut carried = Route::default().carry(got, NOW, new_id).unwrap().envelope;
+        assert_eq!(sent(&carried), number);
+        assert!(matches!(sent(&carried.clone().stored().unwrap()), Double(_)));
+        carried.headers.insert("n", 7_i64);
+        assert_eq!(sent(&carried), Long(7));
+    }
 }

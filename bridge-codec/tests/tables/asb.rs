@@ -184,3 +184,17 @@ fn rejects_the_address_of_another_queue() {
     let error = envelope_to_asb(&envelope(&[]), &sender("payments"), NOW).unwrap_err();
     assert_eq!(error.code(), Code::InvalidTopic);
 }
+
+#[test]
+fn does_not_report_the_properties_of_a_scheduled_retry() {
+    let retry =
+        [("x-bridge.original-message-id", string("first")), ("x-bridge.retry-attempt", AmqpValue::Long(2))];
+    assert!(receive(message(&retry)).report.is_empty());
+}
+
+#[test]
+fn a_message_at_its_expiry_gets_the_shortest_lifetime() {
+    let mut made = envelope(&[]);
+    made.expires_at = Some(NOW);
+    assert_eq!(envelope_to_asb(&made, &AsbSender::default(), NOW).unwrap().value.time_to_live, Some(1));
+}

@@ -201,3 +201,11 @@ fn messages_survive_a_round_trip_through_bmq_codec() {
         assert_eq!(back.headers.get(name), Some(value));
     }
 }
+
+#[test]
+fn rejects_messages_over_64_mib() {
+    let mut made = envelope(&[]);
+    made.payload = vec![0; 64 << 20].into();
+    let sender = BmqSender { default_queue: Some(QUEUE.into()), address: None };
+    assert_eq!(envelope_to_bmq(&made, &sender).unwrap_err().code(), Code::PayloadTooLarge);
+}

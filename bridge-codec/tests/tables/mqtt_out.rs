@@ -2,8 +2,8 @@
 
 use super::{NOW, bytes, envelope, lost, text};
 use bridge_codec::{
-    AddressTemplate, Code, Counter, Envelope, HeaderValue, MapError, Mapped, MqttProtocol, MqttPublish,
-    MqttSender, Timestamp, check_address, envelope_to_mqtt, mqtt,
+    AddressTemplate, Code, Counter, Envelope, HeaderValue, Identity, MapError, Mapped, MqttProtocol,
+    MqttPublish, MqttSender, Timestamp, check_address, envelope_to_mqtt, mqtt,
 };
 
 fn sender() -> MqttSender {
@@ -79,11 +79,11 @@ fn rejects_messages_without_the_headers_of_the_address_template() {
 #[test]
 fn rejects_invalid_topics() {
     let long = "a".repeat(65_536);
-    for topic in ["", "$SYS/x", "a/+/b", "a/#", "a\0b", &long] {
+    for topic in ["", "$share/g/x", "a/+/b", "a/#", "a\0b", &long] {
         let error = mqtt::check_topic(topic).unwrap_err();
         assert_eq!((error.code(), error.counter()), (Code::InvalidTopic, None));
     }
-    for topic in ["a//b", "/a", "a/", "/", "a\tb", "a/$b", &long[1..]] {
+    for topic in ["a//b", "/a", "a/", "/", "a\tb", "a/$b", "$aws/rules/ingest", &long[1..]] {
         assert_eq!(mqtt::check_topic(topic), Ok(()));
     }
     for address in ["", "a\tb", "a\u{7F}b"] {
@@ -103,9 +103,12 @@ fn rejects_messages_without_a_valid_topic() {
         envelope_to_mqtt(&envelope(&[]), &sender, NOW).err().map(|error| error.code())
     };
     assert_eq!(code("", None), Some(Code::InvalidTopic));
-    assert_eq!(code("$SYS/x", Some("t")), Some(Code::InvalidTopic));
+    assert_eq!(code("$share/g/x", Some("t")), Some(Code::InvalidTopic));
     assert_eq!(code("", Some("a/#")), Some(Code::InvalidConfig));
     assert_eq!(code("", Some("t")), None);
+    for refused in ["a\tb", "\u{FFFF}", &"/".repeat(201)] {
+        assert_eq!(code(refused, None), Some(Code::InvalidTopic));
+    }
 }
 
 #[test]
@@ -285,10 +288,10 @@ fn rejects_packets_over_the_maximum_of_the_broker() {
     let len = mqtt::packet_len(&send(&made).value);
     let within = |max| {
         envelope_to_mqtt(&made, &MqttSender { max_packet_size: Some(max), ..sender() }, NOW)
-            .map_err(|e| e.code())
+            .map_err(|error| (error.code(), error.counter()))
     };
     assert!(within(len).is_ok());
-    assert_eq!(within(len - 1), Err(Code::PayloadTooLarge));
+    assert_eq!(within(len - 1), Err((Code::PayloadTooLarge, Some(Counter::MqttEgressRejected))));
 }
 
 /// A publish with QoS 1 whose packet has 33 bytes.
@@ -304,4 +307,23 @@ fn packet_len_is_the_length_of_the_encoded_packet() {
         ..MqttPublish::default()
     };
     assert_eq!(mqtt::packet_len(&publish), 33);
+}
+
+#[test]
+fn leaves_out_texts_for_which_a_broker_closes_the_connection() {
+    for odd in ["a\nb", "\t", "\u{7F}", "\u{85}", "\u{FDD0}", "\u{10FFFF}"] {
+        let mut made = Envelope::new(Identity::new(odd).unwrap(), "p", NOW);
+        made.set_subject(odd);
+        let names = ["k", "x-bridge.content-type", "mqtt.response-topic", "x-bridge.correlation-id"];
+        made.headers = names.into_iter().map(|name| (name, odd)).chain([(odd, "v")]).collect();
+        let sent = send(&made);
+        assert_eq!((user(&sent), sent.report.lost().len()), (vec![], 6));
+        assert_eq!(sent.value.correlation_data, Some(odd.as_bytes().into()));
+    }
+}
+
+#[test]
+fn a_report_is_one_line_without_headers_that_repeat_the_identity() {
+    let sent = send(&envelope(&[("a\n", text("v")), ("b", bytes(&[0])), ("mqtt.message-id", text("id-1"))]));
+    assert_eq!(sent.report.to_string(), r#""a\n": characters, "b": not_text"#);
 }

@@ -156,10 +156,35 @@ fn binary_payloads_survive_a_round_trip() {
 
 #[test]
 fn rejects_messages_that_the_broker_would_refuse_or_never_deliver() {
-    for exchange in ["", " ", &"x".repeat(256)] {
+    for exchange in ["", " ", "\u{FEFF}", "a\0", &"x".repeat(256)] {
         let sender = MxSender { exchange: exchange.into(), ..MxSender::default() };
         assert_eq!(envelope_to_mx(&envelope(&[]), &sender).unwrap_err().code(), Code::InvalidConfig);
     }
     let large = Envelope::new(Identity::new("i").unwrap(), "x".repeat(1_048_576 - 4_096), NOW);
     assert_eq!(envelope_to_mx(&large, &sender()).unwrap_err().code(), Code::PayloadTooLarge);
+}
+
+#[test]
+fn text_that_is_too_long_with_its_escapes_becomes_base64() {
+    let (json, _) = send(&Envelope::new(new_id(), vec![0; 180_000], NOW));
+    assert!(json.contains(&"A".repeat(240_000)) && json.contains(r#"-encoding":"base64""#));
+}
+
+#[test]
+fn a_body_keeps_its_json_type() {
+    for body in [r#"{"order":42}"#, "[1]", "42", "null", r#""42""#] {
+        let (json, lost) = send(&receive(&delivery(body, "{}")).value);
+        assert!(json.contains(&format!(r#""message":{body},"#)), "{json}");
+        assert!(!lost.concat().contains("body"), "{lost:?}");
+    }
+    let (json, lost) = send(&envelope(&[("mx.body-type", text("json"))]));
+    assert!(json.contains(r#""message":"p""#));
+    assert_eq!(lost, ["mx.body-type: transport_name"]);
+}
+
+#[test]
+fn keeps_long_numbers_and_reports_half_a_surrogate_pair() {
+    let got = receive(&delivery(r#""a\ud83d""#, r#"{"n":18446744073709551615,"t":"\ud83d"}"#));
+    assert_eq!(got.value.headers.text("n"), Some("18446744073709551615"));
+    assert_eq!(lost(&got), ["t: characters", "body: characters"]);
 }

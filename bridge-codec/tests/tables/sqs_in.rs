@@ -181,3 +181,10 @@ fn group_and_deduplication_id_come_from_system_attributes_only() {
     assert_eq!(got.headers.text("x-bridge.dedup-id"), Some("d"));
     assert_eq!(got.headers.text("sqs.MessageGroupId"), Some("g"));
 }
+
+#[test]
+fn reports_only_the_idempotency_key_that_is_not_kept() {
+    let keys = ["x-bridge.idempotency-key", "X-Bridge.Idempotency-Key"]
+        .map(|name| (name, SqsAttribute::string("k")));
+    assert_eq!(lost(&receive(message(&keys, &[]))), ["X-Bridge.Idempotency-Key: reserved"]);
+}

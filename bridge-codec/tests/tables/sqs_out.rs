@@ -243,3 +243,45 @@ fn rejects_the_address_of_another_queue() {
     let other_account = SqsSender { address: Some("https://sqs/2/orders".into()), ..by_url };
     assert_eq!(envelope_to_sqs(&envelope(&[]), &other_account).unwrap_err().code(), Code::InvalidTopic);
 }
+
+#[test]
+fn a_configured_group_is_sent_to_a_queue_that_is_given_by_name() {
+    for (name, is_fifo) in [("orders.fifo", true), ("orders", false)] {
+        let sender = SqsSender { queue_name: Some(name.into()), ..SqsSender::default() };
+        assert_eq!(envelope_to_sqs(&envelope(&[]), &sender).is_err(), is_fifo);
+        let sender = SqsSender { message_group_id: Some("g".into()), ..sender };
+        let sent = envelope_to_sqs(&envelope(&[]), &sender).unwrap().value;
+        assert_eq!(sent.message_group_id.as_deref(), Some("g"));
+        assert_eq!(sent.message_deduplication_id.is_some(), is_fifo);
+    }
+}
+
+#[test]
+fn rejects_ids_that_sqs_refuses() {
+    let sender =
+        |group: &str| SqsSender { fifo: true, message_group_id: Some(group.into()), ..SqsSender::default() };
+    for id in ["a b", "å", &"g".repeat(129)] {
+        assert_eq!(envelope_to_sqs(&envelope(&[]), &sender(id)).unwrap_err().code(), Code::InvalidConfig);
+        for name in ["x-bridge.ordering-key", "x-bridge.dedup-id"] {
+            let error = envelope_to_sqs(&envelope(&[(name, text(id))]), &sender("g")).unwrap_err();
+            assert_eq!(error.code(), Code::InvalidPayload);
+        }
+    }
+}
+
+#[test]
+fn body_and_subject_stay_within_the_limit_of_sqs() {
+    let mut made = envelope(&[]);
+    made.set_subject("s");
+    made.payload = vec![b'a'; 1_048_576].into();
+    assert_eq!(lost(&send(&made)), ["+Subject: no_room"]);
+    made.payload = vec![b'a'; 1_048_577].into();
+    assert_eq!(envelope_to_sqs(&made, &SqsSender::default()).unwrap_err().code(), Code::PayloadTooLarge);
+}
+
+#[test]
+fn counts_numbers_that_sqs_refuses() {
+    for number in [f64::NAN, f64::NEG_INFINITY, 1e200, 1e-200] {
+        assert_eq!(lost(&send(&envelope(&[("n", number.into())]))), ["+n: out_of_range"]);
+    }
+}

@@ -5,7 +5,6 @@ use super::input::open;
 use super::{Failure, Outcome, invalid_json};
 use crate::map::{Settings, Side, case, expand, from_aws, map};
 use crate::plain::{Plain, write_json};
-use bridge_codec::Timestamp;
 use serde_json::{Deserializer, Value, json};
 use std::io::{self, BufRead, BufReader, BufWriter, Write};
 use std::path::Path;
@@ -23,8 +22,8 @@ pub(super) fn run(args: &MapArgs) -> Result<Outcome, Failure> {
 fn run_messages(from: Side, to: Side, args: &MapArgs) -> Result<Outcome, Failure> {
     let options = serde_json::from_str(&args.options)
         .map_err(|error| Failure::Usage(format!("--options: {}", invalid_json(&error))))?;
-    let settings =
-        Settings::read(&options, now()).map_err(|error| Failure::Usage(format!("--options: {error}")))?;
+    let settings = Settings::read(&options, SystemTime::now().into())
+        .map_err(|error| Failure::Usage(format!("--options: {error}")))?;
     let (reader, _) = open(&args.file)?;
     let mut out = Out::new(args);
     let mut outcome = Outcome::Clean;
@@ -133,10 +132,4 @@ impl Out {
     fn finish(mut self) -> io::Result<()> {
         self.out.flush()
     }
-}
-
-/// Returns the current time.
-fn now() -> Timestamp {
-    let since = SystemTime::now().duration_since(SystemTime::UNIX_EPOCH).unwrap_or_default();
-    Timestamp::from_millis(i64::try_from(since.as_millis()).unwrap_or(i64::MAX))
 }

@@ -116,6 +116,16 @@ impl Settings {
         Ok(MqttReceiver { content_hash, ..self.mqtt_in.clone() })
     }
 
+    /// Returns true if the sender of `transport` is configured for one address.
+    pub(super) fn has_fixed_address(&self) -> bool {
+        match self.transport {
+            Side::Sqs => self.sqs_out.queue_name.is_some() || self.sqs_out.queue_url.is_some(),
+            Side::Amqp => self.amqp_out.configured_address.is_some(),
+            Side::Asb => self.asb_out.configured_address.is_some(),
+            _ => false,
+        }
+    }
+
     pub(super) fn sqs_out(&self, address: Option<String>) -> SqsSender {
         SqsSender { address, ..self.sqs_out.clone() }
     }

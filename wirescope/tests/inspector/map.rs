@@ -245,3 +245,36 @@ fn reads_every_amqp_type() {
         assert!(err.contains(error), "{err}");
     }
 }
+
+#[test]
+fn tells_an_empty_sqs_queue_from_an_error_reply() {
+    let args = ["--from", "sqs", "--to", "envelope"];
+    assert_eq!(run(&args, "{}"), (Some(0), String::new(), String::new()));
+    let (status, _, err) = run(&args, r#"{"__type":"com.amazonaws.sqs#QueueDoesNotExist"}"#);
+    assert!(status == Some(1) && err.contains("QueueDoesNotExist"), "{err}");
+}
+
+#[test]
+fn an_address_must_be_the_configured_one() {
+    for transport in ["amqp", "asb", "sqs"] {
+        let result = |configured| {
+            let input = json!({"template": "a/{x}", "headers": [["x", {"text": "1"}]]});
+            let options = json!({"transport": transport, "configured_address": configured});
+            wirescope::map::case::run(&json!({"op": "address", "input": input, "options": options})).unwrap()
+        };
+        assert_eq!(result("a/1")["address"], "a/1");
+        assert_eq!(result("a/2")["error"]["code"], "INVALID_TOPIC");
+    }
+}
+
+#[test]
+fn amqp_numbers_keep_their_width_but_cases_do_not_compare_it() {
+    let message = |number| json!({"application_properties": [["n", number]]});
+    let (_, out, _) = run(&["--from", "amqp", "--to", "amqp"], &message(json!({"float": 0.1})).to_string());
+    assert!(out.contains(r#"["n",{"float":0.1}]"#), "{out}");
+    let result = |number| json!({"message": message(number)});
+    let differences =
+        |expected| wirescope::map::case::differences(&result(expected), &result(json!({"int": 1})));
+    assert!(differences(json!({"long": 1})).is_empty());
+    assert!(!differences(json!({"long": 2})).is_empty() && !differences(json!({"ulong": 1})).is_empty());
+}

@@ -21,7 +21,9 @@ static NAME: Rule = Rule("a name must be a string");
 impl AmqpSections {
     /// Reads a message: the joined payloads of all transfers of a delivery.
     ///
-    /// All valid encodings are accepted, and also messages without a body, as some programs leave out an empty one.
+    /// All valid encodings are accepted, and also what some programs write: no body, a footer before the body, null for
+    /// an empty map, and symbols as names of application properties.
+    ///
     /// Payloads are slices of `bytes`. The limits `max_message`, `max_depth` and `max_items` apply; the maximum depth is
     /// [`MAX_DEPTH`](super::MAX_DEPTH).
     ///
@@ -40,10 +42,15 @@ impl AmqpSections {
         while !reader.is_empty() {
             let offset = reader.offset();
             let section = descriptor(&mut reader)?;
-            if last.is_some_and(|last| !follows(last, section)) {
+            let is_in_place = match section {
+                Section::Footer => sections.footer.is_none(),
+                // rhea writes the footer before the body.
+                _ if sections.footer.is_some() && !section.is_body() => false,
+                _ => last.replace(section).is_none_or(|last| follows(last, section)),
+            };
+            if !is_in_place {
                 return Err(DecodeError::bad_value(section.code().into(), &ORDER, offset, section.at()));
             }
-            last = Some(section);
             sections.read(section, &mut source, &mut reader)?;
         }
         Ok(sections)
@@ -180,7 +187,10 @@ fn annotations<'b>(
     source: &mut Source<'b>,
     reader: &mut Reader<'b>,
 ) -> Result<AmqpAnnotations, DecodeError> {
-    let code = expect(&[codes::MAP_8, codes::MAP_32], &MAP, reader, section.at())?;
+    let code = expect(&[codes::MAP_8, codes::MAP_32, codes::NULL], &MAP, reader, section.at())?;
+    if code == codes::NULL {
+        return Ok(Vec::new());
+    }
     let map = source.compound(code, reader, section.at())?;
     source.pairs(map, 1, section.at())
 }
@@ -193,7 +203,7 @@ fn application_properties<'b>(
     let offset = reader.offset();
     let pairs = annotations(section, source, reader)?.into_iter();
     let named = pairs.map(|(name, value)| match name {
-        AmqpValue::String(name) => Ok((name, value)),
+        AmqpValue::String(name) | AmqpValue::Symbol(name) => Ok((name, value)),
         _ => Err(DecodeError::bad_value(0, &NAME, offset, section.at())),
     });
     named.collect()

@@ -7,7 +7,7 @@ use mqtt_protocol_core::mqtt::packet::{Property, v5_0::Publish};
 
 use super::scan::{Parts, malformed, scan};
 use super::{MqttPacket, MqttPacketError};
-use crate::mqtt::{MAX_METADATA, MqttPublish};
+use crate::mqtt::{MAX_METADATA, MqttPublish, limits::is_response_topic};
 use crate::{Counter, Poison, PoisonClass, Settle};
 
 impl MqttPacket {
@@ -18,13 +18,17 @@ impl MqttPacket {
     /// # Errors
     /// - [`MqttPacketError::Malformed`]: MQTT 5 calls the packet malformed or a protocol error.
     /// - [`MqttPacketError::Poison`]: there are more than 128 user properties, or over 131,072 bytes of topic and
-    ///   properties.
+    ///   properties, or the Response Topic is empty or has a wildcard. Brokers pass such a topic on, so closing the
+    ///   connection would only bring the publish again.
     pub fn decode(packet: &Bytes) -> Result<Self, MqttPacketError> {
         let parts = scan(packet)?;
         let packet_id = NonZeroU16::new(parts.packet_id);
-        if let Some(class) = poison(&parts) {
+        let dropped = |class| {
             let poison = Poison { class, settle: Settle::Acked, counter: Counter::MqttIngressPoisonDropped };
-            return Err(MqttPacketError::Poison { poison, packet_id });
+            Err(MqttPacketError::Poison { poison, packet_id })
+        };
+        if let Some(class) = poison(&parts) {
+            return dropped(class);
         }
         let head = packet.get(parts.start..parts.payload).unwrap_or_default();
         let (read, _) = Publish::parse(parts.flags, head.into())
@@ -46,6 +50,9 @@ impl MqttPacket {
         if made.publish.topic.contains(['+', '#']) {
             return Err(malformed(parts.start, "the topic contains a wildcard"));
         }
+        if !made.publish.response_topic.as_deref().is_none_or(is_response_topic) {
+            return dropped(PoisonClass::ResponseTopic);
+        }
         Ok(made)
     }
 
@@ -57,13 +64,7 @@ impl MqttPacket {
                 publish.message_expiry_interval = Some(interval.val());
             }
             Property::ContentType(kind) => publish.content_type = Some(kind.val().to_string()),
-            Property::ResponseTopic(topic) => {
-                let topic = topic.val();
-                if topic.is_empty() || topic.contains(['+', '#']) {
-                    return Err("the Response Topic is empty or contains a wildcard");
-                }
-                publish.response_topic = Some(topic.to_string());
-            }
+            Property::ResponseTopic(topic) => publish.response_topic = Some(topic.val().to_string()),
             Property::CorrelationData(data) => publish.correlation_data = Some(data.val().to_vec().into()),
             Property::SubscriptionIdentifier(id) => self.subscription_identifiers.push(id.val()),
             Property::TopicAlias(alias) => {

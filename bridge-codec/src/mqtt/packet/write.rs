@@ -8,7 +8,7 @@ use mqtt_protocol_core::mqtt::packet::{
 use mqtt_protocol_core::mqtt::result_code::MqttError;
 
 use super::{MAX_SUBSCRIPTION_IDENTIFIER, MqttPacket};
-use crate::mqtt::send::check_fields;
+use crate::mqtt::limits::{check_fields, is_response_topic};
 use crate::mqtt::size::{MAX_REMAINING, remaining_len};
 use crate::mqtt::{MqttPublish, MqttText};
 use crate::{Code, MapError};
@@ -66,7 +66,7 @@ impl MqttPacket {
         if topic.contains(['+', '#']) {
             return refused("topic", "contains a wildcard");
         }
-        if response_topic.as_ref().is_some_and(|topic| topic.is_empty() || topic.contains(['+', '#'])) {
+        if !response_topic.as_deref().is_none_or(is_response_topic) {
             return refused("Response Topic", "is empty or contains a wildcard");
         }
         Ok(())

@@ -5,12 +5,14 @@
 
 mod backstop;
 mod digest;
+mod error;
 mod receive;
 mod send;
 mod value;
 
 pub use backstop::SqsBackstop;
 pub use digest::{attributes_md5, body_md5};
+pub use error::{ErrorReply, read_error};
 pub use receive::{SqsReceived, SqsResponse, read_receive_message, receive_message};
 pub use send::{
     BatchFailure, MAX_BATCH, SentMessage, SqsDestination, read_send_message, read_send_message_batch,
@@ -19,7 +21,7 @@ pub use send::{
 
 use core::fmt;
 
-/// The error for a response with an invalid format.
+/// The error for a response with an invalid format, or for an error reply, which [`read_error`] reads.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct SqsResponseError {
     member: &'static str,

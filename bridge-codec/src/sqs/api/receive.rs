@@ -68,7 +68,8 @@ pub struct SqsReceived {
 /// ```
 ///
 /// # Errors
-/// The response is not JSON, or `Messages` is not a list of objects. An empty response is valid and has no messages.
+/// The response is an [error reply](super::read_error), a Lambda event or not JSON, or `Messages` is not a list of
+/// objects. An empty response is valid and has no messages.
 pub fn read_receive_message(
     response: &[u8],
     backstop: &SqsBackstop,

@@ -130,7 +130,7 @@ impl SentMessage {
 /// Reads the response to `SendMessage`.
 ///
 /// # Errors
-/// The response is not JSON, or has no `MessageId`.
+/// The response is an [error reply](super::read_error) or not JSON, or has no `MessageId`.
 pub fn read_send_message(response: &[u8]) -> Result<SentMessage, SqsResponseError> {
     SentMessage::read(&mut Members::parse(response)?)
 }
@@ -158,7 +158,7 @@ impl BatchFailure {
 /// order. A message that the response does not mention counts as refused, with an empty code.
 ///
 /// # Errors
-/// The response is not JSON, or an entry is incomplete or has an unknown id.
+/// The response is an [error reply](super::read_error) or not JSON, or an entry is incomplete or has an unknown id.
 pub fn read_send_message_batch(
     response: &[u8],
     count: usize,

@@ -5,15 +5,29 @@ use serde_json::{Map, Value};
 
 use super::SqsResponseError;
 
+/// Members that no successful response has. If they were ignored, the object would read as an empty queue.
+const FOREIGN: [(&str, &str); 5] = [
+    ("__type", "marks an error reply"),
+    ("message", "marks an error reply"),
+    ("Message", "marks an error reply"),
+    ("Error", "marks an error reply"),
+    ("Records", "marks a Lambda event, which is not supported"),
+];
+
 /// A JSON object.
 #[derive(Debug)]
 pub(super) struct Members(Map<String, Value>);
 
 impl Members {
-    /// Parses a response, which must be one JSON object.
+    /// Parses a successful response, which must be one JSON object.
     pub(super) fn parse(response: &[u8]) -> Result<Self, SqsResponseError> {
         match serde_json::from_slice(response) {
-            Ok(Value::Object(members)) => Ok(Self(members)),
+            Ok(Value::Object(members)) => {
+                match FOREIGN.iter().find(|(name, _)| members.contains_key(*name)) {
+                    Some((name, text)) => Err(SqsResponseError::new(name, text)),
+                    None => Ok(Self(members)),
+                }
+            }
             Ok(_) => Err(SqsResponseError::new("", "must be a JSON object")),
             Err(_) => Err(SqsResponseError::new("", "invalid JSON")),
         }

@@ -8,7 +8,7 @@ const MAPS: [&str; 3] = ["headers", "attributes", "application_properties"];
 /// Describes each difference between `actual` and `expected`.
 ///
 /// `counters` and the members of errors are compared only if `expected` contains them. The order of headers, attributes
-/// and application properties is ignored. Numbers are compared by value.
+/// and application properties is ignored. Numbers are compared by value, those of AMQP without their width.
 #[must_use]
 pub fn differences(expected: &Value, actual: &Value) -> Vec<String> {
     let mut found = Vec::new();
@@ -17,6 +17,13 @@ pub fn differences(expected: &Value, actual: &Value) -> Vec<String> {
 }
 
 fn compare(path: &str, expected: &Value, actual: &Value, found: &mut Vec<String>) {
+    if let (Some((wanted, expected)), Some((kind, actual))) = (widened(expected), widened(actual))
+        && path.starts_with("message.")
+        && wanted == kind
+        && equal(expected, actual)
+    {
+        return;
+    }
     match (expected, actual) {
         (Value::Object(expected), Value::Object(actual)) => objects(path, expected, actual, found),
         (Value::Array(expected_items), Value::Array(actual_items)) => {
@@ -53,6 +60,17 @@ fn objects(path: &str, expected: &Map<String, Value>, actual: &Map<String, Value
         if !optional && !expected.contains_key(name) {
             found.push(format!("{}: expected nothing, got {actual}", below(name)));
         }
+    }
+}
+
+/// Returns a typed AMQP number with the widest type of its kind.
+fn widened(value: &Value) -> Option<(&'static str, &Value)> {
+    let (kind, number) = value.as_object().filter(|members| members.len() == 1)?.iter().next()?;
+    match kind.as_str() {
+        "byte" | "short" | "int" | "long" => Some(("long", number)),
+        "ubyte" | "ushort" | "uint" | "ulong" => Some(("ulong", number)),
+        "float" | "double" => Some(("double", number)),
+        _ => None,
     }
 }
 

@@ -9,7 +9,7 @@ use super::options::Settings;
 use super::shapes;
 use super::{Fate, InputError, Mapping, Side, address, expand, fields, map, receive, send};
 use crate::fields::{FieldError, Fields};
-use bridge_codec::Timestamp;
+use bridge_codec::{Code, Envelope, Headers, MapError, Timestamp};
 use serde_json::{Map, Value};
 
 /// Runs a case and returns the result, in the same form as the case's `expect`.
@@ -124,8 +124,23 @@ fn render(input: Fields<'_>, settings: &Settings) -> Result<Map<String, Value>, 
     let mut settings = settings.clone();
     settings.address_template = Some(input.text("template")?.to_owned());
     let headers = shapes::envelope::headers(input, "headers")?;
-    Ok(match address(settings.transport, &headers, &settings) {
+    Ok(match accepted_address(headers, &settings) {
         Ok(address) => Mapping::of(Fate::Message(address.into())).result("address"),
         Err(error) => Mapping::of(Fate::Error(error)).result("address"),
     })
+}
+
+/// Returns the address, unless the sender is configured for another one.
+fn accepted_address(headers: Headers, settings: &Settings) -> Result<Option<String>, MapError> {
+    let address = address(settings.transport, &headers, settings)?;
+    if !settings.has_fixed_address() {
+        return Ok(address);
+    }
+    // Only the sender knows all spellings of its address.
+    let mut probe = Envelope::new(settings.ids().draw(), "probe", settings.now);
+    probe.headers = headers;
+    match send(settings.transport, &probe, settings) {
+        Err(error) if error.code() == Code::InvalidTopic => Err(error),
+        _ => Ok(address),
+    }
 }

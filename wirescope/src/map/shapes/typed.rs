@@ -107,7 +107,10 @@ pub(super) fn show(value: &AmqpValue) -> Value {
         AmqpValue::Short(number) => json!({ "short": number }),
         AmqpValue::Int(number) => json!({ "int": number }),
         AmqpValue::Long(number) => json!({ "long": number }),
-        AmqpValue::Float(number) => json!({ "float": show_float(f64::from(*number)) }),
+        AmqpValue::Float(number) => {
+            // Through text, 0.1 does not become 0.10000000149011612.
+            json!({ "float": show_float(number.to_string().parse().unwrap_or(f64::NAN)) })
+        }
         AmqpValue::Double(number) => json!({ "double": show_float(*number) }),
         AmqpValue::Char(character) => json!({ "char": character }),
         AmqpValue::Timestamp(time) => json!({ "timestamp": show_time(*time) }),

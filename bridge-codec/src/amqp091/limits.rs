@@ -1,0 +1,62 @@
+//! The limits for messages. Sources: the encoding of AMQP 0.9.1, and tests with RabbitMQ.
+
+use super::Amqp091Message;
+use crate::AmqpValue;
+use crate::room::total;
+
+/// The maximum length of a name or text property, in bytes.
+pub const MAX_SHORT: usize = 255;
+
+/// The longest `expiration` that RabbitMQ accepts: ten years, in milliseconds.
+pub(super) const MAX_EXPIRATION: u64 = 315_360_000_000;
+
+/// The headers that RabbitMQ reads as further routing keys. It refuses any type but a list.
+pub(super) const ROUTING_HEADERS: [&str; 2] = ["CC", "BCC"];
+
+/// The `reply-to` that RabbitMQ refuses unless the publisher's channel consumes from it.
+pub(super) const DIRECT_REPLY: &str = "amq.rabbitmq.reply-to";
+
+/// The payload of a frame with RabbitMQ's default `frame_max`. All properties must fit into one.
+const MAX_FRAME_PAYLOAD: usize = 131_064;
+
+/// Returns the bytes that the other properties leave for the entries of the table `headers`.
+pub(super) fn table_room(message: &Amqp091Message) -> usize {
+    // Class, weight, body size, property flags, and the length of the table.
+    const FIXED: usize = 2 + 2 + 8 + 2 + 4;
+    let texts = [
+        &message.content_type,
+        &message.content_encoding,
+        &message.correlation_id,
+        &message.reply_to,
+        &message.expiration,
+        &message.message_id,
+        &message.kind,
+        &message.app_id,
+    ];
+    let texts = texts.into_iter().flatten().map(|text| text.len().saturating_add(1));
+    let numbers =
+        [message.delivery_mode.map(|_| 1), message.priority.map(|_| 1), message.timestamp.map(|_| 8)];
+    (MAX_FRAME_PAYLOAD - FIXED).saturating_sub(total(texts.chain(numbers.into_iter().flatten())))
+}
+
+/// Returns the encoded length of an entry of a table.
+pub(super) fn entry_len(name: &str, value: &AmqpValue) -> usize {
+    total([1, name.len(), value_len(value)])
+}
+
+/// Returns the encoded length of a value with its type. Numbers count as 64 bits, as client libraries may widen them.
+fn value_len(value: &AmqpValue) -> usize {
+    let contents = match value {
+        AmqpValue::Null => return 1,
+        AmqpValue::Boolean(_) => return 2,
+        AmqpValue::String(text) => text.len(),
+        AmqpValue::Binary(bytes) => bytes.len(),
+        AmqpValue::List(items) => total(items.iter().map(value_len)),
+        // A name has a length of one byte, where a string has a type and four.
+        AmqpValue::Map(entries) => total(
+            entries.iter().flat_map(|(name, value)| [value_len(name).saturating_sub(4), value_len(value)]),
+        ),
+        _ => return 9,
+    };
+    contents.saturating_add(5)
+}
