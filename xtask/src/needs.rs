@@ -22,20 +22,26 @@ const NEEDS: &[Need] = &[
     Need {
         package: "python3-venv",
         probe: "python3 -c 'import ensurepip, venv'",
-        steps: &["sessions", "features", "deny", "fuzz"],
+        steps: &["sessions", "peers", "features", "deny", "fuzz"],
         part: None,
     },
     Need {
         package: "python3-dev",
         probe: r#"python3 -c 'import os, sysconfig; os.stat(sysconfig.get_path("include") + "/Python.h")'"#,
-        steps: &["tests"],
-        part: Some("bridge-codec against clients and servers of AMQP, MQTT and SQS"),
+        steps: &["peers"],
+        part: None,
     },
     Need {
         package: "mosquitto",
         probe: "PATH=$PATH:/usr/sbin command -v mosquitto",
-        steps: &["tests"],
-        part: Some("bridge-codec against an MQTT broker"),
+        steps: &["peers"],
+        part: None,
+    },
+    Need {
+        package: "rabbitmq-server",
+        probe: "PATH=$PATH:/usr/sbin command -v rabbitmq-server",
+        steps: &["peers"],
+        part: None,
     },
     Need {
         package: "tshark",

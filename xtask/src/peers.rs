@@ -18,11 +18,17 @@ pub(crate) struct Environment {
     tests: &'static str,
 }
 
-/// Clients for MQTT and SQS, an SQS server and an AMQP library. The latter is distributed as source code, so
+/// Clients for MQTT, AMQP and SQS, and an SQS server. Qpid Proton is distributed as source code, so
 /// pip needs a C compiler and the headers of Python.
 pub(crate) const BRIDGE: Environment = Environment {
     folder: "peers",
-    packages: &["boto3==1.44.8", "moto[server]==5.2.5", "paho-mqtt==2.2.0", "python-qpid-proton==0.40.0"],
+    packages: &[
+        "boto3==1.44.8",
+        "moto[server]==5.2.5",
+        "paho-mqtt==2.2.0",
+        "pika==1.5.2",
+        "python-qpid-proton==0.40.0",
+    ],
     tests: "tests of bridge-codec",
 };
 

@@ -37,6 +37,7 @@ pub(crate) const STEPS: &[Step] = &[
     Step::new("clippy", "there are no lints, with any features", clippy),
     Step::new("tests", "tests pass with no features, with alloc, and with all", tests),
     Step::new("sessions", "the official BlazingMQ client works with mini-broker", sessions),
+    Step::new("peers", "Mosquitto, RabbitMQ, Proton and moto accept what bridge-codec sends", bridge_peers),
     Step::new("i686", "tests of the core crates pass on a 32-bit processor", i686),
     Step::new("docs", "the documentation builds without a warning", docs),
     Step::new("features", "every feature of the core crates compiles on its own", features),
@@ -122,11 +123,13 @@ fn tests(ws: &Workspace) -> Result<()> {
             ws.cmd(&format!("cargo test -p {name} --no-default-features {features}")).run()?;
         }
     }
-    let all = ws.cmd(TESTS);
-    match peers::BRIDGE.python(ws)? {
-        Some(python) => all.hidden_env("PEERS_PYTHON", python).run(),
-        None => all.run(),
-    }
+    ws.cmd(TESTS).run()
+}
+
+/// Tests bridge-codec with third-party brokers and clients.
+fn bridge_peers(ws: &Workspace) -> Result<()> {
+    let Some(python) = peers::BRIDGE.python(ws)? else { return Ok(()) };
+    ws.cmd(&format!("{TESTS} --test bridge_peers -- --ignored")).hidden_env("PEERS_PYTHON", python).run()
 }
 
 /// Tests the example broker with the official BlazingMQ client, directly and through `wirescope proxy`.

@@ -1,7 +1,7 @@
 //! Tests with Qpid Proton.
 
-use super::process::{free_port, python, run, script};
-use super::{NOW, envelope, new_id};
+use super::process::{free_port, run, script};
+use super::{NOW, awkward_messages, envelope, new_id};
 use bridge_codec::{
     AmqpBody, AmqpMessage, AmqpReceiver, AmqpSections, AmqpSender, AmqpValue, Envelope, HeaderValue, Limits,
     PoisonClass, Settle, amqp_to_envelope, envelope_to_amqp,
@@ -9,12 +9,11 @@ use bridge_codec::{
 use codec_testkit::fixtures::{hex, to_hex};
 use serde_json::{Value, json};
 
-/// Sends messages through Proton and returns what it received, or `None` if Proton is missing.
-fn through_proton(messages: &[Value]) -> Option<Vec<Value>> {
-    let python = python("proton")?;
-    let got = run(script(&python, "amqp_peer.py", &[&free_port().to_string()]), messages);
+/// Sends messages through Proton and returns what it received.
+fn through_proton(messages: &[Value]) -> Vec<Value> {
+    let got = run(script("amqp_peer.py", &[&free_port().to_string()]), messages);
     assert_eq!(got.len(), messages.len());
-    Some(got)
+    got
 }
 
 fn sections(got: &Value) -> AmqpSections {
@@ -28,6 +27,7 @@ fn raw(sections: &AmqpSections) -> Value {
 
 /// Proton receives an envelope as the table "AMQP 1.0 out of the envelope" describes.
 #[test]
+#[ignore = "needs Qpid Proton: cargo xtask test --only peers"]
 fn proton_receives_our_messages() {
     let message = envelope_to_amqp(&envelope(), &AmqpSender::default()).unwrap().value;
     let sections = AmqpSections {
@@ -48,7 +48,7 @@ fn proton_receives_our_messages() {
         ]))),
         ..AmqpMessage::default()
     };
-    let Some(got) = through_proton(&[raw(&sections), raw(&long.into()), raw(&value.into())]) else { return };
+    let got = through_proton(&[raw(&sections), raw(&long.into()), raw(&value.into())]);
     let mut first = got[0].clone();
     assert_eq!(first["raw"], raw(&sections)["raw"]);
     first.as_object_mut().unwrap().remove("raw");
@@ -81,12 +81,13 @@ fn received(sections: AmqpSections) -> Envelope {
 /// Messages from Proton convert as the table "AMQP 1.0 into the envelope" describes. Proton reads the same
 /// contents after they are encoded again.
 #[test]
+#[ignore = "needs Qpid Proton: cargo xtask test --only peers"]
 fn reads_messages_from_proton() {
     let samples = ["full", "text", "long", "empty", "list"].map(|name| json!({ "sample": name }));
-    let Some(got) = through_proton(&samples) else { return };
+    let got = through_proton(&samples);
     let read: Vec<_> = got.iter().map(sections).collect();
 
-    let mut again = through_proton(&read.iter().map(raw).collect::<Vec<_>>()).unwrap();
+    let mut again = through_proton(&read.iter().map(raw).collect::<Vec<_>>());
     for (got, again) in got.iter().zip(&mut again) {
         again["raw"] = got["raw"].clone();
         assert_eq!(got, again);
@@ -134,4 +135,18 @@ fn reads_messages_from_proton() {
     assert_eq!((received(read[3].clone()).payload.len(), &read[3].message.body), (0, &None));
     let poison = amqp_to_envelope(read[4].clone().into(), &AmqpReceiver::default(), NOW, new_id).unwrap_err();
     assert_eq!((poison.class, poison.settle), (PoisonClass::Body, Settle::Rejected));
+}
+
+#[test]
+#[ignore = "needs Qpid Proton: cargo xtask test --only peers"]
+fn proton_reads_awkward_messages() {
+    let sent = awkward_messages(|envelope, _| envelope_to_amqp(envelope, &AmqpSender::default()));
+    let got = through_proton(&sent.iter().map(|message| raw(&message.clone().into())).collect::<Vec<_>>());
+    for (sent, got) in sent.iter().zip(got) {
+        assert_eq!(got.get("error"), None);
+        assert_eq!(
+            got["properties"].as_object().map(|all| all.len()),
+            sent.application_properties.as_ref().map(Vec::len)
+        );
+    }
 }

@@ -7,6 +7,7 @@ Proton reads in them.
 
 import datetime
 import json
+import math
 import sys
 import uuid
 
@@ -76,6 +77,8 @@ def show(value):
         return {str(key): show(inner) for key, inner in value.items()}
     if isinstance(value, list):
         return [show(inner) for inner in value]
+    if isinstance(value, float) and not math.isfinite(value):
+        return {"double": str(value)}
     if type(value) in (str, bool, float, type(None)):
         return value
     if type(value) is int:

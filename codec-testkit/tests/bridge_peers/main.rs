@@ -1,16 +1,20 @@
-//! Tests the adapters of `bridge-codec` with third-party software: mosquitto with Paho, Qpid Proton, and
-//! moto's SQS server with boto3. The tests start these programs on 127.0.0.1. If one is missing, its tests
-//! report that and pass, unless `CI=true` is set.
+//! Tests `bridge-codec` with third-party software: mosquitto with Paho, RabbitMQ with pika, Qpid Proton, and moto's
+//! SQS server with boto3. The tests start these programs on 127.0.0.1. `cargo xtask test --only peers` runs them.
 //!
 //! `PEERS_PYTHON` is the Python with the necessary packages, by default `python3`. `cargo xtask` sets it.
 
 mod amqp;
+#[path = "../../../bridge-codec/tests/laws/awkward.rs"]
+mod awkward;
 mod mqtt;
 mod process;
+mod rabbitmq;
 mod raw_mqtt;
 mod sqs;
 
-use bridge_codec::{Envelope, HeaderValue, Identity, Timestamp};
+use bridge_codec::{Envelope, HeaderValue, Identity, MapError, Mapped, Timestamp};
+use proptest::strategy::{Strategy, ValueTree};
+use proptest::test_runner::TestRunner;
 
 /// The current time in all tests.
 const NOW: Timestamp = Timestamp::from_millis(1_772_366_400_000);
@@ -41,4 +45,14 @@ fn envelope() -> Envelope {
     .into_iter()
     .collect();
     envelope
+}
+
+/// Returns 300 messages that a sender makes of awkward envelopes and addresses. The seed is fixed.
+fn awkward_messages<M>(send: impl Fn(&Envelope, String) -> Result<Mapped<M>, MapError>) -> Vec<M> {
+    let (mut runner, inputs) = (TestRunner::deterministic(), (awkward::envelope(), awkward::text()));
+    let inputs = (0..1000).map(|_| inputs.new_tree(&mut runner).unwrap().current());
+    let sent = inputs.filter_map(|(envelope, address)| send(&envelope, address).ok());
+    let messages: Vec<_> = sent.map(|sent| sent.value).take(300).collect();
+    assert_eq!(messages.len(), 300, "the sender refuses too much");
+    messages
 }

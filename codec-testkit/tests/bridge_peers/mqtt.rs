@@ -1,28 +1,27 @@
 //! Tests with the broker mosquitto and the client Paho.
 
-use super::process::{Running, free_port, program, python, run, script};
+use super::process::{Running, free_port, program, run, script};
 use super::raw_mqtt::RawMqtt;
-use super::{NOW, envelope, new_id};
+use super::{NOW, awkward_messages, envelope, new_id};
 use bridge_codec::{
-    HeaderValue, MqttPacket, MqttPublish, MqttReceiver, MqttSender, envelope_to_mqtt, mqtt_to_envelope,
+    HeaderValue, MqttPacket, MqttProtocol, MqttPublish, MqttReceiver, MqttSender, envelope_to_mqtt,
+    mqtt_to_envelope,
 };
+use codec_testkit::fixtures::to_hex;
 use serde_json::{Value, json};
 use std::fs;
 use std::io::BufRead;
 use std::num::NonZeroU16;
-use std::path::PathBuf;
-use std::process::{Command, Stdio};
+use std::process::Stdio;
 
-/// A broker on a free port, and the Python for Paho.
+/// A broker on a free port.
 struct Broker {
     port: u16,
-    python: PathBuf,
     _running: Running,
     _folder: tempfile::TempDir,
 }
 
-fn broker() -> Option<Broker> {
-    let (mosquitto, python) = (program("mosquitto")?, python("paho.mqtt.client")?);
+fn broker() -> Broker {
     let port = free_port();
     let folder = tempfile::tempdir().unwrap();
     let config = folder.path().join("mosquitto.conf");
@@ -31,17 +30,19 @@ fn broker() -> Option<Broker> {
         format!("listener {port} 127.0.0.1\nallow_anonymous true\npersistence false\nuser root\n"),
     )
     .unwrap();
-    let mut running = Running::start(Command::new(mosquitto).arg("-c").arg(config).stderr(Stdio::null()));
+    let mut running =
+        Running::start(program("/usr/sbin", "mosquitto").arg("-c").arg(config).stderr(Stdio::null()));
     running.wait_for_port(port);
-    Some(Broker { port, python, _running: running, _folder: folder })
+    Broker { port, _running: running, _folder: folder }
 }
 
 /// Paho receives an envelope as the table "MQTT out of the envelope" describes.
 #[test]
+#[ignore = "needs Mosquitto and Paho: cargo xtask test --only peers"]
 fn paho_receives_our_publishes() {
-    let Some(broker) = broker() else { return };
+    let broker = broker();
     let port = broker.port.to_string();
-    let mut command = script(&broker.python, "mqtt_peer.py", &["receive", &port, "plant/#", "4"]);
+    let mut command = script("mqtt_peer.py", &["receive", &port, "plant/#", "4"]);
     let mut peer = Running::start(&mut command);
     let mut lines = peer.lines().lines().map(Result::unwrap);
     assert_eq!(lines.next().as_deref(), Some("ready"));
@@ -100,8 +101,9 @@ fn paho_receives_our_publishes() {
 
 /// Publishes from Paho convert as the table "MQTT into the envelope" describes.
 #[test]
+#[ignore = "needs Mosquitto and Paho: cargo xtask test --only peers"]
 fn reads_publishes_from_paho() {
-    let Some(broker) = broker() else { return };
+    let broker = broker();
     let mut raw = RawMqtt::connect(broker.port);
     raw.subscribe("in/#");
     let full = json!({
@@ -114,7 +116,7 @@ fn reads_publishes_from_paho() {
         },
     });
     let bare = json!({ "topic": "in/2", "qos": 0, "retain": false, "payload": "" });
-    run(script(&broker.python, "mqtt_peer.py", &["send", &broker.port.to_string()]), &[full, bare]);
+    run(script("mqtt_peer.py", &["send", &broker.port.to_string()]), &[full, bare]);
 
     let packet = MqttPacket::decode(&raw.packet()).unwrap();
     assert_eq!(packet.subscription_identifiers, [300]);
@@ -143,4 +145,34 @@ fn reads_publishes_from_paho() {
     assert_eq!(bare.publish.topic, "in/2");
     let got = mqtt_to_envelope(bare.publish, &MqttReceiver::default(), NOW, new_id).unwrap().value;
     assert_eq!((got.id().as_str(), got.payload.len(), got.expires_at), ("fresh", 0, None));
+}
+
+fn awkward_publishes(protocol: MqttProtocol) -> Vec<MqttPublish> {
+    awkward_messages(|envelope, topic| {
+        let sender = MqttSender { protocol, address: Some(topic), qos: 1, ..MqttSender::default() };
+        envelope_to_mqtt(envelope, &sender, NOW)
+    })
+}
+
+#[test]
+#[ignore = "needs Mosquitto and Paho: cargo xtask test --only peers"]
+fn mosquitto_accepts_awkward_publishes() {
+    const NO_SUBSCRIBERS: u8 = 0x10;
+    let broker = broker();
+    let mut raw = RawMqtt::connect(broker.port);
+    for publish in awkward_publishes(MqttProtocol::V5) {
+        let packet = MqttPacket { packet_id: NonZeroU16::new(1), ..publish.into() };
+        raw.send(&packet.encode().unwrap());
+        let answer = raw.packet();
+        assert!(matches!(answer[..], [0x40, _, 0, 1, NO_SUBSCRIBERS, ..]), "{answer:02x?} for {packet:?}");
+    }
+}
+
+#[test]
+#[ignore = "needs Mosquitto and Paho: cargo xtask test --only peers"]
+fn mosquitto_delivers_awkward_publishes_of_mqtt_3_1_1() {
+    let broker = broker();
+    let sent = awkward_publishes(MqttProtocol::V311);
+    let input: Vec<_> = sent.iter().map(|sent| json!([sent.topic, to_hex(&sent.payload)])).collect();
+    assert_eq!(run(script("mqtt_peer.py", &["echo", &broker.port.to_string()]), &input), input);
 }

@@ -1,10 +1,12 @@
-"""A client of MQTT 5: Eclipse Paho.
+"""A client of MQTT: Eclipse Paho.
 
 `receive PORT TOPIC COUNT`: prints "ready" when it is subscribed, then each publish as an object.
 `send PORT`: publishes each object of standard input, then ends.
+`echo PORT`: publishes each [topic, payload] of standard input with MQTT 3.1.1, and prints it as it comes back.
 """
 
 import json
+import queue
 import sys
 import threading
 
@@ -85,7 +87,24 @@ def send(port):
     client.loop_stop()
 
 
-if sys.argv[1] == "receive":
+def echo(port: int) -> None:
+    received: queue.Queue[mqtt.MQTTMessage] = queue.Queue()
+    client = mqtt.Client(mqtt.CallbackAPIVersion.VERSION2, protocol=mqtt.MQTTv311, reconnect_on_failure=False)
+    client.on_message = lambda _, __, message: received.put(message)
+    client.connect("127.0.0.1", port)
+    client.subscribe("#")
+    client.loop_start()
+    sent = [client.publish(topic, bytes.fromhex(payload)) for topic, payload in map(json.loads, sys.stdin)]
+    for _ in sent:
+        message = received.get(timeout=SECONDS)
+        print(json.dumps([message.topic, message.payload.hex()]))
+    client.disconnect()
+    client.loop_stop()
+
+
+if sys.argv[1] == "echo":
+    echo(int(sys.argv[2]))
+elif sys.argv[1] == "receive":
     receive(int(sys.argv[2]), sys.argv[3], int(sys.argv[4]))
 else:
     send(int(sys.argv[2]))

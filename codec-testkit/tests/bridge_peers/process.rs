@@ -1,10 +1,9 @@
 //! Starts and stops other programs.
 
-use codec_testkit::programs::missing;
 use serde_json::Value;
 use std::io::{BufRead, BufReader, Write};
 use std::net::{TcpListener, TcpStream};
-use std::path::{Path, PathBuf};
+use std::path::Path;
 use std::process::{Child, ChildStdout, Command, Stdio};
 use std::time::{Duration, Instant};
 use std::{env, thread};
@@ -50,33 +49,21 @@ pub(crate) fn free_port() -> u16 {
     TcpListener::bind(("127.0.0.1", 0)).unwrap().local_addr().unwrap().port()
 }
 
-/// Returns the Python that has this module, or `None`.
-pub(crate) fn python(module: &str) -> Option<PathBuf> {
-    let python = env::var_os("PEERS_PYTHON").map_or_else(|| PathBuf::from("python3"), PathBuf::from);
-    let mut probe = Command::new(&python);
-    probe.args(["-c", &format!("import {module}")]).stderr(Stdio::null());
-    if probe.status().is_ok_and(|status| status.success()) {
-        return Some(python);
-    }
-    missing(&format!("Python's {module}"));
-    None
+/// Returns a command for the Python that has the packages.
+pub(crate) fn python() -> Command {
+    Command::new(env::var_os("PEERS_PYTHON").unwrap_or_else(|| "python3".into()))
 }
 
-/// Finds a program in `PATH` or in the folders for system programs.
-pub(crate) fn program(name: &str) -> Option<PathBuf> {
-    let path = env::var_os("PATH").unwrap_or_default();
-    let folders = env::split_paths(&path).chain([PathBuf::from("/usr/sbin")]);
-    let found = folders.map(|folder| folder.join(name)).find(|path| path.is_file());
-    if found.is_none() {
-        missing(name);
-    }
-    found
+/// Returns a command for a program in `folder`, where Debian installs it, or else in `PATH`.
+pub(crate) fn program(folder: &str, name: &str) -> Command {
+    let path = Path::new(folder).join(name);
+    Command::new(if path.is_file() { path } else { name.into() })
 }
 
 /// Returns a command that runs one of the scripts next to this file.
-pub(crate) fn script(python: &Path, name: &str, args: &[&str]) -> Command {
+pub(crate) fn script(name: &str, args: &[&str]) -> Command {
     let folder = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/bridge_peers");
-    let mut command = Command::new(python);
+    let mut command = python();
     command.arg(folder.join(name)).args(args).stdin(Stdio::piped()).stdout(Stdio::piped());
     // Do not use a proxy for these connections.
     command.env("NO_PROXY", "127.0.0.1").env("PYTHONDONTWRITEBYTECODE", "1");
@@ -85,12 +72,12 @@ pub(crate) fn script(python: &Path, name: &str, args: &[&str]) -> Command {
 
 /// Runs a script until it ends, and returns the objects that it printed.
 pub(crate) fn run(mut command: Command, input: &[Value]) -> Vec<Value> {
-    let mut running = Running::start(&mut command);
-    let mut stdin = running.0.stdin.take().unwrap();
+    // Unlike a pipe, a file cannot fill up while the script waits for its output to be read.
+    let mut file = tempfile::NamedTempFile::new().unwrap();
     for line in input {
-        writeln!(stdin, "{line}").unwrap();
+        file.write_all(format!("{line}\n").as_bytes()).unwrap();
     }
-    drop(stdin);
+    let mut running = Running::start(command.stdin(file.reopen().unwrap()));
     let lines = running.lines().lines();
     let objects = lines.map(|line| serde_json::from_str(&line.unwrap()).unwrap()).collect();
     let start = Instant::now();

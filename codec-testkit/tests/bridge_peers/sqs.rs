@@ -1,43 +1,40 @@
 //! Tests with moto's SQS server and the client boto3.
 
 use super::process::{Running, free_port, python, run, script};
-use super::{NOW, envelope, new_id};
+use super::{NOW, awkward_messages, envelope, new_id};
 use bridge_codec::sqs::api::{
-    SqsBackstop, SqsDestination, read_receive_message, read_send_message, read_send_message_batch,
-    receive_message, send_message, send_message_batch,
+    SqsBackstop, SqsDestination, read_error, read_receive_message, read_send_message,
+    read_send_message_batch, receive_message, send_message, send_message_batch,
 };
-use bridge_codec::{HeaderValue, SqsMessage, SqsReceiver, SqsSender, envelope_to_sqs, sqs_to_envelope};
+use bridge_codec::{Code, HeaderValue, SqsMessage, SqsReceiver, SqsSender, envelope_to_sqs, sqs_to_envelope};
 use serde_json::{Value, json};
 use std::io::{Read, Write};
 use std::net::TcpStream;
-use std::path::PathBuf;
-use std::process::{Command, Stdio};
+use std::process::Stdio;
 
 struct Server {
     port: u16,
-    python: PathBuf,
     plain: String,
     fifo: String,
     _running: Running,
 }
 
-fn server() -> Option<Server> {
-    let python = python("boto3, moto.server")?;
+fn server() -> Server {
     let port = free_port();
-    let mut command = Command::new(&python);
+    let mut command = python();
     command.args(["-m", "moto.server", "-H", "127.0.0.1", "-p", &port.to_string()]);
     let mut running = Running::start(command.stdout(Stdio::null()).stderr(Stdio::null()));
     running.wait_for_port(port);
-    let urls = run(script(&python, "sqs_peer.py", &["create", &port.to_string()]), &[]).remove(0);
+    let urls = run(script("sqs_peer.py", &["create", &port.to_string()]), &[]).remove(0);
     let url = |index: usize| urls[index].as_str().unwrap().to_owned();
-    Some(Server { port, python, plain: url(0), fifo: url(1), _running: running })
+    Server { port, plain: url(0), fifo: url(1), _running: running }
 }
 
 impl Server {
     /// Runs an action with boto3.
     fn boto3(&self, action: &str, args: &[&str], input: &[Value]) -> Vec<Value> {
         let port = self.port.to_string();
-        run(script(&self.python, "sqs_peer.py", &[&[action, &port][..], args].concat()), input)
+        run(script("sqs_peer.py", &[&[action, &port][..], args].concat()), input)
     }
 
     /// Sends our own request. Returns the body of the response.
@@ -56,10 +53,7 @@ impl Server {
         let mut response = Vec::new();
         stream.read_to_end(&mut response).unwrap();
         let end = response.windows(4).position(|window| window == b"\r\n\r\n").unwrap() + 4;
-        let head = String::from_utf8_lossy(&response[..end]).into_owned();
-        let body = response.split_off(end);
-        assert!(head.split(' ').nth(1) == Some("200"), "{head}{}", String::from_utf8_lossy(&body));
-        body
+        response.split_off(end)
     }
 }
 
@@ -69,8 +63,9 @@ fn text(value: &str) -> Value {
 
 /// boto3 receives an envelope as the table "SQS out of the envelope" describes, and all checksums match.
 #[test]
+#[ignore = "needs moto and boto3: cargo xtask test --only peers"]
 fn boto3_receives_our_messages() {
-    let Some(server) = server() else { return };
+    let server = server();
     let to = SqsDestination { queue_url: &server.plain, ..SqsDestination::default() };
     let message = envelope_to_sqs(&envelope(), &SqsSender::default()).unwrap().value;
     let sent = read_send_message(&server.post("SendMessage", &send_message(&message, &to))).unwrap();
@@ -121,8 +116,9 @@ fn boto3_receives_our_messages() {
 
 /// Messages from boto3 convert as the table "SQS into the envelope" describes.
 #[test]
+#[ignore = "needs moto and boto3: cargo xtask test --only peers"]
 fn reads_messages_from_boto3() {
-    let Some(server) = server() else { return };
+    let server = server();
     let sent = json!({
         "MessageBody": "hello \"å\" \n",
         "MessageAttributes": {
@@ -157,4 +153,32 @@ fn reads_messages_from_boto3() {
     );
     let empty = server.post("ReceiveMessage", &receive_message(&server.fifo, 1, 0));
     assert_eq!(read_receive_message(&empty, &SqsBackstop::default()).unwrap().messages, []);
+}
+
+#[test]
+#[ignore = "needs moto and boto3: cargo xtask test --only peers"]
+fn moto_accepts_awkward_messages() {
+    let server = server();
+    for (queue_url, name) in [(&server.plain, "plain"), (&server.fifo, "ordered.fifo")] {
+        let sender = SqsSender {
+            queue_name: Some(name.into()),
+            message_group_id: Some("g".into()),
+            ..SqsSender::default()
+        };
+        let to = SqsDestination { queue_url, ..SqsDestination::default() };
+        for message in awkward_messages(|envelope, _| envelope_to_sqs(envelope, &sender)) {
+            let response = server.post("SendMessage", &send_message(&message, &to));
+            assert_eq!(read_error(&response), None, "{message:?}");
+            assert!(read_send_message(&response).unwrap().is_of(&message), "{message:?}");
+        }
+    }
+}
+
+#[test]
+#[ignore = "needs moto and boto3: cargo xtask test --only peers"]
+fn a_missing_queue_is_an_error() {
+    let server = server();
+    let response = server.post("ReceiveMessage", &receive_message(&format!("{}-gone", server.plain), 1, 0));
+    assert!(read_receive_message(&response, &SqsBackstop::default()).is_err());
+    assert_eq!(read_error(&response).unwrap().failure().failure().code, Code::NotFound);
 }

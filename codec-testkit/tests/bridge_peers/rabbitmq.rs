@@ -1,0 +1,109 @@
+//! Tests with the broker RabbitMQ and the client pika.
+
+use super::process::{Running, free_port, program, run, script};
+use super::{NOW, awkward_messages, envelope};
+use bridge_codec::{Amqp091Message, Amqp091Sender, AmqpValue, Envelope, envelope_to_amqp091};
+use codec_testkit::fixtures::to_hex;
+use serde_json::{Value, json};
+use std::process::{Command, Stdio};
+
+/// Starts a broker, publishes the messages, and returns its answer to each.
+fn publish(messages: &[Amqp091Message]) -> Vec<Value> {
+    let folder = tempfile::tempdir().unwrap();
+    // Erlang would start its port mapper as a daemon, which outlives the test.
+    let mapper_port = free_port();
+    let mut mapper = Running::start(Command::new("epmd").args([
+        "-address",
+        "127.0.0.1",
+        "-port",
+        &mapper_port.to_string(),
+    ]));
+    mapper.wait_for_port(mapper_port);
+    let port = free_port();
+    let mut command = program("/usr/lib/rabbitmq/bin", "rabbitmq-server");
+    for name in ["CONF_ENV_FILE", "CONFIG_FILE", "ENABLED_PLUGINS_FILE", "MNESIA_BASE", "LOG_BASE"] {
+        command.env(format!("RABBITMQ_{name}"), folder.path().join(name));
+    }
+    command.current_dir(&folder).env("HOME", folder.path()).stdout(Stdio::null()).envs([
+        ("ERL_FLAGS", "-noinput -start_epmd false -kernel inet_dist_use_interface {127,0,0,1}"),
+        ("ERL_EPMD_PORT", &mapper_port.to_string()),
+        ("RABBITMQ_NODENAME", "peer@localhost"),
+        ("RABBITMQ_NODE_IP_ADDRESS", "127.0.0.1"),
+        ("RABBITMQ_NODE_PORT", &port.to_string()),
+        ("RABBITMQ_DIST_PORT", &free_port().to_string()),
+        // The script then becomes the broker, so that stopping it stops the broker.
+        ("RABBITMQ_ALLOW_INPUT", "true"),
+    ]);
+    let mut broker = Running::start(&mut command);
+    broker.wait_for_port(port);
+    let answers =
+        run(script("rabbitmq_peer.py", &[&port.to_string()]), &messages.iter().map(show).collect::<Vec<_>>());
+    assert_eq!(answers.len(), messages.len());
+    answers
+}
+
+fn show(message: &Amqp091Message) -> Value {
+    let headers: Value = message.headers.iter().map(|(name, value)| (name, typed(value))).collect();
+    json!({
+        "routing_key": message.routing_key, "body": to_hex(&message.body), "headers": headers,
+        "properties": {
+            "content_type": message.content_type, "content_encoding": message.content_encoding,
+            "delivery_mode": message.delivery_mode, "priority": message.priority, "type": message.kind,
+            "correlation_id": message.correlation_id, "reply_to": message.reply_to, "app_id": message.app_id,
+            "expiration": message.expiration, "message_id": message.message_id,
+            "timestamp": message.timestamp.map(|time| time.as_millis() / 1000),
+        },
+    })
+}
+
+fn typed(value: &AmqpValue) -> Value {
+    let entry =
+        |(name, value): &(AmqpValue, AmqpValue)| (typed(name).as_str().unwrap().to_owned(), typed(value));
+    match value {
+        AmqpValue::Null => Value::Null,
+        AmqpValue::Boolean(value) => json!(value),
+        AmqpValue::String(text) => json!(text),
+        AmqpValue::Long(number) => json!(["l", to_hex(&number.to_be_bytes())]),
+        AmqpValue::Double(number) => json!(["d", to_hex(&number.to_be_bytes())]),
+        AmqpValue::Timestamp(time) => json!(["T", to_hex(&(time.as_millis() / 1000).to_be_bytes())]),
+        AmqpValue::Binary(bytes) => json!(["bytes", to_hex(bytes)]),
+        AmqpValue::List(items) => json!(["array", items.iter().map(typed).collect::<Value>()]),
+        AmqpValue::Map(entries) => json!(["table", entries.iter().map(entry).collect::<Value>()]),
+        other => panic!("no table has {other:?}"),
+    }
+}
+
+#[test]
+#[ignore = "needs RabbitMQ and pika: cargo xtask test --only peers"]
+fn rabbitmq_accepts_awkward_messages() {
+    let send = |envelope: &Envelope, key| {
+        envelope_to_amqp091(envelope, &Amqp091Sender { address: Some(key), ..Amqp091Sender::default() }, NOW)
+    };
+    let mut messages = awkward_messages(send);
+    // The properties grow until they fill a frame, and beyond.
+    messages.extend((130_600..131_100).step_by(3).map(|len| {
+        let mut full = envelope();
+        full.headers.insert("fill", "v".repeat(len));
+        send(&full, "k".into()).unwrap().value
+    }));
+    for (message, answer) in messages.iter().zip(publish(&messages)) {
+        assert_eq!(answer, "confirmed", "{message:?}");
+    }
+}
+
+#[test]
+#[ignore = "needs RabbitMQ and pika: cargo xtask test --only peers"]
+fn rabbitmq_or_pika_refuses_what_the_sender_leaves_out() {
+    let plain = Amqp091Message::default;
+    let header = |name: &str, value| Amqp091Message { headers: vec![(name.into(), value)], ..plain() };
+    let answers = publish(&[
+        Amqp091Message { expiration: Some("315360000001".into()), ..plain() },
+        Amqp091Message { expiration: Some("1500.5".into()), ..plain() },
+        Amqp091Message { reply_to: Some("amq.rabbitmq.reply-to".into()), ..plain() },
+        header("CC", AmqpValue::String("q".into())),
+        header("large", AmqpValue::String("v".repeat(131_072))),
+        header("nan", AmqpValue::Double(f64::NAN)),
+        header("inf", AmqpValue::Double(f64::INFINITY)),
+    ]);
+    assert!(answers.iter().all(|answer| answer != "confirmed"), "{answers:#?}");
+}
