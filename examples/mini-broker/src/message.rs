@@ -1,14 +1,15 @@
 //! Messages, and their conversion between protocols.
 
 use std::borrow::Cow;
-use std::time::UNIX_EPOCH;
+use std::time::SystemTime;
 
 use anyhow::{Context, Result};
 use bmq_codec::compression::Inflater;
 use bmq_codec::{Event, EventBuilder, MessageGuid, NewPut, PropertyStyle, Put, PutMessage, limits};
 use bridge_codec::{
-    BmqMessage, BmqSender, Envelope, FilaDelivery, FilaEnqueue, FilaSender, Identity, MxSender, Timestamp,
-    bmq_to_envelope, envelope_to_bmq, envelope_to_fila, envelope_to_mx, fila_to_envelope, mx_to_envelope,
+    BmqMessage, BmqSender, Envelope, FilaDelivery, FilaEnqueue, FilaSender, Identity, Mapped, MxSender,
+    Timestamp, Why, bmq_to_envelope, envelope_to_bmq, envelope_to_fila, envelope_to_mx, fila_to_envelope,
+    mx_to_envelope,
 };
 use fila_codec::message::EnqueueMessage;
 use mx_codec::json::RawBuf;
@@ -60,9 +61,7 @@ impl Content {
 impl Message {
     /// Creates a message that arrived now.
     pub fn new(id: [u8; 16], content: Content) -> Self {
-        let millis = UNIX_EPOCH.elapsed().map_or(0, |time| time.as_millis());
-        let arrived = Timestamp::from_millis(millis.try_into().unwrap_or(i64::MAX));
-        Self { id, arrived, content }
+        Self { id, arrived: SystemTime::now().into(), content }
     }
 
     /// Returns the approximate memory that the content needs.
@@ -83,7 +82,7 @@ impl Message {
             return Ok(put.into());
         }
         let options = BmqSender { address: Some("any".to_owned()), ..BmqSender::default() };
-        let message = envelope_to_bmq(&self.envelope()?, &options)?.value;
+        let message = self.logged(envelope_to_bmq(&self.envelope()?, &options)?);
         let mut event = EventBuilder::<_, Put>::new(Vec::new());
         let properties = message.new_properties();
         event.push(&NewPut { properties: &properties, payload: &message.payload, ..NewPut::default() })?;
@@ -113,7 +112,7 @@ impl Message {
             return Ok(Cow::Borrowed(message));
         }
         let options = FilaSender { address: Some("any".to_owned()), ..FilaSender::default() };
-        Ok(Cow::Owned(envelope_to_fila(&self.envelope()?, &options)?.value))
+        Ok(Cow::Owned(self.logged(envelope_to_fila(&self.envelope()?, &options)?)))
     }
 
     /// Returns the message for a MessageX consumer, as the payload of a `PUBLISH` command.
@@ -122,7 +121,16 @@ impl Message {
             return Ok(Cow::Borrowed(publish));
         }
         let options = MxSender { exchange: "any".to_owned(), ..MxSender::default() };
-        Ok(Cow::Owned(envelope_to_mx(&self.envelope()?, &options)?.value))
+        Ok(Cow::Owned(self.logged(envelope_to_mx(&self.envelope()?, &options)?)))
+    }
+
+    /// Returns a converted message, and logs what it has lost.
+    fn logged<T>(&self, Mapped { value, report }: Mapped<T>) -> T {
+        // Private headers come from the conversion, not from the producer.
+        if report.lost().iter().any(|lost| lost.why != Why::Private) {
+            eprintln!("message {}: left out {:.500}", Uuid::from_bytes(self.id), report.to_string());
+        }
+        value
     }
 
     /// Converts the message to the form that all protocols have in common.
@@ -135,7 +143,7 @@ impl Message {
                 let contents = PutMessage::decode(put)?.contents(&mut inflater, limits::PAYLOAD_SOFT_MAX)?;
                 let guid = MessageGuid(self.id);
                 let message = BmqMessage::received(guid, contents.properties, contents.payload);
-                bmq_to_envelope(message, self.arrived, new_id).value
+                self.logged(bmq_to_envelope(message, self.arrived, new_id))
             }
             Content::Fila(message) => {
                 let message = message.clone();
@@ -150,7 +158,7 @@ impl Message {
                     redrive_count: 0,
                     enqueued_at: self.arrived,
                 };
-                fila_to_envelope(delivery).value
+                self.logged(fila_to_envelope(delivery))
             }
             Content::Mx(publish) => {
                 let publish: Publish<'_> = publish.as_raw().deserialize()?;
@@ -167,7 +175,7 @@ impl Message {
                     created_at: (&created_at).into(),
                 })?;
                 let delivered = delivered.as_object().context("a delivery is an object")?;
-                mx_to_envelope(delivered, self.arrived, new_id).value
+                self.logged(mx_to_envelope(delivered, self.arrived, new_id))
             }
         })
     }

@@ -426,6 +426,18 @@ mod tests {
         assert_eq!(got(&mut receiver), [1]);
     }
 
+    #[test]
+    fn a_message_that_a_consumer_cannot_read_counts_as_new() {
+        let mut queues = Queues::default();
+        queues.open("q", Some("")).unwrap();
+        queues.limit_deliveries("q", 1, None);
+        post(&mut queues, 1);
+        let (key, _receiver) = consumer(&mut queues, "", ALL);
+        queues.set_aside(&key, &[1; 16]);
+        queues.unsubscribe(&key);
+        assert_eq!(got(&mut consumer(&mut queues, "", ALL).1), [1]);
+    }
+
     /// A message whose property `n` is its id.
     fn numbered(id: u8) -> Message {
         let mut event = PutBuilder::new(Vec::new());

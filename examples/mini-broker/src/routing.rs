@@ -195,12 +195,12 @@ impl App {
         }
     }
 
-    /// Leaves a message with its consumer, outside of its window.
+    /// Leaves a message with its consumer, outside of its window. This does not count as a delivery.
     pub fn set_aside(&mut self, number: u64, id: &Id) {
         if let Some(consumer) = self.consumers.get_mut(&number)
             && let Some(stored) = consumer.take(id)
         {
-            consumer.unreadable.push(stored);
+            consumer.unreadable.push(Stored { deliveries: stored.deliveries - 1, ..stored });
         }
     }
 
