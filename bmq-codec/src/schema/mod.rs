@@ -30,8 +30,6 @@
 //! ([`unset_choice`](codec_common::Reason::UnsetChoice)).
 
 mod array;
-#[cfg(feature = "alloc")]
-mod base64;
 mod ber;
 #[cfg(feature = "arbitrary")]
 pub mod generate;

@@ -9,9 +9,11 @@ use super::Style;
 use crate::schema::ber::{self, CONTAINER, END, INDEFINITE, MEMBER};
 use crate::schema::listener::Listener;
 use crate::schema::shape::{Member, Shape};
-use crate::schema::{SEQUENCE, UNKNOWN_VALUE, base64, unset};
+use crate::schema::{SEQUENCE, UNKNOWN_VALUE, unset};
 use alloc::borrow::Cow;
 use alloc::vec::Vec;
+use base64::engine::general_purpose::{GeneralPurpose, PAD};
+use base64::{Engine, alphabet};
 use codec_common::inspect::Value;
 use codec_common::{DecodeError, Field, FieldRef, Reason, Rule};
 
@@ -30,6 +32,9 @@ static ESCAPE: Rule = Rule("invalid escape");
 static INTEGER: Rule = Rule("expected an integer");
 static RANGE: Rule = Rule("out of range for the type");
 static BASE64: Rule = Rule("invalid base64");
+/// Ignores the unused bits of the last digit.
+static LENIENT_BASE64: GeneralPurpose =
+    GeneralPurpose::new(&alphabet::STANDARD, PAD.with_decode_allow_trailing_bits(true));
 static HEX: Rule = Rule("invalid hexadecimal digits");
 static REDACTED: Rule = Rule("the value is redacted");
 static QUOTED: Rule = Rule("an integer in quotes");
@@ -455,7 +460,7 @@ impl<'a, 'r, 'l> Reader<'a, 'r, 'l> {
         let start = self.offset();
         if self.style == Style::Wire {
             let text = self.string(at)?;
-            return base64::decode(&text).ok_or_else(|| DecodeError::refused(&BASE64, start, at));
+            return LENIENT_BASE64.decode(&text).map_err(|_| DecodeError::refused(&BASE64, start, at));
         }
         if let [b'{', ..] = self.rest {
             return Err(DecodeError::new(Reason::WrongType { rule: &REDACTED }, start, at));

@@ -1,9 +1,10 @@
 //! Converts BER to JSON.
 
 use super::Style;
+use crate::schema::ber;
 use crate::schema::shape::{Member, Shape};
-use crate::schema::{base64, ber};
 use alloc::string::String;
+use base64::{Engine, engine::general_purpose::STANDARD};
 use codec_common::{EncodeError, EncodeReason, FieldRef};
 use core::fmt::{self, Write as _};
 
@@ -86,7 +87,7 @@ impl Writer {
             Shape::Binary | Shape::Secret => {
                 let octets = reader.contents(element);
                 if self.style == Style::Wire {
-                    self.text(&base64::encode(octets));
+                    self.text(&STANDARD.encode(octets));
                 } else {
                     self.hex(octets);
                 }
