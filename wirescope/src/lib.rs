@@ -20,50 +20,38 @@
 //! ```
 #![forbid(unsafe_code)]
 
-mod capture;
 #[cfg(feature = "cli")]
 pub mod cli;
-mod contents;
-mod control;
 #[cfg(feature = "dissector")]
 pub mod dissector;
-mod encode;
-mod fields;
 pub mod filter;
 #[cfg(feature = "generate")]
 pub mod generate;
-pub mod hex;
-mod hexdump;
-mod line;
+mod input;
 pub mod map;
-mod members;
-mod names;
-mod options;
+mod model;
+mod output;
 pub mod pairing;
-mod plain;
 pub mod protocol;
-mod queues;
-pub mod schema;
-mod search;
-mod secrets;
-mod session;
 mod sink;
-pub mod spans;
 #[cfg(feature = "stats")]
 pub mod stats;
-mod stream;
-mod summary;
-pub mod time;
-#[cfg(feature = "cli")]
-pub mod tree;
+mod text;
 
 pub use bmq_codec::{Dialect, Strictness};
-pub use encode::{EncodeLineError, Encoder};
 pub use fila_codec::Layout;
-pub use line::Line;
-pub use options::Options;
-pub use session::{Direction, Dissection, Format, Frame, Given, Note, NoteKind, Session, dissect};
-pub use stream::Stream;
+pub use input::{Dissection, Frame, Given, Session, Stream, dissect};
+use model::fields;
+pub use model::{Direction, Format, Line, Note, NoteKind, Options, schema};
+#[cfg(feature = "cli")]
+pub use output::tree;
+pub use protocol::encode::{EncodeLineError, Encoder};
+pub use text::{hex, time};
+
+/// Explains which bytes of a frame belong to which field.
+pub mod spans {
+    pub use crate::protocol::spans::{Span, explain, explain_line};
+}
 
 /// The example of the README, compiled.
 #[cfg(doctest)]

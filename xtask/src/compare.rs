@@ -11,7 +11,7 @@ use crate::command::Cmd;
 use crate::workspace::Workspace;
 
 /// The timed commands.
-const COMMANDS: [&str; 3] = ["stats", "decode --json", "decode"];
+const COMMANDS: [&str; 4] = ["stats", "stats --queue test-queue", "decode --json", "decode"];
 
 /// How often each command runs. The shortest time counts.
 const ROUNDS: usize = 5;
@@ -37,7 +37,7 @@ pub(crate) fn run(ws: &Workspace, args: &Args) -> Result<()> {
     ws.cmd("cargo build --release -p wirescope").run()?;
     let new = ws.target.join("release/wirescope");
     let files = if args.files.is_empty() { inputs(ws, &folder, &new)? } else { args.files.clone() };
-    println!("\n{:40} {}", "times as fast", COMMANDS.map(|command| format!("{command:>14}")).concat());
+    println!("\n{:40} {}", "times as fast", COMMANDS.map(|command| format!("{command:>26}")).concat());
     for file in &files {
         let mut row = format!("{:40} ", file.file_name().unwrap_or_default().to_string_lossy());
         for command in COMMANDS {
@@ -47,7 +47,7 @@ pub(crate) fn run(ws: &Workspace, args: &Args) -> Result<()> {
                     *best = time(program, command, file)?.min(*best);
                 }
             }
-            row += &format!("{:14.2}", best[0].as_secs_f64() / best[1].as_secs_f64());
+            row += &format!("{:26.2}", best[0].as_secs_f64() / best[1].as_secs_f64());
         }
         println!("{row}");
     }

@@ -5,7 +5,7 @@ use anyhow::{Result, bail};
 use crate::command::Cmd;
 use crate::toolchain::{self, BARE_METAL, NIGHTLY, WASM};
 use crate::workspace::{NO_PANIC, Workspace};
-use crate::{core_rules, fuzz, no_panic, peers, readme, semver, tools, web};
+use crate::{core_rules, fuzz, layers, no_panic, peers, readme, semver, tools, web};
 
 /// A check.
 pub(crate) struct Step {
@@ -34,6 +34,7 @@ pub(crate) const STEPS: &[Step] = &[
         "core crates follow the rules that the compiler does not check",
         core_rules::check,
     ),
+    Step::new("layers", "the folders of wirescope import only from lower layers", layers::check),
     Step::new("clippy", "there are no lints, with any features", clippy),
     Step::new("tests", "tests pass with no features, with alloc, and with all", tests),
     Step::new("sessions", "the official BlazingMQ client works with mini-broker", sessions),
@@ -61,6 +62,7 @@ pub(crate) const STEPS: &[Step] = &[
 pub(crate) fn quick(ws: &Workspace) -> Result<()> {
     fmt(ws)?;
     core_rules::check(ws)?;
+    layers::check(ws)?;
     ws.cmd(CLIPPY).run()?;
     fast_tests(ws.cmd(TESTS)).run()
 }

@@ -1,17 +1,16 @@
 //! `wirescope list` and `wirescope decode`.
 
 use super::args::{DecodeArgs, ListArgs, ViewArgs};
-use super::frames::{Show, show};
-use super::output::{Json, Styled, Trees, heading, styled};
+use super::frames::show;
+use super::output::{Json, Selected, Show, Styled, Trees, heading, styled};
 use super::{Failure, Outcome};
-use crate::members::{Group, Head, Members};
-use crate::pairing::{self, Pair};
-use crate::plain::{Plain, shorten};
-use crate::queues::Numbers;
-use crate::sink::Sink;
-use crate::summary::{describe, short_queue};
+use crate::Options;
+use crate::model::Facts;
+use crate::model::queues::Numbers;
+use crate::output::summary::{describe, short_queue};
+use crate::sink::members::{Head, Members};
+use crate::text::plain::{Plain, shorten};
 use crate::tree::Styles;
-use crate::{Line, Options};
 use anstyle::Style;
 use std::env;
 use std::io::{self, Write};
@@ -60,13 +59,14 @@ struct List {
     width: usize,
     /// The names of BlazingMQ's queues.
     queues: Numbers<String>,
-    /// The frame that is prepared.
+    /// Memory for the members of a frame.
     members: Members,
 }
 
-impl List {
-    /// Writes the row of a frame. `bytes` is the length to show if the line has no member `length`.
-    fn row(&mut self, line: Group<'_>, bytes: usize) -> io::Result<()> {
+impl Show for List {
+    fn frame(&mut self, frame: &mut Selected<'_>) -> io::Result<()> {
+        let bytes = frame.fill(&mut self.members);
+        let line = self.members.top();
         let line_head = Head::of(line);
         let Head { offset, length, conn, dir, time, kind, .. } = line_head;
         let place = match (time, conn, dir) {
@@ -90,40 +90,16 @@ impl List {
         }
         writeln!(out)
     }
-}
 
-impl Show for List {
-    fn frame(&mut self, line: &Line) -> io::Result<()> {
-        self.row(line.members().top(), line.bytes.len())
-    }
-
-    fn opened(&mut self, conn: Option<u64>, (number, uri): (u64, &str)) {
-        let name = short_queue(uri);
-        if !name.is_empty() {
-            self.queues.set(conn, number, name.to_owned());
+    fn learn_queue(&mut self, facts: &Facts) {
+        let opened = facts.opened.map(|(id, uri)| (id, short_queue(&facts[uri])));
+        if let Some((id, name)) = opened.filter(|(_, name)| !name.is_empty()) {
+            self.queues.set(facts.origin.conn, id, name.to_owned());
         }
-    }
-
-    fn prepare(&mut self, write: &mut dyn FnMut(&mut dyn Sink) -> bool) -> bool {
-        self.members.clear();
-        write(&mut self.members)
-    }
-
-    fn prepared(&mut self, pairs: &[Pair]) -> io::Result<()> {
-        let mut members = std::mem::take(&mut self.members);
-        pairing::write(pairs, &mut members);
-        members.end();
-        let shown = self.row(members.top(), 0);
-        self.members = members;
-        shown
     }
 
     fn file(&mut self, name: &str) -> io::Result<()> {
         heading(name, &mut self.out.out)
-    }
-
-    fn is_brief(&self) -> bool {
-        true
     }
 
     fn flush(&mut self) -> io::Result<()> {

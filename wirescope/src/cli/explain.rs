@@ -1,15 +1,14 @@
 //! `wirescope explain`.
 
 use super::args::ExplainArgs;
-use super::frames::{Show, show};
-use super::output::{Styled, heading, styled};
+use super::frames::show;
+use super::output::{Selected, Show, Styled, heading, styled};
 use super::{Failure, Outcome};
-use crate::members::{Head, Members};
-use crate::plain::Plain;
+use crate::sink::members::{Head, Members};
 use crate::spans::Span;
+use crate::text::plain::Plain;
 use crate::tree::Styles;
 use crate::{Line, Options, hex, tree};
-use serde_json::Value;
 use std::io::{self, Write};
 
 /// The maximum number of bytes that are shown of a field.
@@ -26,8 +25,8 @@ struct Explain {
 }
 
 impl Show for Explain {
-    fn frame(&mut self, line: &Line) -> io::Result<()> {
-        frame(line, &self.options, &mut self.out)
+    fn frame(&mut self, selected: &mut Selected<'_>) -> io::Result<()> {
+        frame(selected.line(), &self.options, &mut self.out)
     }
 
     fn file(&mut self, name: &str) -> io::Result<()> {
@@ -43,7 +42,9 @@ fn frame(line: &Line, options: &Options, Styled { out, styles }: &mut Styled) ->
     let Styles { head, faint, error: wrong, .. } = *styles;
     let member = |name: &str| line.json.get(name);
     write!(out, "{head}frame at {}, {} bytes{head:#}", line.offset(), line.bytes.len())?;
-    tree::place(&Head::of(line.members().top()), styles, out)?;
+    let members = Members::of(line);
+    let line_head = Head::of(members.top());
+    tree::place(&line_head, styles, out)?;
     writeln!(out)?;
     let (spans, error) = line.spans(options);
     for span in &spans {
@@ -53,9 +54,9 @@ fn frame(line: &Line, options: &Options, Styled { out, styles }: &mut Styled) ->
     if let Some(error) = error.map(|error| error.to_string()).or_else(told) {
         writeln!(out, "  {wrong}error{wrong:#} {}", Plain(error))?;
     }
-    if let (Some(frames), Some(Value::Object(message))) = (member("frames"), member("message")) {
+    if let (Some(frames), Some(message)) = (member("frames"), line_head.message) {
         writeln!(out, "  {faint}it completes a message of {frames} frames:{faint:#}")?;
-        tree::message(Members::of(message, false).top(), 2, styles, out)?;
+        tree::message(message, 2, styles, out)?;
     }
     Ok(())
 }

@@ -2,59 +2,16 @@
 
 use super::args::{InputArgs, ReadArgs};
 use super::input::Input;
+use super::output::{Selected, Show};
 use super::{Failure, Outcome};
-use crate::contents::Contents;
-use crate::control::opened;
 use crate::filter::Selection;
-use crate::pairing::Pair;
-use crate::plain::count;
-use crate::queues::connection;
-use crate::session::{Found, FoundFrame};
-use crate::sink::Sink;
+use crate::input::Event;
+use crate::model::Facts;
 use crate::stats::Stats;
-use crate::{Direction, Line, Note, Options};
+use crate::text::plain::count;
+use crate::{Direction, Note, Options};
 use std::io;
 use std::path::Path;
-
-/// An output format for frames.
-pub(super) trait Show {
-    /// Shows a selected frame.
-    fn frame(&mut self, line: &Line) -> io::Result<()>;
-
-    /// Takes in the number and the URI of a queue that a frame of the connection `conn` opens. The frame may not be selected.
-    fn opened(&mut self, conn: Option<u64>, queue: (u64, &str)) {
-        let _ = (conn, queue);
-    }
-
-    /// Announces that the next frames are from another file. Called only if there are several files.
-    fn file(&mut self, name: &str) -> io::Result<()>;
-
-    /// Returns true if the output contains the member `raw`.
-    fn shows_raw(&self) -> bool {
-        false
-    }
-
-    /// Returns true if the output contains no bytes except the start of payloads.
-    fn is_brief(&self) -> bool {
-        false
-    }
-
-    /// Prepares a frame without making a line, which is faster. `write` writes the members of its line, and returns false if only the
-    /// line itself can be shown. Returns false if nothing was prepared.
-    fn prepare(&mut self, write: &mut dyn FnMut(&mut dyn Sink) -> bool) -> bool {
-        let _ = write;
-        false
-    }
-
-    /// Shows the prepared frame and its pairs.
-    fn prepared(&mut self, pairs: &[Pair]) -> io::Result<()> {
-        let _ = pairs;
-        Ok(())
-    }
-
-    /// Writes all buffered output.
-    fn flush(&mut self) -> io::Result<()>;
-}
 
 /// Shows the selected frames.
 pub(super) fn show(args: &InputArgs, selection: Selection, show: &mut dyn Show) -> Result<Outcome, Failure> {
@@ -71,9 +28,7 @@ pub(super) fn counted(args: &InputArgs, selection: Selection) -> Result<(Stats, 
 /// Returns the options for reading what the filters and the output need.
 pub(super) fn needed(options: Options, selection: &Selection, show: Option<&dyn Show>) -> Options {
     let raw = selection.needs_raw() || show.is_some_and(|show| show.shows_raw());
-    // Filters can look at whole payloads.
-    let brief = selection.filters.is_empty() && show.is_none_or(|show| show.is_brief());
-    Options { raw, brief, ..options }
+    Options { raw, lists_queues: !selection.queues.is_empty(), ..options }
 }
 
 fn run<'s>(
@@ -86,7 +41,7 @@ fn run<'s>(
     if !args.files.is_empty() {
         let mut input = Input::open(&args.files, None, args, &options)?;
         frames.has_files = args.files.len() > 1;
-        while !frames.is_full() && input.read_on(&mut |file, found| frames.take(file, found))? {
+        while !frames.is_full() && input.read_on(&mut |file, event| frames.take(file, event))? {
             frames.check()?;
             if args.follow {
                 frames.flush()?;
@@ -113,8 +68,8 @@ fn in_turn(mut inputs: Vec<Input>, frames: &mut Frames<'_>) -> Result<(), Failur
         let mut left = Vec::with_capacity(inputs.len());
         for mut input in inputs {
             match input.next_line()? {
-                Some(line) => {
-                    frames.line(line);
+                Some((facts, line)) => {
+                    frames.frame(&facts, Selected::Line(line));
                     frames.check()?;
                     left.push(input);
                 }
@@ -133,8 +88,6 @@ pub(super) struct Frames<'s> {
     show: Option<&'s mut dyn Show>,
     /// Counts of the selected frames, if they are counted, and the requests and responses of all frames.
     counts: Stats,
-    /// Memory for the contents of a frame.
-    contents: Contents,
     /// The number of frames that may still be selected.
     left: u64,
     /// True if there are several files. Their names are then shown.
@@ -156,7 +109,6 @@ impl<'s> Frames<'s> {
             selection,
             show,
             counts: Stats::new(),
-            contents: Contents::default(),
             left: limit.unwrap_or(u64::MAX),
             has_files: false,
             file: String::new(),
@@ -174,105 +126,38 @@ impl<'s> Frames<'s> {
         self.left == 0
     }
 
-    /// Handles what was found in a file. Notes are returned.
-    pub(super) fn take(&mut self, file: &str, found: Found<'_>) -> Option<Note> {
+    /// Handles an event of a file. Notes are returned.
+    pub(super) fn take(&mut self, file: &str, event: Event<'_>) -> Option<Note> {
         if self.has_files && file != self.file {
             file.clone_into(&mut self.file);
             self.is_new_file = true;
         }
-        let line = match found {
-            Found::Note(note) => return Some(note),
-            // After an error, nothing more can be written.
-            _ if self.is_full() || self.failed.is_some() => return None,
-            Found::Line(line) => line,
-            Found::Frame(mut frame) => {
-                // Making a line takes much longer than counting a frame.
-                let is_selected = self.selection.foresee(&frame);
-                if is_selected == Some(true) && self.direct(&mut frame) {
-                    self.frames += 1;
-                    self.left -= 1;
-                    return None;
-                }
-                let line = match (is_selected, &self.show) {
-                    (Some(false), _) => match self.counts.pair(&mut frame) {
-                        Some(contents) => {
-                            self.findings += contents.findings.len() as u64;
-                            if let (Some(show), Some(queue)) = (&mut self.show, contents.opened()) {
-                                show.opened(frame.origin.conn, queue);
-                            }
-                            None
-                        }
-                        None => Some(frame.line()),
-                    },
-                    (Some(true), None) => {
-                        let before = self.counts.findings();
-                        let line = self.counts.frame(frame);
-                        self.findings += self.counts.findings() - before;
-                        line
-                    }
-                    _ => Some(frame.line()),
-                };
-                let Some(line) = line else {
-                    self.frames += 1;
-                    self.left -= u64::from(is_selected == Some(true));
-                    return None;
-                };
-                line
-            }
-        };
-        self.line(line);
+        match event {
+            Event::Frame(frame) => self.frame(frame.facts, Selected::Frame(frame, Vec::new())),
+            Event::Note(note) => return Some(note),
+        }
         None
     }
 
-    /// Shows the name of the file before its first selected frame.
-    fn show_file(&mut self) {
-        if std::mem::take(&mut self.is_new_file)
-            && let Some(show) = &mut self.show
-        {
-            self.failed = self.failed.take().or(show.file(&self.file).err());
-        }
-    }
-
-    /// Shows a frame without making a line. Returns false if that is not possible.
-    fn direct(&mut self, frame: &mut FoundFrame<'_>) -> bool {
-        let (Some(show), contents) = (&mut self.show, &mut self.contents) else { return false };
-        if !show.prepare(&mut |line| frame.write(line, contents)) {
-            return false;
-        }
-        self.show_file();
-        let (Some(show), contents) = (&mut self.show, &self.contents) else { return false };
-        let mut pairs = Vec::new();
-        let pairing = self.counts.pairing_mut();
-        pairing.frame(contents, frame.origin, frame.offset, &mut |pair| pairs.push(pair));
-        contents.opened().into_iter().for_each(|queue| show.opened(frame.origin.conn, queue));
-        self.failed = self.failed.take().or_else(|| show.prepared(&pairs).err());
-        true
-    }
-
-    fn line(&mut self, mut line: Line) {
-        if self.is_full() {
+    /// Pairs a frame. If it is selected, shows or counts it.
+    fn frame(&mut self, facts: &Facts, mut frame: Selected<'_>) {
+        // After an error, nothing more can be written.
+        if self.is_full() || self.failed.is_some() {
             return;
         }
         self.frames += 1;
-        self.errors += u64::from(line.is_error);
-        self.findings += line.findings as u64;
-        self.counts.pairing_mut().annotate(&mut line);
-        let is_selected = self.selection.matches(&line);
+        self.errors += u64::from(facts.error.is_some());
+        self.findings += facts.findings.len() as u64;
+        self.counts.pairing_mut().frame(facts, &mut |pair| frame.add_pair(pair));
+        let is_selected = self.selection.selects(facts, || frame.line());
         self.left -= u64::from(is_selected);
+        let Some(show) = &mut self.show else {
+            return if is_selected { self.counts.add(facts) } else { self.counts.learn_queue(facts) };
+        };
+        show.learn_queue(facts);
         if is_selected {
-            self.show_file();
-        }
-        match &mut self.show {
-            Some(show) => {
-                if let Some(queue) = opened(&line.json) {
-                    show.opened(connection(&line.json), queue);
-                }
-                if is_selected && self.failed.is_none() {
-                    self.failed = show.frame(&line).err();
-                }
-            }
-            None if is_selected => self.counts.count(&line),
-            None => self.counts.learn(&line),
+            let heading = if std::mem::take(&mut self.is_new_file) { show.file(&self.file) } else { Ok(()) };
+            self.failed = heading.and_then(|()| show.frame(&mut frame)).err();
         }
     }
 

@@ -3,9 +3,10 @@
 use super::Failure;
 use super::args::InputArgs;
 use super::unpack::unpack;
-use crate::plain::Plain;
-use crate::session::Found;
-use crate::{Direction, Given, Line, Note, NoteKind, Options, Session};
+use crate::input::Event;
+use crate::model::Facts;
+use crate::text::plain::Plain;
+use crate::{Direction, Line, Note, NoteKind, Options, Session};
 use indicatif::{ProgressBar, ProgressStyle};
 use std::collections::VecDeque;
 use std::fs::File;
@@ -65,7 +66,7 @@ pub(super) struct Input {
     has_ended: bool,
     /// True if the input itself is damaged.
     pub(super) is_damaged: bool,
-    lines: VecDeque<Line>,
+    lines: VecDeque<(Facts, Line)>,
 }
 
 impl Input {
@@ -115,11 +116,11 @@ impl Input {
         Ok(true)
     }
 
-    /// Reads the next bytes, and calls `give` with the file name and each thing that is found. Notes that `give`
+    /// Reads the next bytes, and calls `give` with the file name and each event. Notes that `give`
     /// returns are written to standard error. Returns false at the end.
     pub(super) fn read_on(
         &mut self,
-        give: &mut dyn FnMut(&str, Found<'_>) -> Option<Note>,
+        give: &mut dyn FnMut(&str, Event<'_>) -> Option<Note>,
     ) -> Result<bool, Failure> {
         if self.has_ended {
             return Ok(false);
@@ -127,7 +128,7 @@ impl Input {
         let len = self.read()?;
         let Self { name, buffer, progress, session, is_damaged, is_quiet, has_ended, files, .. } = self;
         let mut unrecognised = None;
-        let mut take = |found: Found<'_>| match give(name, found) {
+        let mut take = |event: Event<'_>| match give(name, event) {
             Some(note) if note.kind == NoteKind::Unrecognised => unrecognised = Some(note),
             Some(note) => {
                 *is_damaged |= note.kind.is_damage();
@@ -161,16 +162,16 @@ impl Input {
     }
 
     /// Returns the next line, or `None` at the end.
-    pub(super) fn next_line(&mut self) -> Result<Option<Line>, Failure> {
+    pub(super) fn next_line(&mut self) -> Result<Option<(Facts, Line)>, Failure> {
         let mut lines = std::mem::take(&mut self.lines);
         let mut has_more = true;
         while lines.is_empty() && has_more {
-            has_more = self.read_on(&mut |_, found| match found.given() {
-                Given::Line(line) => {
-                    lines.push_back(line);
+            has_more = self.read_on(&mut |_, event| match event {
+                Event::Frame(frame) => {
+                    lines.push_back((frame.facts.clone(), frame.line()));
                     None
                 }
-                Given::Note(note) => Some(note),
+                Event::Note(note) => Some(note),
             })?;
         }
         let line = lines.pop_front();

@@ -4,7 +4,7 @@ use super::args::MapArgs;
 use super::input::open;
 use super::{Failure, Outcome, invalid_json};
 use crate::map::{Settings, Side, case, expand, from_aws, map};
-use crate::plain::{Plain, write_json};
+use crate::text::plain::{Plain, write_json};
 use serde_json::{Deserializer, Value, json};
 use std::io::{self, BufRead, BufReader, BufWriter, Write};
 use std::path::Path;

@@ -1,16 +1,79 @@
 //! Writes results to standard output.
 
 use super::Failure;
-use super::frames::Show;
-use crate::members::Members;
+use crate::model::Facts;
 use crate::pairing::{self, Pair};
-use crate::plain::PlainStrings;
-use crate::sink::{Sink, Text};
+use crate::protocol::ReadFrame;
+use crate::sink::members::Members;
+use crate::sink::{JsonText, Sink};
+use crate::text::plain::PlainStrings;
 use crate::tree::Styles;
 use crate::{Line, Options, tree};
 use serde::Serialize;
 use serde_json::Serializer;
 use std::io::{self, BufWriter, IsTerminal, StdoutLock, Write};
+
+/// An output format for frames.
+pub(super) trait Show {
+    fn frame(&mut self, frame: &mut Selected<'_>) -> io::Result<()>;
+
+    /// Takes in the queue that a frame opens, whether it is selected or not.
+    fn learn_queue(&mut self, _: &Facts) {}
+
+    /// Announces that the next frames are from another file. Called only if there are several files.
+    fn file(&mut self, name: &str) -> io::Result<()>;
+
+    /// Returns true if the output contains the member `raw`.
+    fn shows_raw(&self) -> bool {
+        false
+    }
+
+    /// Writes all buffered output.
+    fn flush(&mut self) -> io::Result<()>;
+}
+
+/// A frame and its pairs on their way to the output. Its line is made at most once.
+pub(super) enum Selected<'f> {
+    Frame(&'f ReadFrame<'f>, Vec<Pair>),
+    Line(Line),
+}
+
+impl Selected<'_> {
+    pub(super) fn add_pair(&mut self, pair: Pair) {
+        match self {
+            Self::Frame(_, pairs) => pairs.push(pair),
+            Self::Line(line) => pair.write(line),
+        }
+    }
+
+    pub(super) fn line(&mut self) -> &Line {
+        match self {
+            Self::Line(line) => line,
+            Self::Frame(frame, pairs) => {
+                let mut line = frame.line();
+                pairs.iter().for_each(|pair| pair.write(&mut line));
+                *self = Self::Line(line);
+                self.line()
+            }
+        }
+    }
+
+    /// Replaces `members` by those that people see. Returns the number of bytes.
+    pub(super) fn fill(&self, members: &mut Members) -> usize {
+        match self {
+            Self::Frame(frame, pairs) => {
+                members.begin(Some(frame.protocol));
+                frame.write(members);
+                pairing::write(pairs, members);
+                frame.bytes.len()
+            }
+            Self::Line(line) => {
+                *members = Members::of(line);
+                line.bytes.len()
+            }
+        }
+    }
+}
 
 /// Standard output for people, with its styles.
 pub(super) struct Styled {
@@ -58,23 +121,30 @@ pub(super) fn heading(name: &str, out: &mut impl Write) -> io::Result<()> {
 
 /// Shows frames as lines of JSON.
 pub(super) struct Json {
-    text: Text,
+    text: JsonText<BufWriter<StdoutLock<'static>>>,
     /// The name of the current file, if there are several.
     file: Option<String>,
 }
 
 impl Json {
     pub(super) fn new() -> Self {
-        Self { text: Text::new(Box::new(plain())), file: None }
+        Self { text: JsonText::new(plain()), file: None }
     }
 }
 
 impl Show for Json {
-    fn frame(&mut self, line: &Line) -> io::Result<()> {
-        let Some(file) = &self.file else { return json(&line.json, &mut self.text.to) };
-        let mut object = line.json.clone();
-        object.insert("file".into(), file.as_str().into());
-        json(&object, &mut self.text.to)
+    fn frame(&mut self, frame: &mut Selected<'_>) -> io::Result<()> {
+        self.text.line(|text| {
+            match frame {
+                Selected::Frame(frame, pairs) => {
+                    frame.write(text);
+                    frame.write_bytes(None, text);
+                    pairing::write(pairs, text);
+                }
+                Selected::Line(line) => line.json.iter().for_each(|(name, value)| text.borrowed(name, value)),
+            }
+            self.file.iter().for_each(|file| text.text("file", file));
+        })
     }
 
     fn file(&mut self, name: &str) -> io::Result<()> {
@@ -82,23 +152,12 @@ impl Show for Json {
         Ok(())
     }
 
-    fn prepare(&mut self, write: &mut dyn FnMut(&mut dyn Sink) -> bool) -> bool {
-        self.text.attempt(|text| write(text))
-    }
-
-    fn prepared(&mut self, pairs: &[Pair]) -> io::Result<()> {
-        pairing::write(pairs, &mut self.text);
-        self.file.iter().for_each(|file| self.text.text("file", file));
-        self.text.end();
-        self.text.end_line()
-    }
-
     fn shows_raw(&self) -> bool {
         true
     }
 
     fn flush(&mut self) -> io::Result<()> {
-        self.text.to.flush()
+        self.text.flush()
     }
 }
 
@@ -107,7 +166,7 @@ pub(super) struct Trees {
     out: Styled,
     /// The options that decide which bytes may be shown. `None` if no bytes are shown.
     dump: Option<Options>,
-    /// The frame that is prepared.
+    /// Memory for the members of a frame.
     members: Members,
 }
 
@@ -118,28 +177,17 @@ impl Trees {
 }
 
 impl Show for Trees {
-    fn frame(&mut self, line: &Line) -> io::Result<()> {
-        tree::write(line, self.dump.as_ref(), &self.out.styles, &mut self.out.out)
-    }
-
-    fn prepare(&mut self, write: &mut dyn FnMut(&mut dyn Sink) -> bool) -> bool {
-        self.members.clear();
-        // Only a line knows which bytes may be shown.
-        self.dump.is_none() && write(&mut self.members)
-    }
-
-    fn prepared(&mut self, pairs: &[Pair]) -> io::Result<()> {
-        pairing::write(pairs, &mut self.members);
-        self.members.end();
-        tree::frame(self.members.top(), 0, &self.out.styles, &mut self.out.out)
+    fn frame(&mut self, frame: &mut Selected<'_>) -> io::Result<()> {
+        let Styled { out, styles } = &mut self.out;
+        if self.dump.is_some() {
+            return tree::write(frame.line(), self.dump.as_ref(), styles, out);
+        }
+        let bytes = frame.fill(&mut self.members);
+        tree::frame(self.members.top(), bytes, styles, out)
     }
 
     fn file(&mut self, name: &str) -> io::Result<()> {
         heading(name, &mut self.out.out)
-    }
-
-    fn is_brief(&self) -> bool {
-        self.dump.is_none()
     }
 
     fn flush(&mut self) -> io::Result<()> {

@@ -4,18 +4,18 @@ use super::args::ProxyArgs;
 use super::faults::{Breaker, Fault, Progress};
 use super::frames::{Frames, needed};
 use super::{Failure, Outcome, decode};
-use crate::capture::{CaptureWriter, Conversation, Segment};
-use crate::plain::Plain;
+use crate::Direction;
+use crate::input::capture::{CaptureWriter, Conversation, Segment};
+use crate::input::connection::Connection;
+use crate::input::stream::Part;
+use crate::input::{Event, Shared};
 use crate::protocol::Protocol;
-use crate::session::{Connection, Found};
-use crate::stream::{Common, Part};
+use crate::text::plain::Plain;
 use crate::time::Time;
-use crate::{Direction, Options};
 use std::collections::HashMap;
 use std::fs::File;
 use std::io::{self, BufWriter, ErrorKind, Read, Write};
 use std::net::{Shutdown, SocketAddr, TcpListener, TcpStream};
-use std::rc::Rc;
 use std::sync::Arc;
 use std::sync::mpsc::{Receiver, SyncSender, sync_channel};
 use std::thread;
@@ -32,7 +32,7 @@ const WAITING: usize = 1024;
 const PAUSE: Duration = Duration::from_millis(100);
 
 /// Something that happened on a connection.
-struct Event {
+struct Report {
     id: u64,
     time: Time,
     what: What,
@@ -54,7 +54,7 @@ struct Route {
     delay: Duration,
     fault: Option<Fault>,
     protocol: Option<Protocol>,
-    events: SyncSender<Event>,
+    events: SyncSender<Report>,
 }
 
 pub(super) fn run(args: &ProxyArgs) -> Result<Outcome, Failure> {
@@ -76,7 +76,7 @@ pub(super) fn run(args: &ProxyArgs) -> Result<Outcome, Failure> {
     let needed = needed(options.clone(), &selection, Some(&*view));
     let mut viewer = Viewer {
         frames: Frames::new(args.read.limit, selection, Some(&mut *view)),
-        common: Rc::new(Common::new(Options { resync: true, ..needed })),
+        shared: Shared::new(needed),
         capture,
         connections: HashMap::new(),
         opened: 0,
@@ -104,7 +104,7 @@ pub(super) fn run(args: &ProxyArgs) -> Result<Outcome, Failure> {
 /// Shows the forwarded frames, and writes them to a capture.
 struct Viewer<'v> {
     frames: Frames<'v>,
-    common: Rc<Common>,
+    shared: Shared,
     capture: Option<CaptureWriter<BufWriter<File>>>,
     connections: HashMap<u64, Open>,
     /// The number of connections so far.
@@ -125,7 +125,7 @@ struct Open {
 
 impl Viewer<'_> {
     /// Handles events until enough frames are shown.
-    fn run(&mut self, events: &Receiver<Event>) -> io::Result<()> {
+    fn run(&mut self, events: &Receiver<Report>) -> io::Result<()> {
         while !self.frames.is_full()
             && let Ok(event) = events.recv()
         {
@@ -142,8 +142,8 @@ impl Viewer<'_> {
         Ok(())
     }
 
-    fn event(&mut self, Event { id, time, what }: Event) {
-        let Self { frames, common, capture, connections, opened, is_quiet, failed } = self;
+    fn event(&mut self, Report { id, time, what }: Report) {
+        let Self { frames, shared, capture, connections, opened, is_quiet, failed } = self;
         let mut write = |segment: &Segment<'_>| {
             if let Some(capture) = capture
                 && failed.is_none()
@@ -151,16 +151,17 @@ impl Viewer<'_> {
                 *failed = capture.segment(segment, Some(time)).err();
             }
         };
-        let mut show = |found: Found<'_>| {
-            if let Some(note) = frames.take("", found)
+        let mut show = |event: Event<'_>| {
+            if let Some(note) = frames.take("", event)
                 && !*is_quiet
             {
                 say!("{}", Plain(note));
             }
         };
+        let cx = &mut shared.context(&mut show);
         match what {
             What::Opened(client, server) => {
-                let mut shown = Connection::captured(*opened, [client, server], Rc::clone(common));
+                let mut shown = Connection::captured(*opened, [client, server]);
                 Direction::ALL.into_iter().for_each(|direction| shown.see(direction, true));
                 let written = Conversation::open(client, server, &mut write);
                 let name = format!("connection {opened}: {client} > {server}");
@@ -170,15 +171,15 @@ impl Viewer<'_> {
             What::Data(direction, bytes) => {
                 if let Some(open) = connections.get_mut(&id) {
                     open.written.data(direction, &bytes, &mut write);
-                    open.shown.feed(direction, Part::Bytes(&bytes), Some(time), &mut show);
+                    open.shown.feed(direction, Part::Bytes(&bytes), Some(time), cx);
                 }
             }
             What::Ended(direction) => {
                 if let Some(open) = connections.get_mut(&id) {
                     open.written.close(direction, &mut write);
-                    open.shown.end(direction, &mut show);
+                    open.shown.end(direction, cx);
                     if open.written.is_closed() {
-                        open.shown.finish(&mut show);
+                        open.shown.finish(cx);
                     }
                 }
             }
@@ -213,7 +214,7 @@ impl Route {
     fn tell(&self, id: u64, what: What) {
         let since = SystemTime::now().duration_since(SystemTime::UNIX_EPOCH).unwrap_or_default();
         let time = Time(u64::try_from(since.as_nanos()).unwrap_or(u64::MAX));
-        let _ = self.events.send(Event { id, time, what });
+        let _ = self.events.send(Report { id, time, what });
     }
 }
 

@@ -5,6 +5,6 @@
 macro_rules! say {
     ($($message:tt)*) => {{
         use std::io::Write as _;
-        let _ = writeln!(anstream::stderr(), "wirescope: {}", crate::plain::Lines(format_args!($($message)*)));
+        let _ = writeln!(anstream::stderr(), "wirescope: {}", crate::text::plain::Lines(format_args!($($message)*)));
     }};
 }

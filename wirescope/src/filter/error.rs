@@ -1,6 +1,6 @@
 //! Errors in filters.
 
-use crate::plain::is_plain;
+use crate::text::plain::is_plain;
 use std::borrow::Cow;
 use std::fmt;
 

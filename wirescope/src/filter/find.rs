@@ -38,14 +38,13 @@ impl Expr {
         }
     }
 
-    /// Returns the result for a valid frame of this type, if the type alone decides.
-    #[cfg(feature = "cli")]
-    pub(super) fn foresee(&self, kind: &Value) -> Option<bool> {
+    /// Returns the result for a frame of this type, if the type alone decides.
+    pub(super) fn decide_by_type(&self, kind: &Value) -> Option<bool> {
         // One part with the value `decisive` decides; otherwise all must be known.
         let join = |parts: &[Self], decisive: bool| {
             let mut all = Some(!decisive);
             for part in parts {
-                match part.foresee(kind) {
+                match part.decide_by_type(kind) {
                     Some(holds) if holds == decisive => return Some(decisive),
                     Some(_) => {}
                     None => all = None,
@@ -56,7 +55,7 @@ impl Expr {
         match self {
             Self::Or(parts) => join(parts, true),
             Self::And(parts) => join(parts, false),
-            Self::Not(part) => part.foresee(kind).map(|holds| !holds),
+            Self::Not(part) => part.decide_by_type(kind).map(|holds| !holds),
             Self::Test(path, check) => path.is_type().then(|| is_type(kind, check)),
         }
     }

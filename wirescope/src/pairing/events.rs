@@ -1,8 +1,7 @@
 //! The requests and responses in a frame.
 
-use crate::contents::{Contents, Item, Request};
-use crate::control::is_answer;
-use crate::protocol::Protocol;
+use crate::model::control::is_answer;
+use crate::model::{Facts, Item, Protocol, RequestId};
 use bmq_codec::MessageGuid;
 
 /// The maximum length of a MessageX request id that is paired, in bytes.
@@ -108,63 +107,52 @@ impl<'e> Event<'e> {
     fn mx(request_id: &str, command: Option<&'e str>) -> Option<Self> {
         let id = (request_id.len() <= MAX_ID).then(|| Id::Mx(request_id.into()))?;
         Some(match command {
-            Some(command) => Self::ask(id, crate::names::cut(command)),
+            Some(command) => Self::ask(id, crate::text::names::cut(command)),
             None => Self::answer(id, "RESPONSE"),
         })
     }
 }
 
 /// Passes on the requests and responses of a frame.
-pub(super) fn of(contents: &Contents, mut give: impl FnMut(Event<'_>)) {
-    let (kind, items) = (contents.kind(), &contents.items);
-    match contents.protocol().filter(|_| contents.has_message) {
-        Some(Protocol::Bmq) => match kind {
-            "HEARTBEAT_REQ" => give(Event::heartbeat(false)),
-            "HEARTBEAT_RSP" => give(Event::heartbeat(true)),
-            "CONTROL" | "AUTHENTICATION" => {
-                let name = items.first().and_then(|item| contents.name(item));
-                name.and_then(|name| control(name, contents.request())).into_iter().for_each(give);
+pub(super) fn of(facts: &Facts, mut give: impl FnMut(Event<'_>)) {
+    let Some(protocol) = facts.protocol.filter(|_| facts.has_message) else { return };
+    let event = match (protocol, &*facts.kind, facts.request) {
+        (Protocol::Bmq, "HEARTBEAT_REQ", _) => Some(Event::heartbeat(false)),
+        (Protocol::Bmq, "HEARTBEAT_RSP", _) => Some(Event::heartbeat(true)),
+        (Protocol::Bmq, "CONTROL" | "AUTHENTICATION", id) => facts.name().and_then(|name| control(name, id)),
+        (Protocol::Bmq, kind, _) => {
+            for (index, item) in facts.items.iter().enumerate() {
+                let events = bmq_item(kind, item, item.status.map(|status| &facts[status]));
+                events.for_each(|event| give(Event { item: Some(index), ..event }));
             }
-            _ => {
-                for (index, item) in items.iter().enumerate() {
-                    let events = bmq_item(kind, item, contents.name(item));
-                    events.for_each(|event| give(Event { item: Some(index), ..event }));
-                }
-            }
-        },
-        Some(Protocol::Fila) => {
-            if let Request::Number(id) = contents.request() {
-                Event::fila(kind, id).into_iter().for_each(give);
-            }
+            None
         }
-        Some(Protocol::Mx) => {
-            if let Request::Text(id) = contents.request() {
-                let command =
-                    items.first().and_then(|item| contents.name(item)).filter(|_| kind == "COMMAND");
-                Event::mx(id, command).into_iter().for_each(give);
-            }
+        (Protocol::Fila, kind, Some(RequestId::Number(id))) => Event::fila(kind, id),
+        (Protocol::Mx, kind, Some(RequestId::Text(id))) => {
+            Event::mx(&facts[id], facts.name().filter(|_| kind == "COMMAND"))
         }
-        None => {}
-    }
+        _ => None,
+    };
+    event.into_iter().for_each(give);
 }
 
-fn control<'e>(name: &'e str, request: Request<&str>) -> Option<Event<'e>> {
+fn control(name: &str, request: Option<RequestId>) -> Option<Event<'_>> {
     Some(match (name, request) {
         ("clientIdentity", _) => Event::ask(Id::Negotiation, name),
         ("brokerResponse", _) => Event::answer(Id::Negotiation, "clientIdentity"),
         ("authenticationRequest", _) => Event::ask(Id::Authentication, name),
         ("authenticationResponse", _) => Event::answer(Id::Authentication, "authenticationRequest"),
-        (_, Request::Number(id)) if is_answer(name) => {
+        (_, Some(RequestId::Number(id))) if is_answer(name) => {
             Event::answer(Id::Control(id), name.strip_suffix("Response").unwrap_or(name))
         }
-        (_, Request::Number(id)) => Event::ask(Id::Control(id), name),
+        (_, Some(RequestId::Number(id))) => Event::ask(Id::Control(id), name),
         _ => return None,
     })
 }
 
 fn bmq_item<'e>(kind: &str, item: &Item, status: Option<&str>) -> impl Iterator<Item = Event<'e>> {
     let id = item.correlation_id;
-    let event = item.queue.zip(item.guid).and_then(|(queue, guid)| match kind {
+    let event = item.queue_id().zip(item.guid).and_then(|(queue, guid)| match kind {
         "PUT" if item.wants_ack => Event::put(queue, guid, id),
         "ACK" => Some(Event::ack(queue, guid, id, status == Some("SUCCESS"))),
         "PUSH" => Some(Event::push(queue, guid)),

@@ -14,23 +14,19 @@
 
 mod events;
 #[cfg(feature = "stats")]
+pub(crate) mod spread;
+#[cfg(feature = "stats")]
 mod summary;
 mod waiting;
 
 #[cfg(feature = "stats")]
 pub use summary::Summary;
 
-use crate::Line;
-use crate::contents::Contents;
-#[cfg(feature = "cli")]
-use crate::members::Member;
-use crate::members::{Group, Head};
-use crate::protocol::Protocol;
-use crate::queues::connection;
-use crate::session::{Direction, Origin};
+use crate::model::{Facts, Origin, Protocol};
 #[cfg(feature = "cli")]
 use crate::sink::Sink;
 use crate::time::Time;
+use crate::{Direction, Line};
 use events::Event;
 use serde_json::{Map, Value, json};
 use waiting::{Key, Party, Waiting};
@@ -98,18 +94,9 @@ impl Pairing {
 
     /// Adds a line, and returns the counterparts that it completes.
     pub fn line(&mut self, line: &Line) -> Vec<Pair> {
-        let text = |name: &str| line.json.get(name).and_then(Value::as_str);
         let mut pairs = Vec::new();
-        let origin = Origin {
-            conn: connection(&line.json),
-            dir: text("dir").and_then(Direction::from_name),
-            time: text("time").and_then(Time::parse),
-        };
-        // Lines without a direction are not paired.
-        if origin.dir.is_some() {
-            let mut contents = Contents::default();
-            contents.read(line);
-            self.frame(&contents, origin, line.offset(), &mut |pair| pairs.push(pair));
+        if line.json.contains_key("dir") {
+            self.frame(&line.facts(), &mut |pair| pairs.push(pair));
         }
         pairs
     }
@@ -122,19 +109,13 @@ impl Pairing {
 
     /// Pairs the requests and responses of a frame, and passes on the pairs that it completes. There are none without a
     /// direction.
-    pub(crate) fn frame(
-        &mut self,
-        contents: &Contents,
-        Origin { conn, dir, time }: Origin,
-        offset: u64,
-        give: &mut dyn FnMut(Pair),
-    ) {
-        let Some(direction) = dir else { return };
-        let at = Place { conn: conn.unwrap_or(0), direction, offset, time };
+    pub(crate) fn frame(&mut self, facts: &Facts, give: &mut dyn FnMut(Pair)) {
+        let Origin { conn, dir: Some(direction), time } = facts.origin else { return };
+        let at = Place { conn: conn.unwrap_or(0), direction, offset: facts.offset, time };
         #[cfg(feature = "stats")]
         self.summing.seen(at.conn, at.direction);
-        let protocol = contents.protocol().map_or("", Protocol::name);
-        events::of(contents, |event| self.event(event, protocol, at).into_iter().for_each(&mut *give));
+        let protocol = facts.protocol.map_or("", Protocol::name);
+        events::of(facts, |event| self.event(event, protocol, at).into_iter().for_each(&mut *give));
     }
 
     /// Handles a request or response. Returns the other half of the pair that it completes.
@@ -242,53 +223,4 @@ pub(crate) fn write(pairs: &[Pair], line: &mut dyn Sink) {
 /// Converts nanoseconds to seconds.
 pub(crate) fn seconds(nanos: u64) -> Value {
     json!(nanos as f64 / 1e9)
-}
-
-/// Returns text about the pairs of a frame, such as `answers PUT at 236 after 1.2 ms`.
-#[cfg(feature = "cli")]
-pub(crate) fn suffix(head: &Head<'_>) -> Option<String> {
-    let (list, verb, order) = match (head.requests, head.answers) {
-        (Some(list), _) => (list, "answers", "after"),
-        (None, list) => (list?, "answered by", "within"),
-    };
-    let list = || list.values().filter_map(Member::object);
-    let first = list().next()?;
-    let latencies = || list().filter_map(read_latency);
-    let time = match (latencies().min(), latencies().max()) {
-        (Some(low), Some(high)) if list().count() > 1 => format!(" {order} {} to {}", span(low), span(high)),
-        (Some(low), _) => format!(" {order} {}", span(low)),
-        _ => String::new(),
-    };
-    let kind = first.get("kind").and_then(Member::text).unwrap_or_default();
-    Some(match list().count() {
-        1 => {
-            let offset = first.get("offset").and_then(Member::number).unwrap_or(0);
-            let subject = if verb == "answers" { kind } else { "the frame" };
-            format!("{verb} {subject} at {offset}{time}")
-        }
-        many => format!("{verb} {many}{time}"),
-    })
-}
-
-/// Returns the time from request to response, such as `after 195.0 us`.
-pub(crate) fn latency(head: &Head<'_>) -> Option<String> {
-    let latency = read_latency(head.requests?.values().next()?.object()?)?;
-    Some(format!("after {}", span(latency)))
-}
-
-/// Returns the latency of a pair in nanoseconds, if it has one.
-fn read_latency(pair: Group<'_>) -> Option<u64> {
-    let seconds = serde_json::from_str::<Value>(pair.get("latency")?.scalar()?).ok()?.as_f64()?;
-    Some((seconds * 1e9).round() as u64)
-}
-
-/// Returns nanoseconds with a suitable unit, such as `1.204 ms`.
-pub(crate) fn span(nanos: u64) -> String {
-    let rounded = |unit: u64| (nanos + unit / 2) / unit;
-    let thousandths = |value: u64, unit: &str| format!("{}.{:03} {unit}", value / 1000, value % 1000);
-    match nanos {
-        1_000_000_000.. => thousandths(rounded(1_000_000), "s"),
-        1_000_000.. => thousandths(rounded(1000), "ms"),
-        _ => format!("{}.{} us", rounded(100) / 10, rounded(100) % 10),
-    }
 }

@@ -1,9 +1,9 @@
 //! Counts requests and responses by kind.
 
 use super::Pairing;
+use super::spread::Spread;
 use super::waiting::Party;
-use crate::session::Direction;
-use crate::stats::Spread;
+use crate::Direction;
 use std::collections::BTreeMap;
 
 /// The maximum number of connections whose unanswered requests are counted.

@@ -1,7 +1,7 @@
 //! Stores requests and responses until their counterpart arrives.
 
 use super::events::Id;
-use crate::session::Direction;
+use crate::Direction;
 use crate::time::Time;
 use std::collections::{HashMap, VecDeque};
 

@@ -1,128 +1,128 @@
-//! Counts valid frames directly, and others by their lines.
+//! Counts frames by their facts.
 
 use super::queue::{Extent, Queue};
-use super::{Frame, Stats, UNREADABLE};
-use crate::contents::Contents;
-use crate::control::opened;
-use crate::queues::connection;
-use crate::session::{Direction, Found, FoundFrame, Origin};
-use crate::time::Time;
-use crate::{Line, Note};
-use serde_json::Value;
+use super::{Stats, UNREADABLE};
+use crate::input::Event;
+use crate::model::{Facts, Fault, Origin, QueueRef};
+use crate::{Line, Note, Session};
+
+impl Session {
+    /// Like [`feed`](Self::feed), but counts the frames, and yields only notes. The result is that of
+    /// [`Stats::line`], but several times faster, because frames are not converted to lines.
+    ///
+    /// ```
+    /// use wirescope::{Options, Session, stats::Stats};
+    /// let mut session = Session::new(&Options::default());
+    /// let (mut stats, mut notes) = (Stats::new(), Vec::new());
+    /// session.count(&[0, 0, 0, 8, 0x4B, 2, 0, 0, 0, 0], &mut stats, &mut |note| notes.push(note));
+    /// session.finish_count(&mut stats, &mut |note| notes.push(note));
+    /// assert_eq!((stats.frames(), stats.errors()), (1, 1));
+    /// ```
+    pub fn count(&mut self, chunk: &[u8], stats: &mut Stats, give: &mut dyn FnMut(Note)) {
+        self.read(chunk, &mut |event| stats.event(event, give));
+    }
+
+    /// Like [`finish`](Self::finish), but counts the frames, and yields only notes.
+    pub fn finish_count(&mut self, stats: &mut Stats, give: &mut dyn FnMut(Note)) {
+        self.end(&mut |event| stats.event(event, give));
+    }
+}
 
 impl Stats {
-    /// Counts what was found. Notes are returned.
-    pub(crate) fn found(&mut self, found: Found<'_>) -> Option<Note> {
-        let line = match found {
-            Found::Frame(frame) => self.frame(frame),
-            Found::Line(line) => Some(line),
-            Found::Note(note) => return Some(note),
-        };
-        line.iter().for_each(|line| self.line(line));
-        None
-    }
-
-    /// Counts a frame without making a line. If that is not possible, returns the line, which is not counted yet.
-    pub(crate) fn frame(&mut self, mut frame: FoundFrame<'_>) -> Option<Line> {
-        let mut contents = self.contents.take().unwrap_or_default();
-        let is_read = frame.contents(&mut contents);
-        if is_read {
-            let (origin, length) = (frame.origin, frame.bytes.len() as u64);
-            if let Some((number, uri)) = contents.opened() {
-                self.queues.opened(origin.conn, number, uri);
-            }
-            self.pairing.frame(&contents, origin, frame.offset, &mut |_| {});
-            contents.findings.iter().for_each(|reason| self.finding(reason));
-            self.contents(&contents, length, contents.findings.len() as u64, false, origin);
-        }
-        self.contents = Some(contents);
-        (!is_read).then(|| frame.line())
-    }
-
-    /// Pairs a frame without counting it or making a line. Returns its contents, or `None` if only the line can tell.
-    #[cfg(feature = "cli")]
-    pub(crate) fn pair(&mut self, frame: &mut FoundFrame<'_>) -> Option<&Contents> {
-        let contents = self.contents.get_or_insert_default();
-        if !frame.contents(contents) {
-            return None;
-        }
-        self.pairing.frame(contents, frame.origin, frame.offset, &mut |_| {});
-        if let Some((number, uri)) = contents.opened() {
-            self.queues.opened(frame.origin.conn, number, uri);
-        }
-        self.contents.as_deref()
-    }
-
     /// Counts a line, and pairs it with those before.
     pub fn line(&mut self, line: &Line) {
-        let _ = self.pairing.line(line);
-        self.count(line);
+        self.pair_and_add(&line.facts());
     }
 
     /// Counts a line without pairing it.
     pub fn count(&mut self, line: &Line) {
-        let json = &line.json;
-        if line.protocol().is_none() {
-            return;
-        }
-        let text = |value: Option<&Value>| value.and_then(Value::as_str).unwrap_or_default().to_owned();
-        let number = |name: &str| json.get(name).and_then(Value::as_u64);
-        let origin = Origin {
-            conn: connection(json),
-            dir: Direction::from_name(&text(json.get("dir"))),
-            time: Time::parse(&text(json.get("time"))),
-        };
-        if let Some(error) = json.get("error") {
-            self.error(&text(error.get("layer")), &text(error.get("reason")), origin.conn, origin.dir);
-        }
-        for finding in json.get("findings").and_then(Value::as_array).into_iter().flatten() {
-            self.finding(&text(finding.get("reason")));
-        }
-        self.learn(line);
-        if let Some(length) = number("length") {
-            let mut contents = self.contents.take().unwrap_or_default();
-            contents.read(line);
-            self.contents(&contents, length, line.findings as u64, line.is_error, origin);
-            self.contents = Some(contents);
-        } else {
-            origin.time.into_iter().for_each(|time| self.time(time));
-            self.unframed += 1;
-            self.unread += line.bytes.len() as u64 + number("omitted").unwrap_or(0);
-        }
+        self.add(&line.facts());
     }
 
     /// Takes in the URI of a queue that the line opens, without counting the line.
     pub fn learn(&mut self, line: &Line) {
-        if let Some((number, uri)) = opened(&line.json) {
-            self.queues.opened(connection(&line.json), number, uri);
+        self.learn_queue(&line.facts());
+    }
+
+    fn event(&mut self, event: Event<'_>, give: &mut dyn FnMut(Note)) {
+        match event {
+            Event::Frame(frame) => self.pair_and_add(frame.facts),
+            Event::Note(note) => give(note),
         }
     }
 
-    fn contents(&mut self, contents: &Contents, length: u64, findings: u64, is_error: bool, origin: Origin) {
-        let Some(protocol) = contents.protocol() else { return };
-        let kind = if contents.kind().is_empty() { UNREADABLE } else { contents.kind() };
-        let (mut messages, mut payloads) = (0, Extent::default());
-        for item in contents.items.iter().filter(|item| !item.is_broken) {
-            messages += u64::from(item.is_message);
-            item.payload.into_iter().for_each(|payload| payloads.add(payload));
-            let number = item.queue.map(|number| Queue::Number(origin.conn, number));
-            if let Some(queue) = number.or_else(|| contents.queue_name(item).map(Queue::Name)) {
-                self.queues.add(queue, kind, item.payload);
+    fn pair_and_add(&mut self, facts: &Facts) {
+        self.pairing.frame(facts, &mut drop);
+        self.add(facts);
+    }
+
+    pub(crate) fn learn_queue(&mut self, facts: &Facts) {
+        if let Some((id, uri)) = facts.opened {
+            self.queues.opened(facts.origin.conn, id, &facts[uri]);
+        }
+    }
+
+    /// Counts a frame without pairing it.
+    pub(crate) fn add(&mut self, facts: &Facts) {
+        let (Some(protocol), Origin { conn, dir, time }) = (facts.protocol, facts.origin) else { return };
+        time.into_iter().for_each(|time| self.time(time));
+        if let Some(Fault { layer, reason, .. }) = &facts.error {
+            self.errors += 1;
+            *self.reasons[0].of(&format!("{layer} {reason}")) += 1;
+            self.connection(conn, dir).errors += 1;
+        }
+        if facts.is_unframed {
+            self.unframed += 1;
+            self.unread += facts.length;
+            return;
+        }
+        facts.findings.iter().for_each(|finding| *self.reasons[1].of(finding.reason()) += 1);
+        self.learn_queue(facts);
+        let kind = if facts.kind.is_empty() { UNREADABLE } else { &facts.kind };
+        let ((messages, payloads), findings) = (self.add_messages(facts, kind), facts.findings.len() as u64);
+        self.frames += 1;
+        self.bytes += facts.length;
+        self.messages += messages;
+        self.payloads.merge(payloads);
+        self.findings += findings;
+
+        let kind = self.kind(protocol, kind);
+        kind.sizes.add(facts.length);
+        kind.messages += messages;
+        kind.payloads.merge(payloads);
+        kind.errors += u64::from(facts.error.is_some());
+        kind.findings += findings;
+        facts.name().into_iter().for_each(|name| *kind.names.of(name) += 1);
+        for items in facts.items.chunk_by(|one, next| one.status == next.status) {
+            if let Some(status) = items[0].status {
+                *kind.names.of(&facts[status]) += items.len() as u64;
             }
         }
-        let Origin { conn, dir, time } = origin;
-        time.into_iter().for_each(|time| self.time(time));
-        self.add(&Frame {
-            protocol,
-            kind,
-            contents,
-            length,
-            messages,
-            payloads,
-            is_error,
-            findings,
-            conn,
-            dir,
-        });
+
+        let connection = self.connection(conn, dir);
+        if !connection.protocols.contains(&protocol) {
+            connection.protocols.push(protocol);
+        }
+        connection.frames += 1;
+        connection.bytes += facts.length;
+        connection.messages += messages;
+        connection.findings += findings;
+    }
+
+    /// Counts the messages of a frame by queue. Returns their number and their payloads.
+    fn add_messages(&mut self, facts: &Facts, kind: &str) -> (u64, Extent) {
+        let (mut messages, mut payloads) = (0, Extent::default());
+        for item in facts.items.iter().filter(|item| !item.is_broken && !item.is_result) {
+            let payload = item.payload.map(|len| len as u64);
+            messages += 1;
+            payload.into_iter().for_each(|payload| payloads.add(payload));
+            let queue = match item.queue {
+                Some(QueueRef::Id(id)) => Queue::Number(facts.origin.conn, id),
+                Some(QueueRef::Name(name)) => Queue::Name(&facts[name]),
+                None => continue,
+            };
+            self.queues.add(queue, kind, payload);
+        }
+        (messages, payloads)
     }
 }

@@ -1,6 +1,6 @@
 //! Counts by name, for a limited number of names.
 
-use crate::names::cut;
+use crate::text::names::cut;
 use std::collections::HashMap;
 
 /// Values by name. If there are too many names, the rest share one value.

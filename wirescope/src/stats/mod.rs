@@ -1,21 +1,19 @@
 //! Statistics of an input: by type, queue, error and connection.
 //!
 //! [`Stats`] counts lines. [`Session::count`](crate::Session::count) gives the same results several times as
-//! fast, because it creates lines only for frames with errors or findings.
+//! fast, because it creates no lines.
 
 mod count;
 mod keys;
 mod queue;
 mod report;
-mod spread;
 mod table;
 
-pub use spread::Spread;
+pub use crate::pairing::spread::Spread;
 
-use crate::contents::Contents;
+use crate::Direction;
 use crate::pairing::Pairing;
 use crate::protocol::Protocol;
-use crate::session::Direction;
 use crate::time::Time;
 use keys::Keys;
 use queue::{Extent, Rows};
@@ -59,8 +57,6 @@ pub struct Stats {
     first: Option<Time>,
     last: Option<Time>,
     pairing: Pairing,
-    /// Memory for the contents of a frame. Boxed because each frame takes it and returns it.
-    contents: Option<Box<Contents>>,
 }
 
 /// Counts for one type of frame.
@@ -99,20 +95,6 @@ struct Connection {
     findings: u64,
 }
 
-/// A frame to count.
-struct Frame<'f> {
-    protocol: Protocol,
-    kind: &'f str,
-    contents: &'f Contents,
-    length: u64,
-    messages: u64,
-    payloads: Extent,
-    is_error: bool,
-    findings: u64,
-    conn: Option<u64>,
-    dir: Option<Direction>,
-}
-
 impl Default for Stats {
     fn default() -> Self {
         Self::new()
@@ -139,7 +121,6 @@ impl Stats {
             first: None,
             last: None,
             pairing: Pairing::new(),
-            contents: None,
         }
     }
 
@@ -183,43 +164,9 @@ impl Stats {
         self.types[index].of(kind)
     }
 
-    fn add(&mut self, frame: &Frame<'_>) {
-        self.frames += 1;
-        self.bytes += frame.length;
-        self.messages += frame.messages;
-        self.payloads.merge(frame.payloads);
-        let kind = self.kind(frame.protocol, frame.kind);
-        kind.sizes.add(frame.length);
-        kind.messages += frame.messages;
-        kind.payloads.merge(frame.payloads);
-        kind.errors += u64::from(frame.is_error);
-        kind.findings += frame.findings;
-        frame.contents.names().for_each(|(name, count)| *kind.names.of(name) += count as u64);
-        self.findings += frame.findings;
-        let connection = self.connection(frame.conn, frame.dir);
-        if !connection.protocols.contains(&frame.protocol) {
-            connection.protocols.push(frame.protocol);
-        }
-        connection.frames += 1;
-        connection.bytes += frame.length;
-        connection.messages += frame.messages;
-        connection.findings += frame.findings;
-    }
-
-    /// Counts an error.
-    fn error(&mut self, layer: &str, reason: &str, conn: Option<u64>, dir: Option<Direction>) {
-        self.errors += 1;
-        *self.reasons[0].of(&format!("{layer} {reason}")) += 1;
-        self.connection(conn, dir).errors += 1;
-    }
-
     fn time(&mut self, time: Time) {
         self.first = Some(self.first.map_or(time, |first| first.min(time)));
         self.last = Some(self.last.map_or(time, |last| last.max(time)));
-    }
-
-    fn finding(&mut self, reason: &str) {
-        *self.reasons[1].of(reason) += 1;
     }
 
     /// Returns the counts of a direction. If there are too many, the rest share one entry without connection

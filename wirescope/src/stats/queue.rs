@@ -1,7 +1,7 @@
 //! Counts by queue.
 
-use crate::names::cut;
-use crate::queues::Numbers;
+use crate::model::queues::Numbers;
+use crate::text::names::cut;
 use std::collections::HashMap;
 
 /// The maximum number of queues that are counted separately.

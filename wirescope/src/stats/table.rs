@@ -2,8 +2,9 @@
 
 use super::queue::{Extent, Row};
 use super::{Stats, UNREADABLE};
-use crate::pairing::{Summary, span};
-use crate::plain::{Plain, count, shorten};
+use crate::pairing::Summary;
+use crate::text::plain::{Plain, count, shorten};
+use crate::time::span;
 use std::fmt;
 
 /// The maximum number of rows of a table. JSON contains all.

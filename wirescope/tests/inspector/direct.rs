@@ -7,9 +7,11 @@ use codec_testkit::mx;
 use serde_json::{Map, Value};
 use std::collections::HashMap;
 use std::fs;
+use wirescope::filter::Selection;
 use wirescope::generate::{Generator, Wanted};
 use wirescope::pairing::Pairing;
 use wirescope::protocol::Protocol;
+use wirescope::stats::Stats;
 use wirescope::tree::{self, Styles};
 use wirescope::{Given, Line, Options, Session};
 
@@ -70,7 +72,18 @@ fn check(input: &[u8], name: &str) -> usize {
         assert!(row.ends_with(&summary), "{name}: {row:?} does not end with {summary:?}");
     }
     assert_eq!((rest, rows.next()), ("", None), "{name}");
+    check_facts(input, &lines, name);
     lines.len()
+}
+
+/// Compares the facts that the readers collect with those of the lines, through statistics.
+fn check_facts(input: &[u8], lines: &[Line], name: &str) {
+    let (mut session, mut of_frames, mut of_lines) =
+        (Session::new(&Options::default()), Stats::new(), Stats::new());
+    session.count(input, &mut of_frames, &mut drop);
+    session.finish_count(&mut of_frames, &mut drop);
+    lines.iter().for_each(|line| of_lines.line(line));
+    assert_eq!(of_frames.json(), of_lines.json(), "{name}");
 }
 
 #[test]
@@ -146,4 +159,50 @@ fn selects_frames_by_what_control_messages_say() {
     assert_eq!(count(&["-t", "put", "--queue", "test-queue"]), count(&["-t", "put"]));
     assert_eq!(count(&["-w", "type = PUT", "--queue", "test-queue"]), count(&["-t", "put"]));
     assert_eq!([count(&["-t", "put"]), count(&["-t", "put", "--queue", "other"])], [50, 0]);
+}
+
+#[test]
+fn a_filter_that_selects_everything_does_not_change_statistics() {
+    let auth = mx::frame(br#"{"version":1,"type":"COMMAND","command":"AUTH","requestId":"1","payload":{"username":"ada","password":"secret"}}"#);
+    let plain = output(&["stats", "--json"], &auth);
+    assert_eq!(serde_json::from_str::<Value>(&plain).unwrap()["payload"]["bytes"], 38);
+    assert_eq!(output(&["stats", "--json", "--where", "length > 0"], &auth), plain);
+    check(&auth, "AUTH");
+}
+
+#[test]
+fn selects_the_same_frames_by_queue_as_the_library() {
+    fn names(value: &Value, all: &mut Vec<String>) {
+        for (member, value) in value.as_object().into_iter().flatten() {
+            let name =
+                value.as_str().filter(|name| ["queue", "uri"].contains(&&**member) && !name.contains('\0'));
+            all.extend(name.map(str::to_owned));
+            names(value, all);
+        }
+        value.as_array().into_iter().flatten().for_each(|item| names(item, all));
+    }
+    for protocol in [Protocol::Bmq, Protocol::Fila] {
+        let mut generator = Generator::new(protocol, "all", 3, &Wanted::default()).unwrap();
+        let input: Vec<u8> = (0..5 * generator.turn()).flat_map(|_| generator.frame().unwrap()).collect();
+        let (lines, mut selection) = (lines(&input), Selection::default());
+        lines.iter().for_each(|line| names(&line.json["message"], &mut selection.queues));
+        let args: Vec<_> = selection.queues.iter().map(|queue| format!("--queue={queue}")).collect();
+        let list = output(&args.iter().map(String::as_str).collect::<Vec<_>>(), &input);
+        let selected = lines.iter().filter(|line| selection.matches(line)).count();
+        assert!(selected > 10 && selected < lines.len(), "{selected}");
+        assert_eq!(list.lines().count(), selected, "{protocol}");
+    }
+}
+
+#[test]
+fn streams_and_sessions_can_move_to_another_thread() {
+    let options = Options::default();
+    let (mut stream, mut session) = (wirescope::Stream::new(Protocol::Bmq, &options), Session::new(&options));
+    let thread = std::thread::spawn(move || {
+        let (heartbeat, mut lines) = ([0, 0, 0, 8, 0x4B, 2, 0, 0], 0);
+        stream.feed(&heartbeat, &mut |_| lines += 1);
+        session.feed(&heartbeat, &mut |given| lines += usize::from(matches!(given, Given::Line(_))));
+        lines
+    });
+    assert_eq!(thread.join().unwrap(), 2);
 }

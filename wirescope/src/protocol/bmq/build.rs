@@ -1,21 +1,15 @@
 //! Builds events from lines.
 
-#[cfg(feature = "cli")]
-use super::dialect::{self, Crc};
+use super::message::Checked;
 use super::option::OwnedOption;
 use super::{control, interbroker, item, property};
 use crate::fields::{FieldError, Fields, number};
-use bmq_codec::build::{Build, PartitionSync, Storage};
-#[cfg(feature = "cli")]
-use bmq_codec::build::{Recovery, replication_receipt_event};
+use bmq_codec::build::{Build, PartitionSync, Recovery, Storage, replication_receipt_event};
 use bmq_codec::compression::Deflater;
-#[cfg(feature = "cli")]
-use bmq_codec::compression::Inflater;
-#[cfg(feature = "cli")]
-use bmq_codec::{Body, DecodeError, Event, Messages};
 use bmq_codec::{
-    Dialect, EventBuilder, EventHeader, EventType, Kind, MessageGuid, MessageOption, NewMessage, NewProperty,
-    OwnedProperty, Push, PushFlags, Put, PutFlags, SchemaId,
+    AppData, Body, DecodeError, Dialect, Event, EventBuilder, EventHeader, EventType, Kind, MessageGuid,
+    MessageOption, Messages, NewMessage, NewProperty, OwnedProperty, Push, PushFlags, Put, PutFlags,
+    SchemaId,
 };
 use serde_json::{Map, Value};
 use std::cell::RefCell;
@@ -77,21 +71,15 @@ fn body(event_type: EventType, message: Fields<'_>) -> Result<Vec<u8>, FieldErro
     Ok(out)
 }
 
-/// Returns true if the messages of an event, when built again, have the same bytes. Call this only if none is compressed.
-#[cfg(feature = "cli")]
-pub(super) fn is_canonical(event: &Event<'_>, inflater: &mut Inflater) -> bool {
+/// Returns true if the messages of an event, when built again, have the same bytes.
+pub(super) fn is_canonical(event: &Event<'_>, checked: &[Checked<'_>]) -> bool {
     let mut out = Vec::with_capacity(event.bytes().len());
     let is_built = match event.body() {
-        Ok(Body::Put(messages)) => rebuild(messages, inflater, &mut out).is_some(),
-        Ok(Body::Push(messages)) => rebuild(messages, inflater, &mut out).is_some(),
+        Ok(Body::Put(messages)) => rebuild(messages, checked, &mut out).is_some(),
+        Ok(Body::Push(messages)) => rebuild(messages, checked, &mut out).is_some(),
         Ok(Body::Ack(list)) => items(&mut out, list.iter().collect()).is_ok(),
         Ok(Body::Confirm(list)) => items(&mut out, list.iter().collect()).is_ok(),
         Ok(Body::Reject(list)) => items(&mut out, list.iter().collect()).is_ok(),
-        Ok(Body::Control(schema) | Body::Elector(schema) | Body::Authentication(schema)) => {
-            let mut space = Vec::new();
-            let message = schema.message(&mut space, &mut |_| {});
-            message.is_ok_and(|message| message.build(&mut out, schema.encoding()).is_ok())
-        }
         Ok(Body::Storage(messages)) => again::<Storage, _>(messages, &mut out),
         Ok(Body::PartitionSync(messages)) => again::<PartitionSync, _>(messages, &mut out),
         Ok(Body::Recovery(messages)) => again::<Recovery, _>(messages, &mut out),
@@ -105,7 +93,6 @@ pub(super) fn is_canonical(event: &Event<'_>, inflater: &mut Inflater) -> bool {
 }
 
 /// Builds the messages of an event between brokers again, without those that cannot be read.
-#[cfg(feature = "cli")]
 fn again<'m, K: Build, M: Into<K::New<'m>>>(
     messages: impl Iterator<Item = Result<M, DecodeError>>,
     out: &mut Vec<u8>,
@@ -115,18 +102,16 @@ fn again<'m, K: Build, M: Into<K::New<'m>>>(
 }
 
 /// Builds the messages of an event again.
-#[cfg(feature = "cli")]
-fn rebuild<K>(messages: Messages<'_, K>, inflater: &mut Inflater, out: &mut Vec<u8>) -> Option<()>
+fn rebuild<K>(messages: Messages<'_, K>, checked: &[Checked<'_>], out: &mut Vec<u8>) -> Option<()>
 where
-    K: Crc + for<'n> Build<New<'n> = NewMessage<'n, K>>,
+    K: Kind + for<'n> Build<New<'n> = NewMessage<'n, K>>,
 {
     let mut event = EventBuilder::<_, K>::new(out);
-    for message in messages {
+    for (message, checked) in messages.zip(checked) {
         let message = message.ok()?;
-        let reading =
-            dialect::read(&message, Some(Dialect::Official), inflater, usize::MAX, &mut |_| {}).ok()?;
+        let AppData::Plain { properties, payload } = checked.unpacked.ok()?.parts else { return None };
         let options: Option<Vec<_>> = message.options().map(|option| option.ok()?.value().ok()).collect();
-        let properties = reading.contents.properties.into_iter().flatten();
+        let properties = properties.into_iter().flatten();
         let properties: Vec<_> = properties
             .map(|property| NewProperty { name: property.name(), value: property.value() })
             .collect();
@@ -137,7 +122,7 @@ where
             schema_id: message.schema_id(),
             options: &options?,
             properties: &properties,
-            payload: reading.contents.payload,
+            payload,
         };
         event.push(&new).ok()?;
     }
@@ -241,11 +226,15 @@ impl Draft {
         };
         let schema_id = SchemaId(fields.number_or("schemaId", 1)?);
         check_style(fields, schema_id, dialect)?;
+        let mut flags = flags(fields, flag)?;
+        // The properties may have been edited, so they decide about their flag. An implicit PUSH does not repeat them.
+        if flag("IMPLICIT_PAYLOAD").is_none_or(|implicit| flags & implicit == 0) {
+            flags &= !PutFlags::MESSAGE_PROPERTIES.0;
+        }
         Ok(Self {
             queue_id: fields.number("queueId")?,
             guid,
-            // The properties may have been edited, so they decide about their flag.
-            flags: flags(fields, flag)? & !PutFlags::MESSAGE_PROPERTIES.0,
+            flags,
             // An object reports the checksum that was read. A number is a checksum to write.
             crc32c: match fields.optional("crc32c") {
                 Some(value @ Value::Number(_)) => {

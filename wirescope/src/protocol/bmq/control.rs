@@ -1,37 +1,81 @@
 //! Converts control messages to JSON, with the names of the schema, and back.
 
-use crate::fields::{FieldError, Fields, is_redacted, text_or_hex};
-use crate::secrets::redacted;
+use crate::fields::{FieldError, Fields, is_redacted};
+use crate::model::control::without_query;
+use crate::model::{Facts, QueueRef, RequestId};
+use crate::protocol::secrets::{Secrets, redacted};
 use crate::sink::Sink;
-use bmq_codec::build::cluster_state_event;
-use bmq_codec::interbroker::NewClusterStateRecord;
-use bmq_codec::schema::{ClusterMessage, Schema, Style};
+use bmq_codec::schema::{
+    ClusterMessage, ClusterStateFSMMessage, ControlChoice, QueueHandleParameters, Schema, Style, Text,
+};
 use bmq_codec::{Body, DecodeError, EncodingType, Event, EventType, SchemaMessage};
 use codec_common::FieldRef;
 use codec_common::inspect::{Value as Field, Visitor};
 use serde_json::Value;
 use std::ops::Range;
 
-/// Writes a message as the member `control`. Returns its event, built again in BER.
-pub(super) fn write(message: &SchemaMessage<'_>, show_secrets: bool, json: &mut dyn Sink) -> Vec<u8> {
-    let mut event = Vec::new();
-    // Every decoded message can be built again.
-    let _ = message.build(&mut event, EncodingType::BER);
-    write_built(&event, show_secrets, json);
-    event
+/// Adds the name, the request id and the queues of a message.
+pub(super) fn add_facts(message: &SchemaMessage<'_>, facts: &mut Facts) {
+    facts.name = Some(facts.label(match message {
+        SchemaMessage::Negotiation(message) => message.name(),
+        SchemaMessage::Authentication(message) => message.name(),
+        SchemaMessage::Elector(message) => message.choice.name(),
+        SchemaMessage::Control(message) => message.choice.name(),
+    }));
+    let SchemaMessage::Control(message) = message else { return };
+    facts.request = message.r_id.map(|id| RequestId::Number(id.into()));
+    let mut handle = |handle: &QueueHandleParameters<'_>, opens: bool| {
+        if let Some(uri) = mention(handle.uri, facts).filter(|_| opens) {
+            facts.opened = Some((handle.q_id.into(), facts.label(uri)));
+        }
+        handle.q_id
+    };
+    let queue_id = match &message.choice {
+        ControlChoice::OpenQueue(open) => handle(&open.handle_parameters, true),
+        ControlChoice::OpenQueueResponse(response) => {
+            handle(&response.original_request.handle_parameters, true)
+        }
+        ControlChoice::CloseQueue(close) => handle(&close.handle_parameters, false),
+        ControlChoice::ConfigureStream(request) => request.q_id,
+        ControlChoice::ConfigureStreamResponse(response) => response.request.q_id,
+        ControlChoice::ConfigureQueueStream(request) => request.q_id,
+        ControlChoice::ConfigureQueueStreamResponse(response) => response.request.q_id,
+        ControlChoice::ClusterMessage(message) => return add_cluster_facts(message, facts),
+        _ => return,
+    };
+    facts.queues.push(QueueRef::Id(queue_id.into()));
 }
 
-/// Writes the message of a record as the member `control`. Returns its event, built again.
-pub(super) fn write_cluster(record: &NewClusterStateRecord<'_>, json: &mut dyn Sink) -> Vec<u8> {
-    let mut event = Vec::new();
-    let _ = cluster_state_event(&mut event, record);
-    write_built(&event, false, json);
-    event
+/// Adds the name and the queues of a message between brokers.
+pub(super) fn add_cluster_facts(message: &ClusterMessage<'_>, facts: &mut Facts) {
+    facts.name = Some(facts.label(match message {
+        ClusterMessage::PartitionMessage(inner) => inner.name(),
+        _ => message.name(),
+    }));
+    let queues = match message {
+        ClusterMessage::LeaderAdvisory(advisory) => advisory.queues,
+        ClusterMessage::QueueAssignmentAdvisory(advisory) => advisory.queues,
+        ClusterMessage::QueueUnAssignmentAdvisory(advisory) => advisory.queues,
+        ClusterMessage::LeaderSyncDataQueryResponse(response) => response.leader_sync_data.queues,
+        ClusterMessage::ClusterStateFSMMessage(ClusterStateFSMMessage::FollowerClusterStateResponse(
+            state,
+        )) => state.cluster_state_snapshot.queues,
+        ClusterMessage::QueueUpdateAdvisory(advisory) => {
+            return advisory.queue_updates.iter().for_each(|queue| _ = mention(queue.uri, facts));
+        }
+        _ => return,
+    };
+    queues.iter().for_each(|queue| _ = mention(queue.uri, facts));
 }
 
-/// Writes the message of an event that was just built. So its members are in the order of the schema.
-fn write_built(event: &[u8], show_secrets: bool, json: &mut dyn Sink) {
-    let mut writer = Writer { json, event, show_secrets, list: None };
+/// Adds a queue, and returns its URI without the query.
+fn mention<'t>(uri: Text<'t>, facts: &mut Facts) -> Option<&'t str> {
+    uri.as_str().map(without_query).inspect(|uri| facts.mention(uri))
+}
+
+/// Writes the message of a canonical event as the member `control`.
+pub(super) fn write(event: &[u8], secrets: &Secrets<'_>, json: &mut dyn Sink) {
+    let mut writer = Writer { json, event, secrets, list: None };
     let _ = Event::decode(event).and_then(|event| match event.body()? {
         Body::Control(schema) | Body::Elector(schema) | Body::Authentication(schema) => {
             schema.inspect(&mut writer)
@@ -45,7 +89,7 @@ fn write_built(event: &[u8], show_secrets: bool, json: &mut dyn Sink) {
 struct Writer<'w> {
     json: &'w mut dyn Sink,
     event: &'w [u8],
-    show_secrets: bool,
+    secrets: &'w Secrets<'w>,
     /// The name of a list without items so far. Empty lists are left out.
     list: Option<&'static str>,
 }
@@ -66,12 +110,9 @@ impl Visitor for Writer<'_> {
             Field::Unsigned(number) => json.number(name, number),
             Field::Signed(number) | Field::Named(number, None) => json.signed(name, number),
             Field::Bool(value) => json.value(name, value.into()),
-            Field::Text(bytes) => match std::str::from_utf8(bytes) {
-                Ok(text) => json.text(name, text),
-                Err(_) => json.value(name, text_or_hex(bytes)),
-            },
+            Field::Text(bytes) => json.text_or_hex(name, bytes),
             Field::Bytes(bytes) => json.bytes(name, bytes),
-            Field::Secret(len) if self.show_secrets => {
+            Field::Secret(len) if !self.secrets.hides(&value) => {
                 json.bytes(name, self.event.get(span.end - len..span.end).unwrap_or_default());
             }
             Field::Secret(len) => json.value(name, redacted(len)),

@@ -100,6 +100,45 @@ pub fn read<'s, 'a: 's, K: Crc>(
     limit: usize,
     found: &mut dyn FnMut(DecodeError),
 ) -> Result<Reading<'s>, DecodeError> {
+    let (unpacked, contents) = unpack(message, dialect, inflater, limit, found)?;
+    Ok(unpacked.reading(contents, message.app_bytes(), dialect, K::scope(message)))
+}
+
+/// The application data of a message, split in the layout that fits.
+#[derive(Clone, Copy)]
+pub(super) struct Unpacked<'a> {
+    layout: Layout,
+    pub(super) parts: AppData<'a>,
+}
+
+impl Unpacked<'_> {
+    /// Adds the dialect to the contents, unless it is given.
+    pub(super) fn reading<'s>(
+        &self,
+        contents: Contents<'s>,
+        data: AppBytes<'_>,
+        dialect: Option<Dialect>,
+        scope: Option<CrcScope>,
+    ) -> Reading<'s> {
+        let dialect = dialect.or_else(|| evidence(self.layout, data, scope, &contents));
+        let mut style = self.layout.style;
+        if dialect == Some(Dialect::NodeSdk) && contents.properties.is_some_and(is_also_old) {
+            // Numbers that could be offsets too, such as those of a single empty value, are lengths in this dialect.
+            style = PropertyStyle::Old;
+        }
+        Reading { contents, dialect, style }
+    }
+}
+
+/// Does the part of [`read`] that can fail.
+#[inline]
+pub(super) fn unpack<'s, 'a: 's, K: Kind>(
+    message: &Message<'a, K>,
+    dialect: Option<Dialect>,
+    inflater: &'s mut Inflater,
+    limit: usize,
+    found: &mut dyn FnMut(DecodeError),
+) -> Result<(Unpacked<'a>, Contents<'s>), DecodeError> {
     let data = message.app_bytes();
     let mut layout = match dialect {
         Some(Dialect::NodeSdk) => Layout::NODE_SDK,
@@ -108,8 +147,8 @@ pub fn read<'s, 'a: 's, K: Crc>(
     // Most messages contain nothing to split or inflate.
     if !data.has_properties && data.compression == CompressionAlgorithmType::NONE {
         let contents = Contents { properties: None, payload: data.bytes };
-        let dialect = dialect.or_else(|| evidence(layout, data, K::scope(message), &contents));
-        return Ok(Reading { contents, dialect, style: layout.style });
+        let parts = AppData::Plain { properties: None, payload: data.bytes };
+        return Ok((Unpacked { layout, parts }, contents));
     }
     let mut parts = inflate(layout, data, inflater, limit);
     let may_guess = dialect.is_none() && message.strictness() == Strictness::Lenient && data.has_properties;
@@ -125,7 +164,7 @@ pub fn read<'s, 'a: 's, K: Crc>(
         }
     }
     let parts = parts?;
-    let contents = contents(&parts, inflater)?;
+    let contents = contents(&parts, inflater.inflated())?;
     if let Some(properties) = contents.properties {
         match parts {
             AppData::ZlibWithProperties { offset, .. } => {
@@ -134,13 +173,7 @@ pub fn read<'s, 'a: 's, K: Crc>(
             _ => properties.findings(found),
         }
     }
-    let dialect = dialect.or_else(|| evidence(layout, data, K::scope(message), &contents));
-    let mut style = layout.style;
-    if dialect == Some(Dialect::NodeSdk) && contents.properties.is_some_and(is_also_old) {
-        // Numbers that could be offsets too, such as those of a single empty value, are lengths in this dialect.
-        style = PropertyStyle::Old;
-    }
-    Ok(Reading { contents, dialect, style })
+    Ok((Unpacked { layout, parts }, contents))
 }
 
 /// Splits the application data and inflates its compressed part into `inflater`.
@@ -155,16 +188,18 @@ fn inflate<'a>(
     Ok(parts)
 }
 
-/// The contents of parts whose compressed data was inflated last.
-fn contents<'s, 'a: 's>(parts: &AppData<'a>, inflater: &'s Inflater) -> Result<Contents<'s>, DecodeError> {
+/// The contents of parts whose compressed data is `inflated`.
+pub(super) fn contents<'s, 'a: 's>(
+    parts: &AppData<'a>,
+    inflated: &'s [u8],
+) -> Result<Contents<'s>, DecodeError> {
     Ok(match *parts {
         AppData::Plain { properties, payload } => Contents { properties, payload },
         AppData::ZlibWithProperties { style, offset, .. } => {
-            let inflated = inflater.inflated();
             let properties = Properties::decode(inflated, 0, style).map_err(|error| moved(error, offset))?;
             Contents { properties: Some(properties), payload: &inflated[properties.bytes().len()..] }
         }
-        _ => Contents { properties: parts.properties(), payload: inflater.inflated() },
+        _ => Contents { properties: parts.properties(), payload: inflated },
     })
 }
 

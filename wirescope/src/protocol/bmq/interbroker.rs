@@ -13,14 +13,6 @@ use bmq_codec::interbroker::{
 use bmq_codec::schema::ClusterMessage;
 use serde_json::Value;
 
-/// Writes the name, or the number if it has no name.
-fn named(member: &str, name: Option<&'static str>, number: u8, json: &mut dyn Sink) {
-    match name {
-        Some(name) => json.text(member, name),
-        None => json.number(member, number.into()),
-    }
-}
-
 /// Returns the number of a name that `known` finds. Also accepts a number.
 fn from_name(fields: Fields<'_>, field: &str, known: impl Fn(&str) -> Option<u8>) -> Result<u8, FieldError> {
     match fields.required(field)? {
@@ -31,24 +23,19 @@ fn from_name(fields: Fields<'_>, field: &str, known: impl Fn(&str) -> Option<u8>
     }
 }
 
-pub(super) fn storage(message: &StorageMessage<'_>, json: &mut dyn Sink) {
+pub(super) fn storage(message: StorageMessage<'_>, json: &mut dyn Sink) {
     let (flags, kind) = (message.flags(), message.message_type());
-    json.list("flags");
-    flags.names().for_each(|name| json.text("", name));
-    if flags.unknown() != 0 {
-        json.number("", flags.unknown().into());
-    }
-    json.end();
-    named("messageType", kind.name(), kind.0, json);
+    json.flags(flags.names(), flags.unknown());
+    json.code("messageType", kind.name(), kind.0);
     json.number("partitionId", message.partition_id().into());
     json.number("journalOffsetWords", message.journal_offset_words().into());
     json.bytes("payload", message.payload());
 }
 
-pub(super) fn recovery(message: &RecoveryMessage<'_>, json: &mut dyn Sink) {
+pub(super) fn recovery(message: RecoveryMessage<'_>, json: &mut dyn Sink) {
     let kind = message.chunk_type();
     json.value("isFinalChunk", message.is_final_chunk().into());
-    named("chunkType", kind.name(), kind.0, json);
+    json.code("chunkType", kind.name(), kind.0);
     json.number("partitionId", message.partition_id().into());
     json.number("chunkSequenceNumber", message.chunk_sequence_number().into());
     message.md5().iter().for_each(|digest| json.bytes("md5", digest));
@@ -61,29 +48,31 @@ pub(super) fn receipt(receipt: &ReplicationReceipt, json: &mut dyn Sink) {
     json.number("primaryLeaseId", receipt.primary_lease_id.into());
 }
 
-/// Writes a record. Returns its event, built again.
-pub(super) fn cluster_state(
+/// Returns a record in the form that the builder takes.
+pub(super) fn copy_of<'a>(
     record: &ClusterStateRecord<'_>,
-    message: ClusterMessage<'_>,
-    json: &mut dyn Sink,
-) -> Vec<u8> {
-    let new = NewClusterStateRecord {
+    message: ClusterMessage<'a>,
+) -> NewClusterStateRecord<'a> {
+    NewClusterStateRecord {
         record_type: record.record_type(),
         elector_term: record.elector_term(),
         sequence_number: record.sequence_number(),
         timestamp: record.timestamp(),
         message,
-    };
-    named("recordType", new.record_type.name(), new.record_type.0, json);
-    json.number("electorTerm", new.elector_term);
-    json.number("sequenceNumber", new.sequence_number);
-    json.number("timestamp", new.timestamp);
+    }
+}
+
+/// Writes the members of a record that precede its message.
+pub(super) fn cluster_state(record: &ClusterStateRecord<'_>, json: &mut dyn Sink) {
+    json.code("recordType", record.record_type().name(), record.record_type().0);
+    json.number("electorTerm", record.elector_term());
+    json.number("sequenceNumber", record.sequence_number());
+    json.number("timestamp", record.timestamp());
     json.object("crc32c");
     json.number("value", record.crc32c().into());
     json.text("scope", if record.crc_finding().is_none() { "record" } else { "mismatch" });
     json.end();
     json.text("encoding", "BER");
-    control::write_cluster(&new, json)
 }
 
 pub(super) fn build_storage<K>(out: &mut Vec<u8>, message: Fields<'_>) -> Result<(), FieldError>

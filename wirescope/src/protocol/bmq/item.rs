@@ -5,30 +5,23 @@ use crate::sink::Sink;
 use bmq_codec::{AckMessage, AckStatus, ConfirmMessage, CorrelationId, MessageGuid, RejectMessage};
 use serde_json::Value;
 
-pub(super) fn ack(message: AckMessage, json: &mut impl Sink) {
-    json.object("");
-    match message.status.name() {
-        Some(name) => json.text("status", name),
-        None => json.number("status", message.status.0.into()),
-    }
+pub(super) fn ack(message: AckMessage, json: &mut dyn Sink) {
+    json.code("status", message.status.name(), message.status.0);
     json.number("correlationId", message.correlation_id.map_or(0, CorrelationId::get).into());
     json.guid("guid", message.guid);
     json.number("queueId", message.queue_id.into());
     if message.reserved != 0 {
         json.number("reserved", message.reserved.into());
     }
-    json.end();
 }
 
-pub(super) fn confirm(message: ConfirmMessage, json: &mut impl Sink) {
-    json.object("");
+pub(super) fn confirm(message: ConfirmMessage, json: &mut dyn Sink) {
     json.number("queueId", message.queue_id.into());
     json.guid("guid", message.guid);
     json.number("subQueueId", message.sub_queue_id.into());
-    json.end();
 }
 
-pub(super) fn reject(message: RejectMessage, json: &mut impl Sink) {
+pub(super) fn reject(message: RejectMessage, json: &mut dyn Sink) {
     let RejectMessage { queue_id, guid, sub_queue_id } = message;
     confirm(ConfirmMessage { queue_id, guid, sub_queue_id }, json);
 }

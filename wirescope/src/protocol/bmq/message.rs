@@ -1,146 +1,164 @@
-//! Converts PUT and PUSH messages to JSON.
+//! Reads and writes PUT and PUSH messages.
 
-use super::dialect::{self, Crc};
-use super::event::{Faults, Reader};
-use super::{option, property};
+use super::dialect::{self, Crc, Unpacked};
+use super::read::{BodyReader, identified};
+use super::{Bmq, option, property};
+use crate::model::{Fault, Item};
+use crate::protocol::Framing;
 use crate::sink::Sink;
+use bmq_codec::compression::Inflater;
 use bmq_codec::{
-    CorrelationId, CrcScope, DecodeError, Dialect, Message, Properties, PropertyStyle, Push, PushMessage,
-    Put, PutMessage,
+    AppData, CorrelationId, CrcScope, DecodeError, Dialect, Message, Properties, PropertyStyle, Push,
+    PushMessage, Put, PutFlags, PutMessage,
 };
 use codec_common::Field;
 use serde_json::Value;
 
-/// The differences between PUT and PUSH messages.
-pub(super) trait KindJson: Crc {
-    /// Writes the flags that are set: their names, and the number of those without a name.
-    fn write_flags(message: &Message<'_, Self>, json: &mut impl Sink);
-    /// Writes what follows the GUID.
-    fn id(message: &Message<'_, Self>, json: &mut impl Sink);
-    /// Writes the checksum.
-    fn crc<S: Sink>(message: &Message<'_, Self>, json: &mut S, faults: &mut Faults);
-}
-
-fn flags(names: impl Iterator<Item = &'static str>, unknown: u8, json: &mut impl Sink) {
-    json.list("flags");
-    names.for_each(|name| json.text("", name));
-    if unknown != 0 {
-        json.number("", unknown.into());
-    }
-    json.end();
-}
-
-impl KindJson for Put {
-    fn write_flags(message: &PutMessage<'_>, json: &mut impl Sink) {
-        flags(message.flags().names(), message.flags().unknown(), json);
-    }
-
-    fn id(message: &PutMessage<'_>, json: &mut impl Sink) {
-        let id = message.correlation_id();
-        if id.is_some() || message.guid().is_unset() {
-            json.number("correlationId", id.map_or(0, CorrelationId::get).into());
-        }
-    }
-
-    fn crc<S: Sink>(message: &PutMessage<'_>, json: &mut S, faults: &mut Faults) {
-        if json.is_whole() {
-            json.object("crc32c");
-            json.number("value", message.crc32c().into());
-            let scope = message.crc_scope();
-            json.text("scope", scope.name());
-            json.end();
-            if scope == CrcScope::Unpadded {
-                return;
-            }
-        }
-        if let Some(fault) = message.crc_finding() {
-            faults.found(&fault);
-        }
-    }
-}
-
-impl KindJson for Push {
-    fn write_flags(message: &PushMessage<'_>, json: &mut impl Sink) {
-        flags(message.flags().names(), message.flags().unknown(), json);
-    }
-
-    fn id(_: &PushMessage<'_>, _: &mut impl Sink) {}
-
-    fn crc<S: Sink>(_: &PushMessage<'_>, _: &mut S, _: &mut Faults) {}
-}
+/// The maximum number of inflated bytes of an event that are kept for writing. Further messages are inflated again.
+const MAX_KEPT: usize = 16 << 20;
 
 static PROPERTIES: Field = Field::new(bmq_codec::PROTOCOL, "Message", "properties");
 
-/// Writes a message. The member `error` reports invalid contents.
-pub(super) fn write<K: KindJson, S: Sink>(message: &Message<'_, K>, reader: &mut Reader<'_>, json: &mut S) {
-    let Reader { options, limits, inflater, properties: count, faults, .. } = reader;
-    json.number("queueId", message.queue_id().into());
-    json.guid("guid", message.guid());
-    K::id(message, json);
-    K::write_flags(message, json);
-    K::crc(message, json, faults);
-    if json.is_whole() {
-        if message.header_words() as usize * 4 != K::HEADER_LEN {
-            json.number("headerWords", message.header_words().into());
-        }
-        let compression = message.compression();
-        match compression.name() {
-            Some(name) => json.text("compression", name),
-            None => json.number("compression", compression.0.into()),
-        }
-        json.number("schemaId", message.schema_id().0.into());
+/// The differences between PUT and PUSH messages.
+pub(super) trait DataMessage: Crc {
+    /// Returns the message if it is a PUT, which has more fields.
+    fn as_put<'m, 'a>(message: &'m Message<'a, Self>) -> Option<&'m PutMessage<'a>>;
+    fn write_flags(message: &Message<'_, Self>, sink: &mut dyn Sink);
+}
+
+impl DataMessage for Put {
+    fn as_put<'m, 'a>(message: &'m PutMessage<'a>) -> Option<&'m PutMessage<'a>> {
+        Some(message)
     }
 
-    let mut findings = Vec::new();
-    message.framing_findings(&mut |finding| findings.push(finding));
-    let mut found = |finding| findings.push(finding);
-    // Without properties, the dialects differ only in what is not needed here.
-    let is_given = !json.is_whole() && !message.has_properties();
-    let dialect = if is_given { Some(Dialect::Official) } else { options.dialect };
-    let read = dialect::read(message, dialect, inflater, limits.max_message(), &mut found);
-    // Compressed properties were not counted with the other fields.
-    let read = read.and_then(|reading| {
-        *count += reading.contents.properties.as_ref().map_or(0, Properties::len);
-        if *count > options.max_fields {
-            return Err(DecodeError::too_long(*count, options.max_fields, message.offset(), &PROPERTIES));
-        }
-        Ok(reading)
-    });
-    let error = match read {
-        Ok(reading) => {
-            let mut properties = reading.contents.properties.into_iter().flatten().peekable();
-            if json.is_whole() && properties.peek().is_some() {
-                let style = match reading.style {
-                    PropertyStyle::Old => "old",
-                    PropertyStyle::New => "new",
-                };
-                json.text("style", style);
-            }
-            if json.is_whole() || message.options_words() > 0 {
-                option::list(message, options.strictness, faults, json);
-            }
-            if json.is_whole() {
-                json.list("properties");
-                properties.for_each(|property| property::write(property, json));
-                json.end();
-            }
-            if message.is_implicit() {
-                json.value("payload", Value::Null);
-            } else {
-                json.bytes("payload", reading.contents.payload);
-            }
-            if json.is_whole() {
-                json.text("dialect", reading.dialect.map_or("either", Dialect::name));
-            }
-            None
-        }
-        Err(error) => {
-            option::list(message, options.strictness, faults, json);
-            Some(error)
-        }
-    };
-    findings.iter().for_each(|finding| faults.found(finding));
-    if let Some(error) = error {
-        json.value("error", faults.error(error));
+    fn write_flags(message: &PutMessage<'_>, sink: &mut dyn Sink) {
+        sink.flags(message.flags().names(), message.flags().unknown());
     }
+}
+
+impl DataMessage for Push {
+    fn as_put<'m, 'a>(_: &'m PushMessage<'a>) -> Option<&'m PutMessage<'a>> {
+        None
+    }
+
+    fn write_flags(message: &PushMessage<'_>, sink: &mut dyn Sink) {
+        sink.flags(message.flags().names(), message.flags().unknown());
+    }
+}
+
+/// The results of the slow checks of a message, so that writing does not repeat them.
+pub(super) struct Checked<'a> {
+    pub(super) unpacked: Result<Unpacked<'a>, DecodeError>,
+    inflated: Option<Box<[u8]>>,
+    is_crc_right: bool,
+}
+
+impl Checked<'_> {
+    pub(super) fn is_compressed(&self) -> bool {
+        self.unpacked.as_ref().is_ok_and(|unpacked| !matches!(unpacked.parts, AppData::Plain { .. }))
+    }
+}
+
+/// Checks a message, adds the results to `all`, and returns its facts.
+pub(super) fn read<'a, K: DataMessage>(
+    message: &Message<'a, K>,
+    reader: &mut BodyReader<'_>,
+    all: &mut Vec<Checked<'a>>,
+) -> Item {
+    let BodyReader { options, inflater, facts, properties, kept } = reader;
+    let mut item = identified(message.queue_id(), message.guid());
+    let mut wrong_crc = None;
+    if let Some(put) = K::as_put(message) {
+        item.correlation_id = put.correlation_id().map_or(0, CorrelationId::get).into();
+        item.wants_ack = put.flags().contains(PutFlags::ACK_REQUESTED);
+        wrong_crc = put.crc_finding();
+    }
+    facts.add_finding(wrong_crc);
+    item.subscriptions = option::check(message, options.strictness, facts);
+    let found = &mut |finding| facts.add_finding(finding);
+    message.framing_findings(found);
+    let limit = Bmq::limits(options).max_message();
+    let unpacked =
+        dialect::unpack(message, options.dialect, inflater, limit, found).and_then(|(unpacked, contents)| {
+            // Compressed properties were not counted with the other fields.
+            *properties += contents.properties.as_ref().map_or(0, Properties::len);
+            if *properties > options.max_fields {
+                return Err(DecodeError::too_long(
+                    *properties,
+                    options.max_fields,
+                    message.offset(),
+                    &PROPERTIES,
+                ));
+            }
+            item.payload = (!message.is_implicit()).then_some(contents.payload.len());
+            Ok(unpacked)
+        });
+    if let Err(error) = unpacked {
+        facts.fail(error);
+        item.is_broken = true;
+    }
+    let mut checked = Checked { unpacked, inflated: None, is_crc_right: wrong_crc.is_none() };
+    if checked.is_compressed() {
+        *kept += inflater.inflated().len();
+        checked.inflated = (*kept <= MAX_KEPT).then(|| inflater.inflated().into());
+    }
+    all.push(checked);
+    item
+}
+
+/// Writes a message. The member `error` reports invalid contents.
+pub(super) fn write<K: DataMessage>(
+    message: &Message<'_, K>,
+    checked: &Checked<'_>,
+    dialect: Option<Dialect>,
+    inflater: &mut Inflater,
+    sink: &mut dyn Sink,
+) {
+    sink.number("queueId", message.queue_id().into());
+    sink.guid("guid", message.guid());
+    let put = K::as_put(message);
+    if let Some(id) = put.map(PutMessage::correlation_id)
+        && (id.is_some() || message.guid().is_unset())
+    {
+        sink.number("correlationId", id.map_or(0, CorrelationId::get).into());
+    }
+    K::write_flags(message, sink);
+    let scope = put.map(|put| if checked.is_crc_right { CrcScope::Unpadded } else { put.crc_scope() });
+    if let Some((put, scope)) = put.zip(scope) {
+        sink.object("crc32c");
+        sink.number("value", put.crc32c().into());
+        sink.text("scope", scope.name());
+        sink.end();
+    }
+    if message.header_words() as usize * 4 != K::HEADER_LEN {
+        sink.number("headerWords", message.header_words().into());
+    }
+    sink.code("compression", message.compression().name(), message.compression().0);
+    sink.number("schemaId", message.schema_id().0.into());
+    let reading = checked.unpacked.and_then(|unpacked| {
+        let contents = match &checked.inflated {
+            Some(inflated) => dialect::contents(&unpacked.parts, inflated)?,
+            None => unpacked.parts.inflate(inflater, usize::MAX)?,
+        };
+        Ok(unpacked.reading(contents, message.app_bytes(), dialect, scope))
+    });
+    if let Ok(reading) = reading
+        && reading.contents.properties.is_some_and(|all| !all.is_empty())
+    {
+        sink.text("style", if reading.style == PropertyStyle::Old { "old" } else { "new" });
+    }
+    option::write(message, sink);
+    let reading = match reading {
+        Ok(reading) => reading,
+        Err(error) => return sink.value("error", Fault::from(error).json()),
+    };
+    sink.list("properties");
+    reading.contents.properties.into_iter().flatten().for_each(|property| property::write(property, sink));
+    sink.end();
+    if message.is_implicit() {
+        sink.value("payload", Value::Null);
+    } else {
+        sink.bytes("payload", reading.contents.payload);
+    }
+    sink.text("dialect", reading.dialect.map_or("either", Dialect::name));
 }

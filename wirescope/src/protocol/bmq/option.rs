@@ -1,7 +1,7 @@
 //! Converts message options to JSON and back.
 
-use super::event::Faults;
-use crate::fields::{FieldError, Fields, from_text_or_hex, text_or_hex};
+use crate::fields::{FieldError, Fields, from_text_or_hex};
+use crate::model::{Facts, Fault};
 use crate::sink::Sink;
 use bmq_codec::{
     Kind, Message, MessageOption, OptionType, OptionView, Options, Rda, Strictness, SubQueueInfo,
@@ -9,39 +9,42 @@ use bmq_codec::{
 };
 use serde_json::{Value, json};
 
+/// Adds the errors and findings of a message's options. Returns the number of subscriptions that they list.
+pub(super) fn check<K: Kind>(message: &Message<'_, K>, strictness: Strictness, facts: &mut Facts) -> usize {
+    let mut subscriptions = 0;
+    for option in message.options() {
+        let read = option.and_then(|option| Ok((option, option.value()?)));
+        let Ok((option, value)) = read.map_err(|error| facts.fail(error)) else { continue };
+        facts.add_finding(option.padding_finding());
+        match value {
+            MessageOption::SubQueueInfos(infos) | MessageOption::SubQueueIdsOld(infos) => {
+                subscriptions += infos.iter().count()
+            }
+            MessageOption::Unknown(view) if strictness == Strictness::Lenient => {
+                facts.add_finding(Options::unknown_type_finding(&view))
+            }
+            _ => {}
+        }
+    }
+    subscriptions
+}
+
 /// Writes the options of a message. An error is written in place of the option.
-pub(super) fn list<K: Kind>(
-    message: &Message<'_, K>,
-    strictness: Strictness,
-    faults: &mut Faults,
-    json: &mut impl Sink,
-) {
+pub(super) fn write<K: Kind>(message: &Message<'_, K>, json: &mut dyn Sink) {
     json.list("options");
     for option in message.options() {
         json.object("");
-        match option.and_then(|option| option.value().map(|value| (option, value))) {
-            Ok((option, value)) => {
-                option.padding_finding().iter().for_each(|fault| faults.found(fault));
-                if let MessageOption::Unknown(view) = &value
-                    && strictness == Strictness::Lenient
-                {
-                    faults.found(&Options::unknown_type_finding(view));
-                }
-                members(&option, &value, json);
-            }
-            Err(error) => json.value("error", faults.error(error)),
+        match option.and_then(|option| Ok((option, option.value()?))) {
+            Ok((option, value)) => members(&option, &value, json),
+            Err(error) => json.value("error", Fault::from(error).json()),
         }
         json.end();
     }
     json.end();
 }
 
-fn members<S: Sink>(option: &OptionView<'_>, value: &MessageOption<'_>, json: &mut S) {
-    let kind = option.option_type();
-    match kind.name() {
-        Some(name) => json.text("type", name),
-        None => json.number("type", kind.0.into()),
-    }
+fn members(option: &OptionView<'_>, value: &MessageOption<'_>, json: &mut dyn Sink) {
+    json.code("type", option.option_type().name(), option.option_type().0);
     match value {
         MessageOption::SubQueueInfosPacked(rda) => {
             json.value("packed", true.into());
@@ -52,9 +55,7 @@ fn members<S: Sink>(option: &OptionView<'_>, value: &MessageOption<'_>, json: &m
             for info in infos.iter() {
                 json.object("");
                 json.number("id", info.id.into());
-                if json.is_whole() {
-                    json.value("rda", rda_json(info.rda));
-                }
+                json.value("rda", rda_json(info.rda));
                 json.end();
             }
             json.end();
@@ -64,7 +65,7 @@ fn members<S: Sink>(option: &OptionView<'_>, value: &MessageOption<'_>, json: &m
             infos.iter().for_each(|info| json.number("", info.id.into()));
             json.end();
         }
-        MessageOption::MsgGroupId(id) => json.value("id", text_or_hex(id)),
+        MessageOption::MsgGroupId(id) => json.text_or_hex("id", id),
         _ => json.bytes("raw", option.bytes()),
     }
 }

@@ -1,20 +1,14 @@
 //! Converts message properties to JSON and back.
 
-use crate::fields::{FieldError, Fields, bytes, from_text_or_hex, text_or_hex};
+use crate::fields::{FieldError, Fields, bytes, from_text_or_hex};
 use crate::sink::Sink;
 use bmq_codec::{NewProperty, OwnedProperty, Property, PropertyType, PropertyValue};
 use serde_json::Value;
 
 /// Writes `{"name","type","value"}`; a CHAR is a byte and so hexadecimal text.
-pub(super) fn write(property: Property<'_>, json: &mut impl Sink) {
-    fn text(name: &str, bytes: &[u8], json: &mut impl Sink) {
-        match std::str::from_utf8(bytes) {
-            Ok(text) => json.text(name, text),
-            Err(_) => json.value(name, text_or_hex(bytes)),
-        }
-    }
+pub(super) fn write(property: Property<'_>, json: &mut dyn Sink) {
     json.object("");
-    text("name", property.name(), json);
+    json.text_or_hex("name", property.name());
     json.text("type", property.value().property_type().name().unwrap_or_default());
     match property.value() {
         PropertyValue::Bool(value) => json.value("value", value.into()),
@@ -22,7 +16,7 @@ pub(super) fn write(property: Property<'_>, json: &mut impl Sink) {
         PropertyValue::Short(value) => json.value("value", value.into()),
         PropertyValue::Int32(value) => json.value("value", value.into()),
         PropertyValue::Int64(value) => json.value("value", value.into()),
-        PropertyValue::String(value) => text("value", value, json),
+        PropertyValue::String(value) => json.text_or_hex("value", value),
         PropertyValue::Binary(value) => json.bytes("value", value),
         _ => json.bytes("value", property.raw()),
     }

@@ -1,7 +1,7 @@
 //! Builds frames from lines.
 
-use super::message::check_payload;
 use crate::fields::{FieldError, Fields};
+use crate::protocol::secrets::mx::check_payload;
 use codec_common::frame::PREFIX;
 use mx_codec::json::{RawBuf, Text};
 use mx_codec::{

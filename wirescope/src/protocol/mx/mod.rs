@@ -1,129 +1,129 @@
 //! MessageX.
 
-mod about;
 mod build;
-mod message;
-mod summary;
 mod text;
+mod write;
 
-pub(crate) use about::is_about_queue;
 pub(crate) use build::build;
-pub(crate) use summary::describe;
 
-use super::{Dissect, InStream, Protocol};
-#[cfg(feature = "stats")]
-use crate::contents::Contents;
-#[cfg(feature = "cli")]
-use crate::sink::{Both, Sink};
-use crate::{Line, Options};
-use bmq_codec::Limits;
+use super::secrets::Secrets;
+use super::secrets::mx::may_have_credentials;
+use super::{Buffers, FrameReader, Framing, Protocol, frame};
+use crate::Options;
+use crate::model::{Facts, Item, RequestId};
 use codec_common::frame::PREFIX;
 use codec_common::inspect::{Value, Visitor};
-use codec_common::{Field, FieldRef};
-use mx_codec::{Envelope, LIMITS, MAX_TEXT, Mx};
+use codec_common::{Field, FieldRef, Limits};
+use mx_codec::json::{Object, Raw, Text};
+use mx_codec::{Envelope, LIMITS, MAX_TEXT, Message, Mx, Outcome, names};
 use serde_json::{Map, Value as Json};
+use std::cell::OnceCell;
 use std::ops::Range;
+use write::DecodedEnvelope;
 
-/// Converts frames to lines.
-#[derive(Debug)]
-pub(crate) struct MessageX {
-    options: Options,
-    pub(crate) limits: Limits,
-}
+/// The name of a response without an error code.
+pub(super) const SUCCESS: &str = "success";
 
-impl MessageX {
-    pub(crate) fn new(options: &Options) -> Self {
-        Self { options: options.clone(), limits: options.limit(LIMITS) }
-    }
-}
+/// Reads frames.
+pub(crate) struct MessageX;
 
-impl Dissect for MessageX {
-    fn dissect(&mut self, frame: &[u8], offset: u64) -> Line {
-        let mut line = read(frame, offset, &self.limits, self.options.show_secrets);
-        line.bytes = self.options.kept(frame);
-        if line.is_error {
-            line.add_bytes(&self.options);
-        } else {
-            line.add_raw(Protocol::Mx, &self.options);
-        }
-        line
-    }
+impl FrameReader for MessageX {
+    const PROTOCOL: Protocol = Protocol::Mx;
+    type Decoded<'a> = DecodedEnvelope<'a>;
 
-    #[cfg(feature = "cli")]
-    fn write(&mut self, frame: &[u8], line: &mut dyn Sink, contents: &mut Contents) -> bool {
-        line.text("protocol", Protocol::Mx.name());
-        contents.begin(Protocol::Mx);
-        let Ok(envelope) = Envelope::decode(frame, &self.limits) else { return false };
-        let is_covered = !self.options.show_secrets && message::has_credentials(&envelope);
-        let is_canonical = text::is_canonical(frame, &envelope);
-        if is_canonical {
-            message::write(&envelope, is_covered, &mut Both(line, contents));
-        }
-        is_canonical
-    }
-
-    #[cfg(feature = "cli")]
-    fn kind(&self, frame: &[u8]) -> Option<&'static str> {
-        Envelope::decode(frame, &self.limits).ok().map(|envelope| envelope.message().kind().name())
-    }
-
-    #[cfg(feature = "stats")]
-    fn contents(&mut self, frame: &[u8], contents: &mut Contents) -> bool {
-        contents.begin(Protocol::Mx);
-        let Ok(envelope) = Envelope::decode(frame, &self.limits) else { return false };
-        message::write(&envelope, false, contents);
-        envelope.validate().is_ok()
-    }
-}
-
-impl InStream for MessageX {
-    type Framing = Mx;
-
-    const CHAIN: usize = 1;
-
-    fn recognise(head: &[u8]) -> bool {
-        recognise(head).is_some()
-    }
-
-    fn is_sound(&mut self, frame: &[u8]) -> bool {
-        Envelope::decode(frame, &self.limits).is_ok()
-    }
-
-    fn options(&self) -> &Options {
-        &self.options
-    }
-
-    fn limits(&self) -> Limits {
-        self.limits
-    }
-}
-
-/// Converts one frame to a line without its bytes.
-fn read(frame: &[u8], offset: u64, limits: &Limits, show_secrets: bool) -> Line {
-    let mut json = Line::head(offset, Some(frame.len()), "mx");
-    let mut findings = 0;
-    let error = match Envelope::decode(frame, limits) {
-        Ok(envelope) => {
-            json.insert("type".into(), envelope.message().kind().name().into());
-            json.insert("message".into(), message::json(&envelope, show_secrets));
-            if let Err(finding) = envelope.validate() {
-                findings = 1;
-                json.insert("findings".into(), vec![Line::finding(&finding)].into());
+    fn read<'a>(
+        &'a mut self,
+        frame: &'a [u8],
+        options: &'a Options,
+        _: &'a mut Buffers,
+        facts: &mut Facts,
+    ) -> Option<DecodedEnvelope<'a>> {
+        let envelope =
+            Envelope::decode(frame, &Self::limits(options)).map_err(|error| facts.fail(error)).ok()?;
+        let (message, secrets) = (envelope.message(), Secrets::new(Protocol::Mx, frame, options));
+        let (name, request) = match message {
+            Message::Command(command) => (command.command, Some(command.request_id)),
+            Message::Event(event) => (event.event, None),
+            Message::Response(response) => match response.outcome {
+                Outcome::Success { .. } => (Text::new(SUCCESS), Some(response.request_id)),
+                Outcome::Failure(failure) => (failure.code, Some(response.request_id)),
+            },
+        };
+        (facts.kind, facts.has_message) = (message.kind().name().into(), true);
+        facts.name = Some(facts.label(&name.to_cow()));
+        // Resolving escapes takes time, and a frame without a direction is not paired.
+        let request = request.filter(|_| facts.origin.dir.is_some());
+        facts.request = request.map(|id| RequestId::Text(facts.label(&id.to_cow())));
+        let payload = payload(message);
+        facts.items.push(Item { payload: payload.map(|payload| payload.as_str().len()), ..Item::default() });
+        facts.add_finding(envelope.validate().err());
+        if options.lists_queues
+            && let Some(payload) = payload.and_then(|payload| payload.as_object())
+        {
+            mention_queues(payload, facts);
+            if !facts.queues.is_empty() && secrets.hides_payload(&envelope) {
+                facts.queues.clear();
             }
-            None
         }
-        Err(error) => Some(error),
-    };
-    if let Some(error) = &error {
-        json.insert("error".into(), Line::error(error));
+        Some(DecodedEnvelope { frame, envelope, secrets, is_compact: OnceCell::new() })
     }
-    Line { json, bytes: Vec::new(), is_error: error.is_some(), findings }
+}
+
+impl Framing for MessageX {
+    type Header = Mx;
+
+    fn limits(options: &Options) -> Limits {
+        options.limit(LIMITS)
+    }
+
+    fn recognise(head: &[u8]) -> Option<String> {
+        let (prefix, text) = head.split_first_chunk()?;
+        let length = u32::from_be_bytes(*prefix);
+        if !(2..=MAX_TEXT as u64).contains(&u64::from(length)) {
+            return None;
+        }
+        let text = text.trim_ascii_start().strip_prefix(b"{")?.trim_ascii_start();
+        matches!(text.first(), None | Some(b'"' | b'}'))
+            .then(|| format!("begins with a length of {length} bytes and a JSON object"))
+    }
+
+    fn is_sound(frame: &[u8], options: &Options) -> bool {
+        Envelope::decode(frame, &Self::limits(options)).is_ok()
+    }
+}
+
+pub(super) fn payload<'a>(message: &Message<'a>) -> Option<Raw<'a>> {
+    match message {
+        Message::Command(command) => Some(command.payload.raw()),
+        Message::Event(event) => event.payload,
+        Message::Response(response) => match response.outcome {
+            Outcome::Success { payload } => payload,
+            Outcome::Failure(_) => None,
+        },
+    }
+}
+
+/// Adds the queues that a payload names.
+pub(super) fn mention_queues(payload: Object<'_>, facts: &mut Facts) {
+    for member in payload.members() {
+        let within = |name| member.value.as_object()?.get(name);
+        let queue = match &*member.name.to_cow() {
+            "queueName" | "sourceQueue" | "destinationQueue" => Some(member.value),
+            "name" if facts.name() == Some(names::QUEUE_DECLARE) => Some(member.value),
+            "queue" => within("name"),
+            "binding" => within("queueName"),
+            _ => None,
+        };
+        if let Some(queue) = queue.and_then(|queue| queue.as_text()) {
+            facts.mention(&queue.to_cow());
+        }
+    }
 }
 
 /// Returns true if `bytes` decode to the fields of `line`.
 pub(crate) fn decodes_to(bytes: &[u8], line: &Map<String, Json>) -> bool {
-    let read = read(bytes, 0, &LIMITS, true);
-    !read.is_error && ["type", "message"].iter().all(|name| read.json.get(*name) == line.get(*name))
+    let read = frame::members_of(MessageX, bytes, Options::default());
+    read.is_some_and(|read| read.iter().all(|(name, value)| line.get(name) == Some(value)))
 }
 
 /// Visits the members of one frame.
@@ -139,16 +139,9 @@ pub(crate) fn inspect(
             visitor.value(&TEXT, PREFIX..frame.len(), Value::Text(text));
         }
     })?;
-    let is_covered = !options.show_secrets && message::has_credentials(&envelope);
+    let is_covered = Secrets::new(Protocol::Mx, frame, options).hides_payload(&envelope);
     envelope.inspect(&mut Shown { visitor, frame, is_covered });
     Ok(())
-}
-
-/// Returns true if unreadable text may contain credentials: it contains `auth`, `pass`, or an escape, which
-/// could hide them.
-fn may_have_credentials(text: &[u8]) -> bool {
-    let has = |name: &[u8]| text.windows(name.len()).any(|part| part.eq_ignore_ascii_case(name));
-    has(b"auth") || has(b"pass") || has(b"\\")
 }
 
 /// Names the members as lines do. Hides those of a message with credentials, except those that name the command.
@@ -165,7 +158,7 @@ impl Visitor for Shown<'_> {
 
         let is_text = || {
             let text = self.frame.get(span.clone()).and_then(|text| std::str::from_utf8(text).ok());
-            text.and_then(message::kept).is_none()
+            !text.is_some_and(text::survives_parsing)
         };
         let at = match at.field {
             "payload" if is_text() => &PAYLOAD_TEXT,
@@ -184,16 +177,4 @@ impl Visitor for Shown<'_> {
     fn leave(&mut self, offset: usize) {
         self.visitor.leave(offset);
     }
-}
-
-/// Returns why a stream that begins with `head` may be MessageX.
-pub(crate) fn recognise(head: &[u8]) -> Option<String> {
-    let (prefix, text) = head.split_first_chunk()?;
-    let length = u32::from_be_bytes(*prefix);
-    if !(2..=MAX_TEXT as u64).contains(&u64::from(length)) {
-        return None;
-    }
-    let text = text.trim_ascii_start().strip_prefix(b"{")?.trim_ascii_start();
-    matches!(text.first(), None | Some(b'"' | b'}'))
-        .then(|| format!("begins with a length of {length} bytes and a JSON object"))
 }

@@ -1,26 +1,30 @@
 //! Finds out whether the text of a message can be shown as it is.
 
 use memchr::memchr2;
-#[cfg(feature = "cli")]
-use mx_codec::{Encode as _, Envelope, LIMITS};
+use mx_codec::LIMITS;
+use mx_codec::json::Raw;
 use serde_json::Value;
 
-/// The deepest nesting of a payload. Deeper ones are left to [`message::json`](super::message::json).
+/// The deepest nesting of a payload. Deeper ones are left to a parser.
 const MAX_DEPTH: usize = 32;
 
 /// The maximum number of members of an object, because their names are compared with each other.
 const MAX_NAMES: usize = 32;
 
-/// Returns true if the message, when built again, has the same bytes.
-#[cfg(feature = "cli")]
-pub(super) fn is_canonical(frame: &[u8], envelope: &Envelope<'_>) -> bool {
-    let mut canonical = Vec::with_capacity(frame.len());
-    envelope.message().encode(&mut canonical, &LIMITS).is_ok() && canonical == frame
+/// The deepest nesting of a value in a line. The line adds some levels, and JSON parsers have limits.
+const MAX_SHOWN_DEPTH: usize = 100;
+
+/// Returns true if a strict parser keeps a JSON value as it is.
+pub(super) fn survives_parsing(text: &str) -> bool {
+    is_kept(text.as_bytes()).unwrap_or_else(|| {
+        Raw::new_within(text, &LIMITS.with_max_depth(MAX_SHOWN_DEPTH)).is_ok()
+            && serde_json::from_str::<Value>(text).is_ok_and(|value| value.to_string().as_str() == text)
+    })
 }
 
 /// Returns true if a JSON parser keeps valid JSON as it is, and false if it writes white space, names or numbers in
 /// another way. Returns `None` if only a parser can tell.
-pub(super) fn is_kept(text: &[u8]) -> Option<bool> {
+fn is_kept(text: &[u8]) -> Option<bool> {
     // The names in the open objects, and how many there were before each open object or list.
     let (mut names, mut open) = (Vec::new(), Vec::new());
     let mut at = 0;

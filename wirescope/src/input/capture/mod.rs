@@ -1,0 +1,97 @@
+//! Reads packet captures: files to packets, packets to TCP segments, segments to streams of bytes and gaps.
+
+mod file;
+mod fragments;
+mod half;
+mod packet;
+mod pieces;
+mod tcp;
+mod tracker;
+#[cfg(feature = "cli")]
+mod write;
+
+use super::Context;
+use crate::{Format, Note, NoteKind};
+use file::{Reader, Step};
+#[cfg(feature = "cli")]
+pub(crate) use packet::Segment;
+use tracker::Tracker;
+#[cfg(feature = "cli")]
+pub(crate) use write::{CaptureWriter, Conversation};
+
+/// A packet capture that is read in chunks.
+pub(crate) struct Capture {
+    reader: Reader,
+    tracker: Tracker,
+    /// The bytes that were not parsed yet.
+    buffer: Vec<u8>,
+    /// The number of bytes to skip in the next chunks.
+    skip: u64,
+    /// True if the rest of the file cannot be read.
+    ended: bool,
+}
+
+impl Capture {
+    /// Creates a capture without files.
+    pub(crate) fn new() -> Self {
+        let tracker = Tracker::default();
+        Self { reader: Reader::pcap(), tracker, buffer: Vec::new(), skip: 0, ended: false }
+    }
+
+    /// Starts a file.
+    pub(crate) fn begin_file(&mut self, format: Format) {
+        self.reader = if format == Format::PcapNg { Reader::pcapng() } else { Reader::pcap() };
+        self.ended = false;
+    }
+
+    /// Reads the next bytes of the file.
+    pub(crate) fn feed(&mut self, chunk: &[u8], cx: &mut Context<'_>) {
+        if self.ended {
+            return;
+        }
+        let mut buffer = std::mem::take(&mut self.buffer);
+        buffer.extend_from_slice(chunk);
+        let mut rest = &buffer[..];
+        while !self.ended {
+            if self.skip > 0 {
+                let skipped = rest.len().min(usize::try_from(self.skip).unwrap_or(usize::MAX));
+                self.skip -= skipped as u64;
+                rest = &rest[skipped..];
+            }
+            match self.reader.step(rest) {
+                Step::NeedMore => break,
+                Step::Packet(len, packet) => {
+                    self.tracker.packet(&packet, cx);
+                    rest = &rest[len..];
+                }
+                Step::Other(len) => rest = &rest[len..],
+                Step::Skip(len) => self.skip = len,
+                Step::Unreadable(text) => {
+                    cx.note(Note::new(NoteKind::Malformed, text));
+                    self.ended = true;
+                }
+            }
+        }
+        let read = buffer.len() - rest.len();
+        buffer.drain(..read);
+        self.buffer = buffer;
+    }
+
+    /// Ends the file, but not its connections.
+    pub(crate) fn end_file(&mut self, cx: &mut Context<'_>) {
+        if !self.ended && (self.skip > 0 || !self.buffer.is_empty()) {
+            let what = self.reader.unit();
+            let text = format!("the file ends inside {what}, which is skipped");
+            cx.note(Note::new(NoteKind::Truncated, text));
+        }
+        self.ended = true;
+        self.skip = 0;
+        self.buffer = Vec::new();
+    }
+
+    /// Ends the file and all connections.
+    pub(crate) fn finish(&mut self, cx: &mut Context<'_>) {
+        self.end_file(cx);
+        self.tracker.finish(cx);
+    }
+}

@@ -1,0 +1,267 @@
+//! Keeps track of all connections of a capture.
+
+use super::file::Packet;
+use super::fragments::Fragments;
+use super::packet::{self, Content, Segment};
+use super::tcp::Tcp;
+use crate::input::Context;
+use crate::input::connection::Connection;
+use crate::model::Origin;
+use crate::time::Time;
+use crate::{Direction, Note, NoteKind, Options};
+use std::cmp::Reverse;
+use std::collections::{BinaryHeap, HashMap, VecDeque};
+use std::net::SocketAddr;
+
+/// How many packets to wait before a closed connection is forgotten, so that late packets do not open a new one.
+const LINGER: u64 = 256;
+
+/// The number of outdated entries that `by_age` may have in addition to one for each connection.
+const SLACK: usize = 1_000;
+
+/// Both ends of a connection, the lower address first.
+type Ends = (SocketAddr, SocketAddr);
+
+/// All open connections of a capture.
+#[derive(Default)]
+pub(super) struct Tracker {
+    open: HashMap<Ends, Followed>,
+    /// Packet numbers with their connections, the oldest first. Contains the last packet of each connection, and
+    /// outdated entries.
+    by_age: VecDeque<(u64, Ends)>,
+    /// Closed connections: the number of the last packet, the number of the connection, and its ends.
+    ended: VecDeque<(u64, u64, Ends)>,
+    fragments: Fragments,
+    /// The memory used for data that is out of order, for all connections.
+    cost: usize,
+    counts: Counts,
+}
+
+/// An open connection.
+struct Followed {
+    tcp: Tcp,
+    connection: Connection,
+    number: u64,
+    last_packet: u64,
+    is_ended: bool,
+    /// True if the limit on out-of-order data was reported.
+    is_limited: bool,
+}
+
+/// Counts for the notes at the end.
+#[derive(Debug, Default)]
+struct Counts {
+    packets: u64,
+    connections: u64,
+    /// Packets without a time, and truncated packets.
+    untimed: u64,
+    cut: u64,
+    /// Packets that are not TCP, that cannot be read, and whose link layer is unknown.
+    other: u64,
+    unreadable: u64,
+    unknown_link: Option<(i32, u64)>,
+    /// Connections of other protocols, and their bytes.
+    other_connections: u64,
+    other_bytes: u64,
+    /// Connections that were ended early because there were too many.
+    evicted: u64,
+}
+
+impl Tracker {
+    /// Handles the next packet.
+    pub(super) fn packet(&mut self, packet: &Packet<'_>, cx: &mut Context<'_>) {
+        let counts = &mut self.counts;
+        counts.packets += 1;
+        counts.untimed += u64::from(packet.time.is_none());
+        counts.cut += u64::from(packet.is_cut);
+        match packet::parse(packet) {
+            Content::Segment(segment) => self.segment(&segment, packet.time, cx),
+            Content::Fragment(fragment) => {
+                if let Some(payload) = self.fragments.push(&fragment) {
+                    match packet::in_payload(fragment.id.0, fragment.id.1, &payload) {
+                        Some(segment) => self.segment(&segment, packet.time, cx),
+                        None => self.counts.unreadable += 1,
+                    }
+                }
+            }
+            Content::Other => counts.other += 1,
+            Content::Unreadable => counts.unreadable += 1,
+            Content::UnknownLink => counts.unknown_link.get_or_insert((packet.link, 0)).1 += 1,
+        }
+        self.forget_ended(cx);
+    }
+
+    /// Ends all connections in the order of their numbers, and reports the counts.
+    pub(super) fn finish(&mut self, cx: &mut Context<'_>) {
+        let mut ends: BinaryHeap<_> =
+            self.open.iter().map(|(ends, followed)| Reverse((followed.number, *ends))).collect();
+        while let Some(Reverse((_, ends))) = ends.pop() {
+            let Some(mut followed) = self.open.remove(&ends) else { continue };
+            followed.finish(cx);
+            self.counts.ended(&followed.connection);
+        }
+        self.by_age.clear();
+        self.ended.clear();
+        self.cost = 0;
+        self.counts.tell(self.fragments.lost(), cx);
+    }
+
+    fn segment(&mut self, segment: &Segment<'_>, time: Option<Time>, cx: &mut Context<'_>) {
+        let ends = (segment.from.min(segment.to), segment.from.max(segment.to));
+        if self.open.get(&ends).is_some_and(|followed| followed.tcp.is_over(segment)) {
+            self.close(ends, cx);
+        }
+        if !self.open.contains_key(&ends) {
+            while self.open.len() >= cx.options.max_connections.max(1) {
+                let Some((packet, oldest)) = self.by_age.pop_front() else { break };
+                if is_last(&self.open, packet, &oldest) {
+                    self.counts.evicted += 1;
+                    self.close(oldest, cx);
+                }
+            }
+            let number = self.counts.connections;
+            self.counts.connections += 1;
+            self.open.insert(ends, Followed::new(number, segment, cx.options));
+        }
+        let packet = self.counts.packets;
+        self.aged(packet, ends);
+        let Some(followed) = self.open.get_mut(&ends) else { return };
+        followed.last_packet = packet;
+        let before = followed.cost();
+        followed.segment(segment, time, cx);
+        if self.cost - before + followed.cost() > cx.options.max_unordered {
+            followed.free_memory(cx);
+        }
+        self.cost = self.cost - before + followed.cost();
+        if followed.tcp.is_closed() && !followed.is_ended {
+            followed.is_ended = true;
+            self.ended.push_back((packet, followed.number, ends));
+        }
+    }
+
+    /// Makes a connection the youngest one. Outdated entries are removed once they are the majority.
+    fn aged(&mut self, packet: u64, ends: Ends) {
+        if self.by_age.len() > 2 * self.open.len() + SLACK {
+            let open = &self.open;
+            self.by_age.retain(|(packet, ends)| is_last(open, *packet, ends));
+        }
+        self.by_age.push_back((packet, ends));
+    }
+
+    /// Removes closed connections after the waiting time.
+    fn forget_ended(&mut self, cx: &mut Context<'_>) {
+        while let Some((packet, number, ends)) = self.ended.front().copied()
+            && self.counts.packets - packet >= LINGER
+        {
+            self.ended.pop_front();
+            if self.open.get(&ends).is_some_and(|followed| followed.number == number) {
+                self.close(ends, cx);
+            }
+        }
+    }
+
+    fn close(&mut self, ends: Ends, cx: &mut Context<'_>) {
+        let Some(mut followed) = self.open.remove(&ends) else { return };
+        self.cost -= followed.cost();
+        followed.finish(cx);
+        self.counts.ended(&followed.connection);
+    }
+}
+
+impl Followed {
+    fn new(number: u64, first: &Segment<'_>, options: &Options) -> Self {
+        let listens = |port| options.ports.iter().any(|(known, _)| *known == port);
+        let tcp = Tcp::new(first, listens);
+        let connection = Connection::captured(number, tcp.ends);
+        Self { tcp, connection, number, last_packet: 0, is_ended: false, is_limited: false }
+    }
+
+    fn cost(&self) -> usize {
+        self.tcp.cost() + self.connection.cost()
+    }
+
+    /// Handles the next segment.
+    fn segment(&mut self, segment: &Segment<'_>, time: Option<Time>, cx: &mut Context<'_>) {
+        let Self { tcp, connection, number, .. } = self;
+        let (direction, was_reset) = (tcp.direction(segment), tcp.is_reset);
+        connection.see(direction, segment.syn);
+        tcp.segment(segment, time, &mut |direction, part, time| connection.feed(direction, part, time, cx));
+        for direction in Direction::ALL.into_iter().filter(|direction| tcp.has_ended(*direction)) {
+            connection.end(direction, cx);
+        }
+        if tcp.is_reset && !was_reset && connection.bytes() > 0 && !connection.is_other() {
+            let by = if direction == Direction::ClientToServer { "client" } else { "server" };
+            let origin = Origin { conn: Some(*number), dir: None, time };
+            cx.note(Note::new(NoteKind::Reset, format!("reset by the {by}")).of(origin));
+        }
+    }
+
+    /// Frees memory by treating missing bytes as gaps and by deciding on the protocol.
+    fn free_memory(&mut self, cx: &mut Context<'_>) {
+        let Self { tcp, connection, number, is_limited, .. } = self;
+        if !std::mem::replace(is_limited, true) {
+            let text =
+                "limit on out-of-order data reached (--max-unordered): missing bytes are treated as gaps";
+            let origin = Origin { conn: Some(*number), ..Origin::default() };
+            cx.note(Note::new(NoteKind::Limit, text).of(origin));
+        }
+        tcp.give_up(&mut |direction, part, time| connection.feed(direction, part, time, cx));
+        connection.detect(true, cx);
+    }
+
+    fn finish(&mut self, cx: &mut Context<'_>) {
+        let Self { tcp, connection, .. } = self;
+        tcp.finish(&mut |direction, part, time| connection.feed(direction, part, time, cx));
+        connection.finish(cx);
+    }
+}
+
+/// Returns true if a packet is the last one of its connection.
+fn is_last(open: &HashMap<Ends, Followed>, packet: u64, ends: &Ends) -> bool {
+    open.get(ends).is_some_and(|followed| followed.last_packet == packet)
+}
+
+impl Counts {
+    fn ended(&mut self, connection: &Connection) {
+        if connection.is_other() && connection.bytes() > 0 {
+            self.other_connections += 1;
+            self.other_bytes += connection.bytes();
+        }
+    }
+
+    fn tell(&self, fragments: u64, cx: &mut Context<'_>) {
+        let mut note = |kind, text: String| cx.note(Note::new(kind, text));
+        let Self { packets, other, unreadable, other_connections, other_bytes, evicted, .. } = self;
+        if self.cut > 0 {
+            let text = format!("{} of {packets} packets were truncated when they were captured", self.cut);
+            note(NoteKind::Snaplen, text);
+        }
+        if self.untimed > 0 {
+            note(NoteKind::NoTimes, format!("{} of {packets} packets have no time", self.untimed));
+        }
+        if fragments > 0 {
+            note(NoteKind::Fragments, format!("{fragments} fragmented packets are incomplete"));
+        }
+        if *other_connections > 0 {
+            let connections = if *other_connections == 1 { "connection" } else { "connections" };
+            let text = format!(
+                "skipped {other_connections} TCP {connections} of other protocols, with {other_bytes} bytes"
+            );
+            note(NoteKind::Other, text);
+        }
+        if *other > 0 {
+            note(NoteKind::Other, format!("{other} of {packets} packets are not TCP"));
+        }
+        if *unreadable > 0 {
+            note(NoteKind::Unreadable, format!("{unreadable} of {packets} packets cannot be read"));
+        }
+        if let Some((link, count)) = self.unknown_link {
+            let text = format!("{count} of {packets} packets have an unknown link layer ({link})");
+            note(NoteKind::Unreadable, text);
+        }
+        if *evicted > 0 {
+            let text = format!("limit on connections reached (--max-connections): ended {evicted} early");
+            note(NoteKind::Limit, text);
+        }
+    }
+}

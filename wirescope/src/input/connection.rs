@@ -1,0 +1,253 @@
+//! Detects the protocol of a connection, and finds the frames in its two streams.
+
+use super::Context;
+use super::detect::{Held, MOST};
+use super::stream::{Part, Splitter, splitter};
+use crate::model::Origin;
+use crate::protocol::{Protocol, secrets};
+use crate::time::Time;
+use crate::{Direction, Note, NoteKind, Options, hex};
+use std::net::SocketAddr;
+
+/// A connection, or one direction of one.
+pub(crate) struct Connection {
+    /// The addresses of client and server. `None` for a raw stream.
+    ends: Option<[SocketAddr; 2]>,
+    /// The client and the server. A raw stream has only one side.
+    sides: Vec<Side>,
+    /// True if the protocol is unknown.
+    is_other: bool,
+    /// The number of captured bytes.
+    bytes: u64,
+}
+
+/// The bytes that one side sent.
+#[derive(Default)]
+struct Side {
+    origin: Origin,
+    /// True if any packet of this side was captured.
+    is_seen: bool,
+    /// True if the start was captured.
+    has_start: bool,
+    /// True if the start may be damaged. Then the first frame must be searched for.
+    may_be_damaged: bool,
+    has_ended: bool,
+    /// The parts so far, until the protocol is detected.
+    held: Held,
+    splitter: Option<Box<dyn Splitter>>,
+}
+
+impl Connection {
+    /// Creates a raw stream: the bytes of one side, from [`Options::from_offset`] on.
+    pub(crate) fn raw(dir: Option<Direction>, options: &Options) -> Self {
+        let (protocol, may_be_damaged) = (options.protocol, options.resync);
+        let origin = Origin { dir, ..Origin::default() };
+        let side = Side { origin, is_seen: true, has_start: true, may_be_damaged, ..Side::default() };
+        let mut this = Self { ends: None, sides: vec![side], is_other: false, bytes: 0 };
+        protocol.into_iter().for_each(|protocol| this.set_protocol(protocol, options));
+        this
+    }
+
+    /// Creates a connection of a capture.
+    pub(crate) fn captured(number: u64, ends: [SocketAddr; 2]) -> Self {
+        let origin = |dir| Origin { conn: Some(number), dir: Some(dir), time: None };
+        let sides = Direction::ALL.into_iter().map(|dir| Side { origin: origin(dir), ..Side::default() });
+        Self { ends: Some(ends), sides: sides.collect(), is_other: false, bytes: 0 }
+    }
+
+    /// Returns the side that sends in this direction. A raw stream without a direction is used for both.
+    fn side(&mut self, direction: Direction) -> Option<&mut Side> {
+        self.sides.iter_mut().find(|side| side.origin.dir.is_none_or(|dir| dir == direction))
+    }
+
+    /// Returns true if the protocol is unknown, and will remain so.
+    pub(crate) const fn is_other(&self) -> bool {
+        self.is_other
+    }
+
+    /// Returns the number of captured bytes.
+    pub(crate) const fn bytes(&self) -> u64 {
+        self.bytes
+    }
+
+    /// Returns the memory used for bytes of a protocol that is not detected yet.
+    pub(crate) fn cost(&self) -> usize {
+        self.sides.iter().map(|side| side.held.cost()).sum()
+    }
+
+    /// Records that a packet of a side was captured, and whether it starts the stream.
+    pub(crate) fn see(&mut self, direction: Direction, is_start: bool) {
+        let Some(side) = self.side(direction) else { return };
+        side.is_seen = true;
+        side.has_start |= is_start;
+    }
+
+    /// Reads the next part of a stream.
+    pub(crate) fn feed(
+        &mut self,
+        direction: Direction,
+        part: Part<'_>,
+        time: Option<Time>,
+        cx: &mut Context<'_>,
+    ) {
+        match part {
+            Part::Bytes([]) => return,
+            Part::Bytes(bytes) => self.bytes += bytes.len() as u64,
+            Part::Gap(_) => {}
+        }
+        let is_other = self.is_other;
+        let Some(side) = self.side(direction) else { return };
+        if side.splitter.is_some() {
+            side.read(part, time, cx);
+        } else if !is_other {
+            side.held.push(part, time);
+            self.detect(false, cx);
+        }
+    }
+
+    /// Records that a side sends no more bytes.
+    pub(crate) fn end(&mut self, direction: Direction, cx: &mut Context<'_>) {
+        if let Some(side) = self.side(direction)
+            && !std::mem::replace(&mut side.has_ended, true)
+        {
+            self.detect(false, cx);
+        }
+    }
+
+    /// Ends both streams.
+    pub(crate) fn finish(&mut self, cx: &mut Context<'_>) {
+        self.detect(true, cx);
+        for splitter in self.sides.iter_mut().filter_map(|side| side.splitter.as_mut()) {
+            splitter.finish(cx);
+        }
+    }
+
+    /// Detects the protocol if it is not known yet and there is enough data. `now` means not to wait for more.
+    pub(crate) fn detect(&mut self, now: bool, cx: &mut Context<'_>) {
+        let is_known = self.is_other || self.sides.iter().any(|side| side.splitter.is_some());
+        if is_known || self.sides.iter().all(|side| side.held.is_empty()) {
+            return;
+        }
+        let Some((protocol, reason)) = self.find_protocol(now, cx) else {
+            let held: usize = self.sides.iter().map(|side| side.held.len()).sum();
+            if now || held > MOST || self.sides.iter().all(Side::is_hopeless) {
+                self.set_other(cx);
+            }
+            return;
+        };
+        let text = match self.ends {
+            Some([client, server]) => format!("{client} > {server}: {protocol}: {reason}"),
+            None => format!("{protocol}: {reason}"),
+        };
+        cx.note(Note::new(NoteKind::Protocol, text).of(self.origin()));
+        if self.ends.is_some() && self.sides.iter().any(|side| side.is_seen && !side.has_start) {
+            let note = Note::new(NoteKind::MidStream, "its start was not captured");
+            cx.note(note.of(self.origin()));
+        }
+        self.set_protocol(protocol, cx.options);
+        for side in &mut self.sides {
+            let held = std::mem::take(&mut side.held);
+            held.parts().for_each(|(part, time)| side.read(part, time, cx));
+        }
+    }
+
+    /// Returns the protocol and how it was detected: by port, by the first bytes, or by a frame in the middle.
+    fn find_protocol(&mut self, now: bool, cx: &mut Context<'_>) -> Option<(Protocol, String)> {
+        let (start, options) = (self.start(cx.options), cx.options);
+        let ports: Vec<_> = self.ends.iter().flatten().map(SocketAddr::port).collect();
+        if let Some((port, protocol)) = options.ports.iter().find(|(port, _)| ports.contains(port)) {
+            return Some((*protocol, format!("by its port {port}")));
+        }
+        // The notes of a raw stream already contain the direction.
+        let sender = |side: &Side| match side.origin {
+            Origin { conn: Some(_), dir: Some(dir), .. } => format!("{dir} "),
+            _ => String::new(),
+        };
+        for side in self.sides.iter().filter(|side| side.has_start) {
+            let found = side.held.detect_start(now || side.has_ended);
+            if let Some((protocol, reason)) = found.filter(|(protocol, _)| options.may_be(*protocol)) {
+                return Some((protocol, sender(side) + &reason));
+            }
+        }
+        for side in self.sides.iter_mut().filter(|side| side.is_searchable()) {
+            if let Some((protocol, at)) = side.held.search(now || side.has_ended, cx) {
+                // The search continues, because there may be an earlier frame.
+                side.has_start &= !side.may_be_damaged;
+                return Some((protocol, format!("{}contains a frame at byte {}", sender(side), start + at)));
+            }
+        }
+        None
+    }
+
+    /// Sets the protocol, and prepares to read frames.
+    fn set_protocol(&mut self, protocol: Protocol, options: &Options) {
+        let offset = self.start(options);
+        for side in &mut self.sides {
+            let splitter = side.splitter.insert(splitter(protocol, offset, side.origin, options));
+            if side.is_seen && !side.has_start {
+                splitter.search();
+            }
+        }
+    }
+
+    /// Gives up on the protocol. Only a raw stream gets a note, because most captures contain other protocols.
+    fn set_other(&mut self, cx: &mut Context<'_>) {
+        self.is_other = true;
+        let held: Vec<_> = self.sides.iter_mut().map(|side| std::mem::take(&mut side.held)).collect();
+        if self.ends.is_some() {
+            return;
+        }
+        let options = cx.options;
+        let len = held.iter().map(Held::len).sum::<usize>();
+        let text = if options.resync {
+            format!("no known frame in {} bytes", len.min(MOST))
+        } else {
+            let first = held.iter().flat_map(Held::head).copied().take(8).collect::<Vec<_>>();
+            let first = secrets::unknown(&first, options).map(|first| format!(" ({})", hex::encode(first)));
+            format!(
+                "unrecognised data{}: not a BlazingMQ, Fila or MessageX stream",
+                first.unwrap_or_default()
+            )
+        };
+        cx.note(Note::new(NoteKind::Unrecognised, text).of(self.origin()));
+    }
+
+    /// Returns the origin for notes about the whole connection.
+    fn origin(&self) -> Origin {
+        let origin = self.sides.first().map_or(Origin::default(), |side| side.origin);
+        Origin { dir: origin.dir.filter(|_| self.ends.is_none()), ..origin }
+    }
+
+    /// Returns the offset of the first byte that is read.
+    fn start(&self, options: &Options) -> u64 {
+        if self.ends.is_none() { options.from_offset } else { 0 }
+    }
+}
+
+impl Side {
+    /// Returns true if the protocol may be detected by searching for a frame.
+    fn is_searchable(&self) -> bool {
+        !self.has_start || self.held.begins_with_gap() || self.may_be_damaged
+    }
+
+    /// Returns true if more bytes cannot help to detect the protocol.
+    fn is_hopeless(&self) -> bool {
+        let is_start_known = !self.has_start || self.has_ended || self.held.has_start();
+        is_start_known && (!self.is_searchable() || self.held.is_searched())
+    }
+
+    /// Reads the next part. Gaps are reported.
+    fn read(&mut self, part: Part<'_>, time: Option<Time>, cx: &mut Context<'_>) {
+        let Some(splitter) = &mut self.splitter else { return };
+        if let Part::Gap(len) = part {
+            let at = splitter.position();
+            let text = if self.is_seen {
+                format!("gap: {len} bytes from {at} on were not captured")
+            } else {
+                format!("gap: nothing of this direction was captured; its receiver acknowledged {len} bytes")
+            };
+            cx.note(Note::new(NoteKind::Gap, text).at(at, len).of(self.origin.at(time)));
+        }
+        splitter.feed(part, time, cx);
+    }
+}

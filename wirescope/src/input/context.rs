@@ -1,0 +1,99 @@
+//! The state that all streams of an input share, and the receiver of their frames.
+
+use super::stream::Search;
+use crate::model::{Facts, Fault, Origin};
+use crate::protocol::{Buffers, Decoded, FrameReader, Protocol, ReadFrame};
+use crate::{Note, Options};
+
+/// The next result of reading an input.
+pub(crate) enum Event<'f> {
+    Frame(&'f ReadFrame<'f>),
+    Note(Note),
+}
+
+/// The state that all streams of an input share.
+#[derive(Default)]
+pub(crate) struct Shared {
+    options: Options,
+    search: Search,
+    buffers: Buffers,
+    facts: Facts,
+}
+
+impl Shared {
+    pub(crate) fn new(options: Options) -> Self {
+        Self { options, ..Self::default() }
+    }
+
+    /// Returns a context that passes its results to `receive`.
+    pub(crate) fn context<'c>(&'c mut self, receive: &'c mut dyn FnMut(Event<'_>)) -> Context<'c> {
+        let Self { options, search, buffers, facts } = self;
+        Context { options, search, buffers, facts, receive }
+    }
+}
+
+/// Everything that reading needs apart from the bytes.
+pub(crate) struct Context<'c> {
+    pub(super) options: &'c Options,
+    pub(super) search: &'c mut Search,
+    buffers: &'c mut Buffers,
+    facts: &'c mut Facts,
+    receive: &'c mut dyn FnMut(Event<'_>),
+}
+
+impl Context<'_> {
+    pub(crate) fn note(&mut self, note: Note) {
+        (self.receive)(Event::Note(note));
+    }
+
+    /// Reads a frame, and passes it on. Every frame takes this way.
+    pub(super) fn frame<R: FrameReader>(
+        &mut self,
+        reader: &mut R,
+        bytes: &[u8],
+        offset: u64,
+        origin: Origin,
+    ) {
+        let Self { options, buffers, facts, receive, .. } = self;
+        facts.begin(R::PROTOCOL, origin, offset, bytes.len() as u64);
+        let decoded = reader.read(bytes, options, buffers, facts);
+        let decoded = decoded.as_ref().map(|decoded| decoded as &dyn Decoded);
+        if offset >= options.from_offset {
+            receive(Event::Frame(&ReadFrame { protocol: R::PROTOCOL, facts, bytes, decoded, options }));
+        }
+    }
+
+    /// Passes on bytes that are not a whole frame.
+    pub(super) fn unframed(&mut self, protocol: Protocol, unread: &Unread, error: Fault, origin: Origin) {
+        let (Self { options, facts, receive, .. }, bytes) = (self, &unread.kept);
+        facts.begin(protocol, origin, unread.offset, bytes.len() as u64 + unread.omitted);
+        (facts.is_unframed, facts.error) = (true, Some(error));
+        if unread.offset >= options.from_offset {
+            receive(Event::Frame(&ReadFrame { protocol, facts, bytes, decoded: None, options }));
+        }
+    }
+}
+
+/// Bytes outside of frames.
+pub(super) struct Unread {
+    offset: u64,
+    kept: Vec<u8>,
+    /// The number of further bytes. Their line says so, and cannot be encoded.
+    pub(super) omitted: u64,
+}
+
+impl Unread {
+    const MAX_KEPT: usize = 1 << 20;
+
+    pub(super) fn new(offset: u64, bytes: &[u8]) -> Self {
+        let mut unread = Self { offset, kept: Vec::new(), omitted: 0 };
+        unread.keep(bytes);
+        unread
+    }
+
+    pub(super) fn keep(&mut self, bytes: &[u8]) {
+        let room = Self::MAX_KEPT.saturating_sub(self.kept.len()).min(bytes.len());
+        self.kept.extend_from_slice(&bytes[..room]);
+        self.omitted += (bytes.len() - room) as u64;
+    }
+}

@@ -1,0 +1,17 @@
+//! Reads any input, from its bytes to frames: a `session` detects the format, `capture` and `hexdump` unpack it, a
+//! `connection` detects the protocol, and a `stream` splits one direction into frames.
+
+pub(crate) mod capture;
+pub(crate) mod connection;
+mod context;
+mod detect;
+mod dissect;
+mod format;
+mod hexdump;
+mod session;
+pub(crate) mod stream;
+
+pub(crate) use context::{Context, Event, Shared};
+pub use dissect::{Dissection, Frame, dissect};
+pub use session::{Given, Session};
+pub use stream::Stream;

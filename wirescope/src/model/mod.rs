@@ -1,0 +1,21 @@
+//! The data that the layers pass to each other. Nothing here decodes a frame.
+
+pub(crate) mod control;
+mod facts;
+mod fault;
+pub(crate) mod fields;
+mod format;
+mod line;
+mod note;
+mod options;
+mod protocol;
+pub(crate) mod queues;
+pub mod schema;
+
+pub(crate) use facts::{Facts, Item, Origin, QueueRef, RequestId};
+pub(crate) use fault::{Fault, Finding};
+pub use format::Format;
+pub use line::Line;
+pub use note::{Direction, Note, NoteKind};
+pub use options::Options;
+pub use protocol::Protocol;

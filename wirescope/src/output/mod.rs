@@ -1,0 +1,7 @@
+//! Text for people, written from the members of a line.
+
+mod mx;
+mod pairs;
+pub(crate) mod summary;
+#[cfg(feature = "cli")]
+pub mod tree;

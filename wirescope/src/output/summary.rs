@@ -1,0 +1,218 @@
+//! Describes frames in a few words.
+
+use super::pairs;
+use crate::Line;
+use crate::model::control::{OUTER, opened, without_query};
+use crate::sink::members::{Group, Head, Member, Members};
+use crate::text::plain::{Plain, count};
+use fila_codec::types::ErrorCode;
+use serde_json::Value;
+
+/// The maximum number of members of a message that are shown.
+const MEMBERS: usize = 4;
+
+impl Line {
+    /// Describes the frame in a few words: its error, or the most important parts of its contents. Control characters
+    /// are escaped.
+    ///
+    /// BlazingMQ's messages contain only the id of their queue. `queue` returns its name, if known. Use
+    /// [`opened_queue`](Self::opened_queue) to learn the names.
+    ///
+    /// ```
+    /// use wirescope::{Encoder, Options, Stream, protocol::Protocol};
+    /// let confirm = serde_json::json!({"protocol": "bmq", "type": "CONFIRM", "message": {"messages": [
+    ///     {"queueId": 3, "guid": "40000000000000711162E23AD5B4A14A", "subQueueId": 0},
+    /// ]}});
+    /// let bytes = Encoder::new().encode(confirm.as_object().unwrap())?;
+    /// Stream::new(Protocol::Bmq, &Options::default()).feed(&bytes, &mut |line| {
+    ///     assert_eq!(line.summary(&|_| None), "queue 3");
+    ///     assert_eq!(line.summary(&|id| (id == 3).then_some("orders")), "orders");
+    /// });
+    /// # Ok::<(), wirescope::EncodeLineError>(())
+    /// ```
+    #[must_use]
+    pub fn summary<'q>(&self, queue: &dyn Fn(u64) -> Option<&'q str>) -> String {
+        let members = Members::of(self);
+        describe(members.top(), &Head::of(members.top()), queue)
+    }
+
+    /// Returns the id and the name of the BlazingMQ queue that the frame opens. The name has no domain. The id is valid
+    /// for both directions of the connection, until another queue is opened with it.
+    #[must_use]
+    pub fn opened_queue(&self) -> Option<(u64, &str)> {
+        opened(&self.json).map(|(id, uri)| (id, short_queue(uri))).filter(|(_, name)| !name.is_empty())
+    }
+}
+
+/// Describes a frame as [`Line::summary`] does.
+pub(crate) fn describe<'q>(
+    line: Group<'_>,
+    head: &Head<'_>,
+    queue: &dyn Fn(u64) -> Option<&'q str>,
+) -> String {
+    let mut parts = Vec::new();
+    match (head.error, head.protocol, head.message) {
+        (Some(error), ..) => return Plain(text(error.get("text"))).to_string(),
+        (None, Some("bmq"), Some(message)) => bmq(message, queue, &mut parts),
+        (None, Some("fila"), message) => fila(line, message, &mut parts),
+        (None, Some("mx"), Some(message)) => mx(message, &mut parts),
+        _ => {}
+    }
+    parts.extend(pairs::latency(head));
+    if let Some(findings) = head.findings {
+        parts.push(count(findings.values().count() as u64, "finding", "findings"));
+    }
+    let parts = parts.into_iter().filter(|part| !part.is_empty());
+    Plain(parts.reduce(|text, part| text + ", " + &part).unwrap_or_default()).to_string()
+}
+
+fn bmq<'q>(message: Group<'_>, queue: &dyn Fn(u64) -> Option<&'q str>, parts: &mut Vec<String>) {
+    if let Some(control) = message.get("control").and_then(Member::object) {
+        return self::control(control, parts);
+    }
+    let Some(messages) = message.get("messages").and_then(Member::list) else {
+        return members(message, parts);
+    };
+    let Some(first) = messages.values().next().and_then(Member::object) else {
+        return parts.push("no messages".into());
+    };
+    match first.get("queueId").and_then(Member::number) {
+        Some(id) => parts.push(queue(id).map_or_else(|| format!("queue {id}"), str::to_owned)),
+        None => members(first, parts),
+    }
+    parts.extend(first.get("status").map(|status| text(Some(status)).to_owned()));
+    let properties = first.get("properties").and_then(Member::list).map_or(0, |all| all.values().count());
+    if properties > 0 {
+        parts.push(count(properties as u64, "property", "properties"));
+    }
+    parts.extend(payload_of(first));
+    more(messages, parts);
+}
+
+/// Describes a control message: its name, and its queue or else its first members.
+fn control(control: Group<'_>, parts: &mut Vec<String>) {
+    let (mut name, mut value) = ("", control);
+    while let Some((inner, next)) = value.iter().find_map(|(name, value)| Some((name, value.object()?))) {
+        (name, value) = (inner, next);
+        if !OUTER.contains(&name) {
+            break;
+        }
+    }
+    let text_at = |name: &str| find(value, name).and_then(Member::text).filter(|text| !text.is_empty());
+    let about =
+        text_at("uri").map(short_queue).filter(|name| !name.is_empty()).or_else(|| text_at("processName"));
+    parts.push(about.map_or_else(|| name.to_owned(), |about| format!("{name} {about}")));
+    match text_at("category") {
+        Some("E_SUCCESS") | None => {}
+        Some(category) => parts.push(format!("{category} {}", text_at("message").unwrap_or_default())),
+    }
+    if about.is_none() {
+        members(value, parts);
+    }
+}
+
+/// Returns the first member with this name, at any depth.
+fn find<'m>(group: Group<'m>, name: &str) -> Option<Member<'m>> {
+    group.get(name).or_else(|| group.values().find_map(|value| find(value.object()?, name)))
+}
+
+fn fila(line: Group<'_>, message: Option<Group<'_>>, parts: &mut Vec<String>) {
+    match (line.get("body"), line.get("frames")) {
+        (Some(_), Some(frames)) => parts.push(format!("last of {} frames", text(Some(frames)))),
+        (Some(_), None) => parts.push("part of an operation".into()),
+        _ => {}
+    }
+    let Some(message) = message else { return };
+    let list = |names: [&str; 3]| names.into_iter().find_map(|name| message.get(name)?.list());
+    let Some(items) = list(["messages", "items", "results"]) else { return members(message, parts) };
+    match items.values().next() {
+        Some(Member::Object(first)) => {
+            match first.get("error_code") {
+                Some(code) => parts.push(error_code(code)),
+                None => parts.push(text(first.get("queue")).to_owned()),
+            }
+            parts.extend(payload_of(first));
+        }
+        Some(code) => parts.push(error_code(code)),
+        None => parts.push("empty".into()),
+    }
+    more(items, parts);
+}
+
+fn error_code(code: Member<'_>) -> String {
+    let known = code.number().and_then(|code| ErrorCode(u8::try_from(code).ok()?).name());
+    known.unwrap_or_else(|| text(Some(code))).to_owned()
+}
+
+fn mx(message: Group<'_>, parts: &mut Vec<String>) {
+    if let Some(description) = super::mx::describe(message) {
+        return parts.push(description);
+    }
+    match message.get("error").and_then(Member::object) {
+        Some(error) => parts.push(format!("{}: {}", text(error.get("code")), text(error.get("message")))),
+        None => parts.push("success".into()),
+    }
+    if let Some(Member::Json(payload)) = message.get("payload")
+        && let Ok(Value::Object(payload)) = serde_json::from_str(payload)
+    {
+        parts.extend(payload.iter().filter_map(|(name, value)| payload_member(name, value)).take(MEMBERS));
+    }
+}
+
+/// Does the same as [`members`] for a member of a payload that is JSON.
+fn payload_member(name: &str, value: &Value) -> Option<String> {
+    match value {
+        Value::Null | Value::Object(_) => None,
+        Value::String(text) if text.is_empty() => None,
+        Value::String(text) => Some(format!("{name} {text}")),
+        Value::Array(items) => Some(format!("{name} ({})", items.len())),
+        value => Some(format!("{name} {value}")),
+    }
+}
+
+/// Describes the first short members, and the lengths of lists.
+fn members(object: Group<'_>, parts: &mut Vec<String>) {
+    let shown = object.iter().filter_map(|(name, value)| match value {
+        Member::Object(_) | Member::Text("") | Member::Json("null") | Member::Payload(0, _) => None,
+        Member::List(items) => Some(format!("{name} ({})", items.values().count())),
+        Member::Payload(len, start) => Some(format!("{name} {}", payload(len, start))),
+        Member::Text(value) | Member::Json(value) => Some(format!("{name} {value}")),
+    });
+    parts.extend(shown.take(MEMBERS));
+}
+
+/// Describes the payload of a message, if it has one.
+fn payload_of(message: Group<'_>) -> Option<String> {
+    match message.get("payload")? {
+        Member::Payload(len, start) => Some(payload(len, start)),
+        _ => None,
+    }
+}
+
+/// Returns a payload as text, or its length if it is binary.
+fn payload(len: u64, start: &[u8]) -> String {
+    let is_text = !start.is_empty() && start.iter().all(|byte| (b' '..=b'~').contains(byte));
+    if is_text {
+        let dots = if len > start.len() as u64 { "…" } else { "" };
+        format!("\"{}{dots}\"", String::from_utf8_lossy(start))
+    } else {
+        count(len, "byte", "bytes")
+    }
+}
+
+fn more(messages: Group<'_>, parts: &mut Vec<String>) {
+    match messages.values().count() {
+        0 | 1 => {}
+        many => parts.push(format!("and {} more", many - 1)),
+    }
+}
+
+/// Returns the name of a queue without its domain.
+pub(crate) fn short_queue(uri: &str) -> &str {
+    let uri = without_query(uri);
+    uri.rsplit_once('/').map_or(uri, |(_, name)| name)
+}
+
+fn text(value: Option<Member<'_>>) -> &str {
+    value.and_then(Member::scalar).unwrap_or_default()
+}

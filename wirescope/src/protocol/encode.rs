@@ -1,0 +1,93 @@
+//! Encodes lines to bytes.
+
+use crate::Line;
+use crate::fields::{FieldError, Fields};
+use crate::protocol::{self, Protocol, fila};
+use serde_json::{Map, Value};
+use std::fmt;
+
+/// The error for a line that cannot be encoded. `Display` shows the member and the reason.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct EncodeLineError(FieldError);
+
+impl EncodeLineError {
+    /// Returns true if the line does not contain a value because it may be a credential.
+    #[must_use]
+    pub fn is_redacted(&self) -> bool {
+        self.0.is_redacted()
+    }
+}
+
+impl fmt::Display for EncodeLineError {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        self.0.fmt(f)
+    }
+}
+
+impl std::error::Error for EncodeLineError {}
+
+/// Encodes lines to the bytes of their frames.
+///
+/// The first of these rules that applies decides:
+///
+/// 1. A line with `bytes`, such as one that reports an error, encodes to these bytes.
+/// 2. A line with `raw` encodes to these bytes if they still decode to its members.
+/// 3. Otherwise, the frame is built from the members. Lengths, padding and checksums are computed, unless
+///    `crc32c` is a number.
+///
+/// Use one encoder for all lines of a stream, in their order, because some lines depend on earlier ones.
+#[derive(Clone, Debug, Default)]
+#[non_exhaustive]
+pub struct Encoder {
+    fila: fila::Parts,
+}
+
+impl Encoder {
+    /// Creates an encoder.
+    #[must_use]
+    pub fn new() -> Self {
+        Self::default()
+    }
+
+    /// Returns the bytes of a line's frame.
+    ///
+    /// # Errors
+    /// If a member is missing or invalid, or was redacted.
+    pub fn encode(&mut self, line: &Map<String, Value>) -> Result<Vec<u8>, EncodeLineError> {
+        if Fields(line).optional("protocol").is_some_and(|name| name == Protocol::Fila.name()) {
+            self.fila.check(line).map_err(EncodeLineError)?;
+        }
+        encode(line).map_err(EncodeLineError)
+    }
+}
+
+impl Line {
+    /// Returns true if the line cannot be encoded because a possible credential was left out.
+    #[must_use]
+    pub fn is_redacted(&self) -> bool {
+        encode(&self.json).is_err_and(|error| error.is_redacted())
+    }
+}
+
+fn encode(line: &Map<String, Value>) -> Result<Vec<u8>, FieldError> {
+    let fields = Fields(line);
+    if line.contains_key("error") || line.contains_key("bytes") {
+        if let Some(omitted) = fields.optional("omitted") {
+            return Err(FieldError::new(
+                "omitted",
+                format!("{omitted} bytes of the input are not in the line"),
+            ));
+        }
+        return fields.bytes("bytes");
+    }
+    let name = fields.text("protocol")?;
+    let protocol = Protocol::from_name(name)
+        .ok_or_else(|| FieldError::new("protocol", format!("unknown value {name:?}")))?;
+    if let Some(raw) = fields.optional("raw") {
+        let raw = crate::fields::bytes(raw).map_err(|error| error.within("raw"))?;
+        if protocol::decodes_to(protocol, &raw, line) {
+            return Ok(raw);
+        }
+    }
+    protocol::build(protocol, line)
+}

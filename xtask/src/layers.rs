@@ -1,0 +1,111 @@
+//! Checks that the folders of wirescope import only from lower layers, so that they form no cycle.
+//!
+//! This is a text search for paths that leave a folder. A name that `lib.rs` re-exports counts for its folder.
+
+use std::fs;
+
+use anyhow::{Result, bail};
+
+use crate::core_rules::sources;
+use crate::workspace::Workspace;
+
+/// The folders of `wirescope/src`, from the lowest layer to the highest.
+const LAYERS: [&[&str]; 7] = [
+    &["text"],
+    &["model"],
+    &["sink"],
+    &["protocol"],
+    &["input", "pairing", "filter", "output"],
+    &["stats", "generate", "dissector", "map"],
+    &["cli"],
+];
+
+/// Lists all imports that do not lead to a lower layer.
+pub(crate) fn check(ws: &Workspace) -> Result<()> {
+    let root = ws.root.join("wirescope/src");
+    let lib = code(&fs::read_to_string(root.join("lib.rs"))?);
+    let mut found = Vec::new();
+    for path in sources(&root)? {
+        let file = path.strip_prefix(&root)?.to_string_lossy().replace('\\', "/");
+        if !["lib.rs", "main.rs"].contains(&file.as_str()) {
+            found.extend(faults(&file, &code(&fs::read_to_string(&path)?), &lib));
+        }
+    }
+    if !found.is_empty() {
+        bail!("wirescope does not follow the layers in xtask/src/layers.rs:\n{}", found.join("\n"));
+    }
+    Ok(())
+}
+
+/// Describes the wrong imports of a file.
+fn faults(file: &str, code: &str, lib: &str) -> Vec<String> {
+    let own = file.split('/').next().unwrap_or(file);
+    if layer(own).is_none() {
+        return vec![format!("{file} is in no layer")];
+    }
+    let to_root = "super::".repeat(file.trim_end_matches("/mod.rs").split('/').count());
+    let paths = code.split("crate::").skip(1).chain(code.split(&to_root).skip(1));
+    let folders = paths.flat_map(first_names).filter_map(|name| folder(name, lib));
+    let wrong = folders.filter(|other| *other != own && layer(other) >= layer(own));
+    wrong.map(|other| format!("{file} imports from {other}")).collect()
+}
+
+/// Returns the index of the layer of a folder.
+fn layer(folder: &str) -> Option<usize> {
+    LAYERS.iter().position(|layer| layer.contains(&folder))
+}
+
+/// Returns the folder of a name at the root of the crate, or `None` if it is from another crate.
+fn folder<'t>(name: &'t str, lib: &'t str) -> Option<&'t str> {
+    if layer(name).is_some() {
+        return Some(name);
+    }
+    let mut imports = lib.split(';').filter_map(|item| Some(item.split_once("use ")?.1));
+    let import = imports.find(|import| words(import).any(|word| word == name))?;
+    words(import).find(|word| layer(word).is_some())
+}
+
+/// Returns the first name of a path, or of each path in braces.
+fn first_names(path: &str) -> Vec<&str> {
+    if !path.starts_with('{') {
+        return words(path).take(1).collect();
+    }
+    let (mut names, mut depth) = (Vec::new(), 0);
+    for (at, sign) in path.match_indices(['{', ',', '}']) {
+        depth += i32::from(sign == "{") - i32::from(sign == "}");
+        match depth {
+            0 => break,
+            1 => names.extend(path[at + 1..].split([',', '}']).take(1).flat_map(words).take(1)),
+            _ => {}
+        }
+    }
+    names
+}
+
+/// Returns the identifiers in a text.
+fn words(text: &str) -> impl Iterator<Item = &str> {
+    text.split(|c: char| !c.is_alphanumeric() && c != '_').filter(|word| !word.is_empty())
+}
+
+/// Returns a source without its comments, which may link to any layer.
+fn code(source: &str) -> String {
+    source.split_inclusive('\n').filter(|line| !line.trim_start().starts_with("//")).collect()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn finds_imports_from_higher_layers_in_every_form() {
+        let lib = "pub use input::{Session, Stream}; pub use text::hex; pub use fila_codec::Layout;";
+        for wrong in
+            ["use crate::input::Event;", "use crate::{hex::{a, b}, Stream};", "super::super::Session::new()"]
+        {
+            assert_eq!(faults("model/line.rs", wrong, lib), ["model/line.rs imports from input"]);
+        }
+        assert!(faults("model/line.rs", "use crate::{Layout, hex, model::input,}; input()", lib).is_empty());
+        assert_eq!(faults("filter/mod.rs", "use super::Stream;", lib), ["filter/mod.rs imports from input"]);
+        assert_eq!(faults("loose.rs", "", lib), ["loose.rs is in no layer"]);
+    }
+}
