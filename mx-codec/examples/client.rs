@@ -12,6 +12,7 @@ use std::time::{Duration, Instant};
 
 use mx_codec::json::{Object, RawBuf};
 use mx_codec::payload::{Bind, Consume, ExchangeDeclare, Publish, PublishOk, QueueDeclare, Request};
+use mx_codec::session;
 use mx_codec::session::client::{ClientEvent, CommandId, Input, Output, Settings, Unsettled, connect};
 
 /// A connection to a broker.
@@ -64,6 +65,7 @@ impl<S: Read + Write> Client<S> {
     /// Sends the pending bytes and waits for an answer. Returns the payload if it is the response to
     /// `command`.
     fn receive(&mut self, command: Option<CommandId>) -> Result<Option<RawBuf>, Box<dyn Error>> {
+        // This is at most one command, and the broker reads it without waiting for us.
         self.stream.write_all(&self.output.transmit())?;
         match self.stream.read(self.input.space()) {
             Ok(0) => return Err("the broker closed the connection".into()),
@@ -77,19 +79,20 @@ impl<S: Read + Write> Client<S> {
         while let Some(event) = self.input.next(&mut self.output)? {
             match event {
                 ClientEvent::Response(id, result) if Some(id) == command => {
-                    payload = Some(result.map_err(|failure| failure.to_string())?.into());
+                    payload = Some(Ok(result.map_err(session::Error::from)?.into()));
                 }
                 ClientEvent::Unanswered(id) if Some(id) == command => {
-                    return Err("the broker does not respond".into());
+                    // If an error follows, it has the better explanation.
+                    payload = Some(Err("the broker does not respond".into()));
                 }
-                ClientEvent::Refused(failure) => return Err(failure.to_string().into()),
+                ClientEvent::Refused(failure) => return Err(session::Error::from(failure).into()),
                 ClientEvent::Delivered(unsettled, message) => {
                     self.messages.push_back((unsettled, message.body.into()));
                 }
                 ClientEvent::Connected | ClientEvent::Response(..) | ClientEvent::Unanswered(_) => {}
             }
         }
-        Ok(payload)
+        payload.transpose()
     }
 }
 
@@ -102,6 +105,7 @@ fn main() -> Result<(), Box<dyn Error>> {
     };
     let stream = TcpStream::connect(address)?;
     stream.set_read_timeout(Some(Duration::from_secs(1)))?;
+    stream.set_write_timeout(Some(Duration::from_secs(15)))?;
     let mut client = Client::new(stream, Settings { username, password, ..Settings::default() });
 
     client.call(&ExchangeDeclare { name: "sales".into(), r#type: "topic".into(), durable: None })?;

@@ -46,9 +46,10 @@
 //! - Any command except `CONNECT` and `AUTH` can fail with `ERR_AUTH_REQUIRED`. The errors that a command can cause are listed
 //!   in the order in which the broker checks them.
 
-use core::fmt;
+use alloc::string::ToString;
+use core::{fmt, str::FromStr};
 
-use serde::{Deserialize, Deserializer, Serialize};
+use serde::{Deserialize, Deserializer, Serialize, de};
 
 use crate::{
     Buffer, Command, Encode, EncodeError, EncodeReason, LIMITS, MAX_TEXT, fields,
@@ -173,7 +174,7 @@ payloads! {
         #[serde(default, deserialize_with = "not_null", skip_serializing_if = "Option::is_none")]
         auto_delete: Option<bool>,
         /// How often a message is delivered before the broker gives it up: 1 to 2,147,483,647. Default: 5.
-        #[serde(default, deserialize_with = "not_null", skip_serializing_if = "Option::is_none")]
+        #[serde(default, deserialize_with = "count", skip_serializing_if = "Option::is_none")]
         max_delivery_count: Option<u32>,
         /// The queue that gets the messages that were given up: an existing queue, not this one. Default: none, and the messages
         /// are never delivered again.
@@ -468,24 +469,34 @@ payloads! {
     ///
     /// Settle it with [`Ack`] or [`Nack`] within 30 seconds, the broker's default. After that, it is delivered again with another
     /// tag.
+    ///
+    /// Only `deliveryTag` is required. Missing members are empty, `null` or 0.
     MessageDelivered {
         /// The tag of the subscription. It is unknown before the response to [`Consume`]: find the consumer by `queue_name`.
+        #[serde(default)]
         consumer_tag: Text<'a>,
         /// The name of the queue.
+        #[serde(default)]
         queue_name: Text<'a>,
         /// The id of the message in this queue, which stays the same when the message is delivered again.
+        #[serde(default)]
         message_id: Text<'a>,
         /// The id of this delivery, for [`Ack`] and [`Nack`].
         delivery_tag: Text<'a>,
         /// The [message](Publish::message), nested to any depth. Read it with [`Raw::deserialize`].
+        #[serde(default = "null")]
         body: Raw<'a>,
         /// See [`Publish::headers`]. A dead-letter queue adds headers whose names start with `x-`.
+        #[serde(default)]
         headers: Object<'a>,
         /// See [`Publish::routing_key`].
+        #[serde(default)]
         routing_key: Text<'a>,
         /// 1 for the first delivery from this queue.
+        #[serde(default)]
         delivery_count: u32,
         /// When the message was published: UTC with milliseconds, such as `2026-03-01T09:30:00.125Z`.
+        #[serde(default)]
         created_at: Text<'a>,
     }
 }
@@ -531,6 +542,28 @@ impl fmt::Debug for Password<'_> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.write_str("<hidden>")
     }
+}
+
+/// Removes white space from both ends of a name, as the broker does.
+///
+/// Unlike [`str::trim`], JavaScript removes U+FEFF and keeps U+0085.
+#[must_use]
+pub fn trim_name(name: &str) -> &str {
+    name.trim_matches(|char: char| char == '\u{feff}' || (char.is_whitespace() && char != '\u{85}'))
+}
+
+/// Reads an integer in any notation: for JavaScript, `3.0` and `3` are the same value.
+pub(crate) fn whole_number<T: FromStr>(value: Raw<'_>) -> Option<T> {
+    value.as_str().parse::<f64>().ok()?.to_string().parse().ok()
+}
+
+fn count<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Option<u32>, D::Error> {
+    let value = <Raw<'_> as Deserialize>::deserialize(deserializer)?;
+    whole_number(value).map(Some).ok_or_else(|| de::Error::custom("must be an unsigned integer of 32 bits"))
+}
+
+const fn null<'a>() -> Raw<'a> {
+    Raw::NULL
 }
 
 const fn requeue() -> bool {

@@ -17,6 +17,8 @@
     reason = "tests"
 )]
 
+mod simulation;
+
 use std::collections::{BTreeMap, BTreeSet, HashSet, VecDeque};
 use std::time::Duration;
 
@@ -76,6 +78,13 @@ struct Link {
     /// The message that the consumer must settle, its tag, and the deadline.
     unsettled: Option<(u32, Stored, Duration)>,
     stalled_until: Duration,
+    started: Duration,
+    /// The time at which the client last received bytes.
+    heard: Duration,
+    /// Whether the broker has sent its response to `AUTH`.
+    is_accepted: bool,
+    /// Whether the client has received it.
+    is_connected: bool,
     /// Commands without a response.
     commands: BTreeMap<CommandId, Sent>,
     max_concurrent: usize,
@@ -122,6 +131,10 @@ impl World {
             is_consumer: false,
             unsettled: None,
             stalled_until: Duration::ZERO,
+            started: self.now,
+            heard: self.now,
+            is_accepted: false,
+            is_connected: false,
             commands: BTreeMap::new(),
             max_concurrent,
         }
@@ -148,6 +161,7 @@ impl World {
         }
         let len = (self.rng.below(most) + 1).min(link.to_client.len());
         if len > 0 {
+            link.heard = self.now;
             let (input, output) = &mut link.client;
             input.space().iter_mut().zip(link.to_client.drain(..len)).for_each(|(to, from)| *to = from);
             input.received(len, self.now, output);
@@ -205,6 +219,7 @@ impl World {
         }
         if self.rng.once_in(2) && !link.answers.is_empty() {
             link.answers.swap_remove(self.rng.below(link.answers.len()))(output);
+            link.is_accepted = true;
         }
         if let Some((_, stored, _)) = link.unsettled.take_if(|(.., deadline)| *deadline <= self.now) {
             self.waiting.push_front(stored);
@@ -276,7 +291,7 @@ impl Results {
         let (input, output) = &mut link.client;
         while let Some(event) = input.next(output)? {
             match event {
-                client::ClientEvent::Connected => {}
+                client::ClientEvent::Connected => link.is_connected = true,
                 client::ClientEvent::Refused(failure) => panic!("{failure}"),
                 client::ClientEvent::Response(command, result) => {
                     // A command has one response.
@@ -367,9 +382,15 @@ fn simulate(seed: u64) -> (u32, usize) {
             link.broker.1.timed_out(world.now);
             let served = world.serve(link);
             let handled = results.handle(&mut world, link);
-            if let Err(error) = served.and(handled) {
-                assert!(matches!(error, Error::Silent), "{error}");
-                is_broken = true;
+            let [age, silence] = [link.started, link.heard].map(|since| (world.now - since).as_secs());
+            let is_client_late = !link.is_accepted && age >= 20;
+            let is_broker_late = if link.is_connected { silence >= 45 } else { age >= 15 };
+            for (result, is_late) in [(served, is_client_late), (handled, is_broker_late)] {
+                if let Err(error) = result {
+                    let was_stalled = link.stalled_until > link.started;
+                    assert!(matches!(error, Error::Silent) && was_stalled && is_late, "{error}");
+                    is_broken = true;
+                }
             }
             if is_broken {
                 results.reconnect(&mut world, link);

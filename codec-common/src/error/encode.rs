@@ -51,6 +51,8 @@ pub enum EncodeReason {
     Utf8,
     /// A name, key or option is given twice.
     Duplicate,
+    /// A session stores as much as its limit allows. Try again after responses have arrived.
+    SessionFull,
 }
 
 impl EncodeReason {
@@ -61,7 +63,7 @@ impl EncodeReason {
             Self::TooLong { .. } => "too_long",
             Self::TooManyItems { .. } => "too_many_items",
             Self::BufferTooSmall { .. } => "buffer_too_small",
-            Self::Full { .. } => "full",
+            Self::Full { .. } | Self::SessionFull => "full",
             Self::BadValue { .. } | Self::Refused { .. } => "bad_value",
             Self::Utf8 => "utf8",
             Self::Duplicate => "duplicate",
@@ -117,10 +119,10 @@ impl EncodeError {
     }
 
     /// Returns true if the event or frame has no space for another message. This is not a failure: send it,
-    /// and put the message into the next one.
+    /// and put the message into the next one. Also returns true if a [session is full](EncodeReason::SessionFull).
     #[must_use]
     pub const fn is_full(&self) -> bool {
-        matches!(self.reason, EncodeReason::Full { .. })
+        matches!(self.reason, EncodeReason::Full { .. } | EncodeReason::SessionFull)
     }
 
     /// Creates an [`EncodeReason::BadValue`].
@@ -182,6 +184,7 @@ impl fmt::Display for EncodeError {
             EncodeReason::Refused { rule } => f.write_str(rule.0),
             EncodeReason::Utf8 => f.write_str("not UTF-8"),
             EncodeReason::Duplicate => f.write_str("given a second time"),
+            EncodeReason::SessionFull => f.write_str("the session is full; wait for responses"),
         }
     }
 }

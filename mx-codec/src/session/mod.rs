@@ -20,40 +20,16 @@
 //! | 3. Report the result. | `input.space()`, then `input.received(len, now, &mut output)`; or `output.timed_out(now)` |
 //! | 4. Handle all events. | `input.next(&mut output)` until it returns `None` |
 //!
-//! After an error, close the connection, as the official broker and its SDKs do.
+//! After a [fatal](Error::is_fatal) error, close the connection, as the official broker and its SDKs do.
+//!
+//! No timer runs while a write blocks, and two peers that only write wait for each other forever. So keep
+//! reading while bytes are unsent. A client that runs one command at a time can use a write timeout instead.
 
 pub mod broker;
 pub mod client;
+mod error;
+mod incoming;
+mod lenient;
 
-use thiserror::Error;
-
-use crate::{DecodeError, Frame, FrameDecoder, FrameError, Split, json, split_frame};
-
-/// The error of a session. It ends the connection.
-#[derive(Debug, Error)]
-#[non_exhaustive]
-pub enum Error {
-    /// The stream is invalid and cannot continue.
-    #[error(transparent)]
-    Frame(#[from] FrameError),
-    /// The peer sent an invalid message.
-    #[error(transparent)]
-    Decode(#[from] DecodeError),
-    /// A payload does not have the documented members.
-    #[error("invalid payload: {0}")]
-    Payload(#[from] json::Error),
-    /// A broker sent a command.
-    #[error("a broker cannot send commands")]
-    Command,
-    /// The peer did not log in, or did not respond to the login, in time.
-    #[error("the peer does not respond")]
-    Silent,
-}
-
-/// Returns the first frame in the receive buffer if it is complete, without removing it.
-fn first(frames: &FrameDecoder) -> Option<Frame<'_>> {
-    match split_frame(frames.pending(), frames.limits()) {
-        Ok(Split::Frame { frame, .. }) => Some(frame),
-        _ => None,
-    }
-}
+pub use codec_common::session::Fill;
+pub use error::Error;

@@ -9,10 +9,14 @@
     reason = "tests"
 )]
 
+#[cfg(feature = "serde")]
+mod broker_session;
 mod captures;
 mod chunks;
 #[cfg(feature = "serde")]
 mod client;
+#[cfg(feature = "serde")]
+mod client_session;
 mod frames;
 #[cfg(feature = "serde")]
 mod payloads;

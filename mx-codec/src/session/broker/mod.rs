@@ -40,42 +40,46 @@ use core::fmt;
 use core::marker::PhantomData;
 use core::time::Duration;
 
-use codec_common::{Secret, session::space};
+use codec_common::{Secret, session::transmit_into};
 use serde::Serialize;
 
-use super::{Error, first};
-use crate::json::{self, RawBuf, Text};
+use super::error::{Error, Fatal};
+use super::incoming::{Incoming, Unread};
+use super::lenient;
+use crate::json::{RawBuf, Text};
 use crate::payload::{
     Ack, Auth, Bind, Cancel, Connect, ConnectOk, Consume, ExchangeDeclare, ExchangeDelete, MessageDelivered,
-    Nack, Publish, QueueDeclare, QueueDelete, Request, Unbind,
+    Nack, Publish, QueueDeclare, QueueDelete, Request, Unbind, trim_name,
 };
-use crate::{
-    Command, Encode, EncodeError, EncodeReason, Envelope, FrameDecoder, LIMITS, Message, Response, VERSION,
-    fields, names,
-};
+use crate::{Command, Encode, EncodeError, EncodeReason, LIMITS, Message, Response, VERSION, fields, names};
+
+/// The maximum number of bytes that wait for the answer to `AUTH`.
+const MAX_HELD: usize = 4 << 20;
 
 /// The settings of a connection.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Settings {
     /// The id of the connection, which the client sees. The official broker uses a new UUID.
     pub connection_id: String,
-    /// The time that a client has to log in. The default of the official broker is `None`: it waits forever.
+    /// The time that a client has to log in. `None` and 0 mean forever, as for the official broker.
     pub login_timeout: Option<Duration>,
 }
 
 /// Starts the session of an accepted connection.
 #[must_use]
 pub fn accept(settings: Settings, now: Duration) -> (Input, Output) {
-    let deadline = settings.login_timeout.map(|timeout| now.saturating_add(timeout));
+    let timeout = settings.login_timeout.filter(|timeout| !timeout.is_zero());
     let output = Output {
         outgoing: Secret::default(),
         connection_id: settings.connection_id,
         client_name: None,
-        is_logged_in: false,
-        deadline,
+        login: Login::Missing,
+        has_held_bytes: false,
+        failure: None,
+        deadline: timeout.map(|timeout| now.saturating_add(timeout)),
         now,
     };
-    (Input { frames: FrameDecoder::new(LIMITS) }, output)
+    (Input { incoming: Incoming::new() }, output)
 }
 
 /// Declares the commands that are events.
@@ -87,7 +91,9 @@ macro_rules! events {
         /// payloads. You answer the others: pass the [`Unanswered`] to [`Output::accept`] or
         /// [`Output::refuse`].
         ///
-        /// Names of queues and exchanges are as the client sent them. The official broker removes white space from both ends.
+        /// Commands after `AUTH` wait until you have answered it, up to 4 MiB.
+        ///
+        /// Names of queues and exchanges are as the client sent them. The official broker [trims](trim_name) them.
         #[derive(Debug)]
         pub enum BrokerEvent<'i> {
             $(
@@ -97,15 +103,15 @@ macro_rules! events {
         }
 
         impl<'i> BrokerEvent<'i> {
-            fn read(command: &Command<'i>) -> Result<Option<Self>, json::Error> {
-                let request_id = command.request_id.to_string();
-                Ok(Some(match &*command.command.to_cow() {
+            fn read(command: &Command<'i>) -> Option<Self> {
+                let (request_id, is_auth) = (command.request_id.to_string(), command.command == names::AUTH);
+                match &*command.command.to_cow() {
                     $(names::$command => {
-                        let payload = command.payload.deserialize()?;
-                        Self::$payload(Unanswered { request_id, command: PhantomData }, payload)
+                        let payload = lenient::read(command.payload.raw()).ok()?;
+                        Some(Self::$payload(Unanswered { request_id, is_auth, command: PhantomData }, payload))
                     })*
-                    _ => return Ok(None),
-                }))
+                    _ => None,
+                }
             }
 
             /// Refuses the command.
@@ -139,6 +145,7 @@ events! {
 #[must_use = "the client waits for an answer"]
 pub struct Unanswered<C> {
     request_id: String,
+    is_auth: bool,
     command: PhantomData<fn() -> C>,
 }
 
@@ -151,18 +158,20 @@ impl<C: Request> fmt::Debug for Unanswered<C> {
 /// The receive buffer of a connection.
 #[derive(Debug)]
 pub struct Input {
-    frames: FrameDecoder,
+    incoming: Incoming,
 }
 
 impl Input {
     /// Returns the buffer to read into.
     pub fn space(&mut self) -> &mut [u8] {
-        space(&mut self.frames)
+        self.incoming.space()
     }
 
     /// Adds the first `len` bytes of the last [`space`](Self::space).
     pub fn received(&mut self, len: usize, now: Duration, output: &mut Output) {
-        self.frames.advance(len);
+        if output.failure.is_none() {
+            self.incoming.received(len);
+        }
         output.timed_out(now);
     }
 
@@ -172,25 +181,23 @@ impl Input {
     /// If the client sent something invalid, or did not log in in time. Close the connection without an
     /// answer, as the official broker does.
     pub fn next(&mut self, output: &mut Output) -> Result<Option<BrokerEvent<'_>>, Error> {
-        if output.deadline.is_some_and(|deadline| deadline <= output.now) {
-            return Err(Error::Silent);
+        if let Some(failure) = &output.failure {
+            return Err(failure.to_error());
         }
-        loop {
-            let Some(frame) = first(&self.frames) else {
-                return Ok(self.frames.next()?.and(None));
-            };
-            if output.take(&frame.decode(&LIMITS)?)? {
-                break;
-            }
-            self.frames.next()?;
-        }
-        // The event borrows from the frame, which the loop could not return.
-        let Some(frame) = self.frames.next()? else { return Ok(None) };
-        match frame.decode(&LIMITS)?.message() {
-            Message::Command(command) => Ok(BrokerEvent::read(command)?),
-            _ => Ok(None),
-        }
+        let mut unread = self.incoming.unread();
+        let event = output.next_event(&mut unread);
+        output.has_held_bytes = output.login == Login::Checking && !unread.bytes().is_empty();
+        event.map_err(|failure| output.failure.insert(failure).to_error())
     }
+}
+
+/// The progress of the login.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+enum Login {
+    Missing,
+    /// The application has not answered `AUTH` yet.
+    Checking,
+    Done,
 }
 
 /// The state of a connection, and the bytes to send.
@@ -199,7 +206,10 @@ pub struct Output {
     outgoing: Secret<Vec<u8>>,
     connection_id: String,
     client_name: Option<String>,
-    is_logged_in: bool,
+    login: Login,
+    /// True if bytes after `AUTH` had to wait.
+    has_held_bytes: bool,
+    failure: Option<Fatal>,
     /// The time by which the client must have logged in.
     deadline: Option<Duration>,
     /// The last time that was passed to the session.
@@ -214,15 +224,17 @@ impl Output {
     where
         C::Response<'r>: Serialize,
     {
-        if C::COMMAND == names::AUTH {
-            self.is_logged_in = true;
-            self.deadline = None;
+        let is_sent = self.succeed(&command.request_id, response);
+        if command.is_auth {
+            self.login = if is_sent { Login::Done } else { Login::Missing };
         }
-        self.succeed(&command.request_id, response);
     }
 
     /// Refuses a command with one of the [error codes](names::ERROR_CODES) and a description for people.
     pub fn refuse<C>(&mut self, command: Unanswered<C>, code: &str, message: &str) {
+        if command.is_auth {
+            self.login = Login::Missing;
+        }
         self.fail(&command.request_id, code, message);
     }
 
@@ -244,10 +256,22 @@ impl Output {
         core::mem::take(&mut self.outgoing.0)
     }
 
+    /// Moves the bytes to send to the end of `buffer`, whose memory you can use again.
+    pub fn transmit_into(&mut self, buffer: &mut Vec<u8>) {
+        transmit_into(&mut self.outgoing.0, buffer);
+    }
+
     /// Returns the time at which to call [`timed_out`](Self::timed_out) if no bytes arrive before.
+    ///
+    /// It is due at once if you have answered `AUTH`, and commands waited for that.
     #[must_use]
     pub const fn deadline(&self) -> Option<Duration> {
-        self.deadline
+        match self.login {
+            _ if self.failure.is_some() => None,
+            Login::Missing | Login::Done if self.has_held_bytes => Some(self.now),
+            Login::Missing | Login::Checking => self.deadline,
+            Login::Done => None,
+        }
     }
 
     /// Detects a client that does not log in. You can call this at any time.
@@ -255,7 +279,8 @@ impl Output {
         self.now = now;
     }
 
-    fn succeed(&mut self, request_id: &str, response: &impl Serialize) {
+    /// Returns false if the client gets an error instead.
+    fn succeed(&mut self, request_id: &str, response: &impl Serialize) -> bool {
         // Responses contain only short texts, so this fails only if the application passes long ones.
         let payload = RawBuf::serialize(response).ok();
         let payload = payload.as_ref().and_then(RawBuf::as_object);
@@ -266,6 +291,7 @@ impl Output {
         if !sent {
             self.fail(request_id, names::ERR_INTERNAL, "the response cannot be sent");
         }
+        sent
     }
 
     fn fail(&mut self, request_id: &str, code: &str, message: &str) {
@@ -277,21 +303,29 @@ impl Output {
         }
     }
 
-    /// Answers a message, or returns true if the application must answer it.
-    fn take(&mut self, envelope: &Envelope<'_>) -> Result<bool, Error> {
-        envelope.validate()?;
-        // Other messages from a client are ignored.
-        let Message::Command(command) = envelope.message() else { return Ok(false) };
-        let refusal = match self.check(command) {
-            Ok(is_event) => return Ok(is_event),
-            Err(refusal) => refusal,
-        };
-        self.fail(&command.request_id.to_cow(), refusal.code, refusal.message);
-        Ok(false)
+    /// Answers commands until the application must answer one.
+    fn next_event<'i>(&mut self, unread: &mut Unread<'i>) -> Result<Option<BrokerEvent<'i>>, Fatal> {
+        if self.login != Login::Done && self.deadline.is_some_and(|deadline| deadline <= self.now) {
+            return Err(Fatal::Silent);
+        }
+        if self.login == Login::Checking {
+            return if unread.bytes().len() > MAX_HELD { Err(Fatal::Flooded) } else { Ok(None) };
+        }
+        while let Some(envelope) = unread.next()? {
+            envelope.validate().map_err(Fatal::Decode)?;
+            // Other messages from a client are ignored.
+            let Message::Command(command) = envelope.message() else { continue };
+            match self.take(command) {
+                Ok(Some(event)) => return Ok(Some(event)),
+                Ok(None) => {}
+                Err(refusal) => self.fail(&command.request_id.to_cow(), refusal.code, refusal.message),
+            }
+        }
+        Ok(None)
     }
 
-    /// Returns true if the command is an event, and false if it was answered.
-    fn check(&mut self, command: &Command<'_>) -> Result<bool, Refusal> {
+    /// Returns the event for a command, or `None` if it was answered.
+    fn take<'i>(&mut self, command: &Command<'i>) -> Result<Option<BrokerEvent<'i>>, Refusal> {
         let is = |name: &str| command.command == name;
         if is(names::HEARTBEAT) {
             return Err(Refusal {
@@ -301,27 +335,29 @@ impl Output {
         }
         if is(names::CONNECT) {
             rules::check(command)?;
-            return self.connect(command).map(|()| false);
+            return self.connect(command).map(|()| None);
         }
         if is(names::AUTH) {
             if self.client_name.is_none() {
                 return Err(Refusal { code: names::ERR_CONNECT_REQUIRED, message: "send CONNECT first" });
             }
-            if self.is_logged_in {
+            if self.login == Login::Done {
                 return Err(Refusal { code: names::ERR_ALREADY_AUTHENTICATED, message: "already logged in" });
             }
-        } else if !self.is_logged_in {
+        } else if self.login != Login::Done {
             return Err(Refusal { code: names::ERR_AUTH_REQUIRED, message: "log in first" });
         }
-        rules::check(command).map(|()| true)
+        rules::check(command)?;
+        let event = checked(BrokerEvent::read(command))?;
+        if is(names::AUTH) {
+            self.login = Login::Checking;
+        }
+        Ok(Some(event))
     }
 
     fn connect(&mut self, command: &Command<'_>) -> Result<(), Refusal> {
-        let connect: Connect<'_> = command.payload.deserialize().map_err(|_| Refusal {
-            code: names::ERR_INVALID_CLIENT_NAME,
-            message: "clientName is missing or malformed",
-        })?;
-        let name = connect.client_name.to_cow().trim().to_string();
+        let connect: Connect<'_> = checked(lenient::read(command.payload.raw()).ok())?;
+        let name = trim_name(&connect.client_name.to_cow()).to_string();
         if self.client_name.as_ref().is_some_and(|known| *known != name) {
             return Err(Refusal {
                 code: names::ERR_ALREADY_CONNECTED,
@@ -339,6 +375,12 @@ impl Output {
         self.client_name = Some(name);
         Ok(())
     }
+}
+
+/// Returns a payload that was read after it passed the rules.
+fn checked<T>(payload: Option<T>) -> Result<T, Refusal> {
+    debug_assert!(payload.is_some(), "the rules cover all members");
+    payload.ok_or(Refusal { code: names::ERR_INTERNAL, message: "the payload cannot be read" })
 }
 
 /// The reason why a command is refused.

@@ -1,7 +1,10 @@
 //! The rules for payloads and their error codes, in the order in which the official broker checks them.
 
+use alloc::collections::BTreeSet;
+
 use super::Refusal;
 use crate::json::{Kind, Object, Raw, Text};
+use crate::payload::{trim_name, whole_number};
 use crate::{Command, names};
 
 /// The rule for a member.
@@ -80,12 +83,12 @@ fn checks(command: &str) -> &'static [Check] {
             "message" Value => ERR_MISSING_MESSAGE,
             "headers" Object => ERR_INVALID_HEADERS,
         },
-        names::ACK => checks! { "deliveryTag" Text => ERR_INVALID_DELIVERY_TAG, },
+        names::ACK => checks! { "deliveryTag" Name(usize::MAX) => ERR_INVALID_DELIVERY_TAG, },
         names::NACK => checks! {
-            "deliveryTag" Text => ERR_INVALID_DELIVERY_TAG,
+            "deliveryTag" Name(usize::MAX) => ERR_INVALID_DELIVERY_TAG,
             "requeue" Flag => ERR_INVALID_REQUEUE,
         },
-        names::CANCEL => checks! { "consumerTag" Text => ERR_INVALID_CONSUMER_TAG, },
+        names::CANCEL => checks! { "consumerTag" Name(usize::MAX) => ERR_INVALID_CONSUMER_TAG, },
         _ => &[],
     }
 }
@@ -113,7 +116,7 @@ impl Rule {
             Self::Text => is_text(|text, _| !text.is_empty(), 0),
             Self::Key => is_text(|text, max| units(text) <= max, 255),
             Self::Flag => value.as_bool().is_some(),
-            Self::Count => value.as_str().parse::<i32>().is_ok_and(|count| count > 0),
+            Self::Count => whole_number::<i32>(value).is_some_and(|count| count > 0),
             Self::ExchangeType => {
                 ["direct", "fanout", "topic", "headers"].iter().any(|kind| is_equal(value, kind))
             }
@@ -130,7 +133,7 @@ fn units(text: &Text<'_>) -> usize {
 }
 
 fn is_blank(text: &Text<'_>) -> bool {
-    text.chars().all(char::is_whitespace)
+    trim_name(&text.to_cow()).is_empty()
 }
 
 fn is_equal(value: Raw<'_>, expected: &str) -> bool {
@@ -139,5 +142,7 @@ fn is_equal(value: Raw<'_>, expected: &str) -> bool {
 
 fn are_arguments(arguments: Object<'_>) -> bool {
     let is_match = |value| ["all", "any"].iter().any(|kind| is_equal(value, kind));
-    arguments.members().nth(32).is_none() && arguments.get("x-match").is_none_or(is_match)
+    let mut names = BTreeSet::new();
+    let mut distinct = arguments.members().filter(|member| names.insert(member.name.to_cow()));
+    distinct.nth(32).is_none() && arguments.get("x-match").is_none_or(is_match)
 }

@@ -1,0 +1,84 @@
+//! Commands from the call to the result.
+
+use alloc::string::{String, ToString};
+use alloc::vec::Vec;
+
+use codec_common::Secret;
+
+use super::CommandId;
+use crate::json::Raw;
+use crate::payload::{Request, trim_name};
+use crate::{EncodeError, Envelope, LIMITS, Message, names};
+
+/// The meaning of a command for the session.
+#[derive(Debug)]
+pub(super) enum Purpose {
+    Connect,
+    Auth,
+    /// Consumes this queue again after a reconnect.
+    Restore(String),
+    /// Consumes this queue.
+    Consume(String),
+    /// Ends the consumer with this tag.
+    Cancel(String),
+    /// Deletes this queue, and with it the consumer.
+    Delete(String),
+    Other,
+}
+
+impl Purpose {
+    /// Returns true if the session sent the command, so the application expects no result.
+    pub(super) const fn is_internal(&self) -> bool {
+        matches!(self, Self::Connect | Self::Auth | Self::Restore(_))
+    }
+
+    pub(super) const fn changes_consumers(&self) -> bool {
+        matches!(self, Self::Consume(_) | Self::Cancel(_) | Self::Delete(_))
+    }
+}
+
+/// A command that waits for its turn.
+#[derive(Debug)]
+pub(super) struct Stored {
+    pub(super) id: CommandId,
+    pub(super) purpose: Purpose,
+    pub(super) frame: Secret<Vec<u8>>,
+}
+
+impl Stored {
+    pub(super) fn new<R: Request>(id: CommandId, request: &R) -> Result<Self, EncodeError> {
+        let mut frame = Vec::new();
+        request.encode(&id.0.to_string(), &mut frame)?;
+        // Any type can be a request, so only the frame shows its members.
+        let member = |name| match Envelope::decode(&frame, &LIMITS).ok()?.message() {
+            Message::Command(command) => name_in(command.payload.raw(), name),
+            _ => None,
+        };
+        let purpose = match R::COMMAND {
+            names::CONSUME => member("queueName").map(Purpose::Consume),
+            names::CANCEL => member("consumerTag").map(Purpose::Cancel),
+            names::QUEUE_DELETE => member("queueName").map(Purpose::Delete),
+            _ => None,
+        };
+        Ok(Self { id, purpose: purpose.unwrap_or(Purpose::Other), frame: Secret(frame) })
+    }
+}
+
+/// A command that waits for its response.
+#[derive(Debug)]
+pub(super) struct Running {
+    pub(super) purpose: Purpose,
+    /// The bytes that count towards the limit.
+    pub(super) len: usize,
+    /// The number of the `transmit` that returns the command.
+    pub(super) transmission: u64,
+}
+
+/// The longest tag or name that the session stores. Real tags have 36 bytes, and names at most 765.
+pub(super) const MAX_NAME: usize = 1024;
+
+/// Returns a name or tag in a payload.
+pub(super) fn name_in(payload: Raw<'_>, member: &str) -> Option<String> {
+    let text = payload.as_object()?.get(member)?.as_text()?.to_cow();
+    (text.len() <= MAX_NAME).then(|| trim_name(&text).into())
+}

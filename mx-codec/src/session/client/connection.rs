@@ -1,0 +1,133 @@
+//! Logging in, ending and reconnecting.
+
+use core::mem;
+use core::time::Duration;
+
+use super::commands::{Purpose, Stored};
+use super::consumers::Consumers;
+use super::{CommandId, Output, Settings};
+use crate::payload::{Auth, Connect, Consume};
+use crate::session::error::{Error, Fatal};
+
+/// The ids of the commands for the login, on every connection.
+const CONNECT: CommandId = CommandId(1);
+pub(super) const AUTH: CommandId = CommandId(2);
+
+/// The state of a connection.
+#[derive(Debug)]
+pub(super) enum Link {
+    LoggingIn,
+    Open,
+    /// The login was refused, or the disconnect is complete.
+    Closed,
+    Failed {
+        error: Fatal,
+        is_reported: bool,
+    },
+}
+
+impl Link {
+    pub(super) const fn is_over(&self) -> bool {
+        matches!(self, Self::Closed | Self::Failed { .. })
+    }
+
+    /// Returns true if the application was told. Until then `send` succeeds, so that repeating an `Unanswered`
+    /// command does not hide the error that follows.
+    pub(super) const fn is_known_to_be_over(&self) -> bool {
+        matches!(self, Self::Closed | Self::Failed { is_reported: true, .. })
+    }
+}
+
+impl Output {
+    /// Ends the session when all earlier commands have their results. Continue the loop until
+    /// [`has_ended`](Self::has_ended).
+    ///
+    /// [`send`](Self::send) now fails, and all consumers end: the broker takes later messages back when you close
+    /// the connection. Settle your messages first.
+    pub fn disconnect(&mut self) {
+        self.is_leaving = true;
+        self.proceed();
+    }
+
+    /// Returns true if nothing more happens on this connection, and you have taken all events. Close it.
+    #[must_use]
+    pub fn has_ended(&self) -> bool {
+        self.link.is_known_to_be_over() && self.unanswered.is_empty()
+    }
+
+    /// Sends the command for a step of the login.
+    pub(super) fn log_in(&mut self, purpose: Purpose) {
+        let Settings { client_name, username, password, .. } = &self.settings;
+        let command = match purpose {
+            Purpose::Connect => Stored::new(CONNECT, &Connect { client_name: client_name.into() }),
+            _ => Stored::new(AUTH, &Auth { username: username.into(), password: password.as_str().into() }),
+        };
+        match command {
+            Ok(command) => self.start(Stored { purpose, ..command }),
+            // This happens only if a name or password has more than a mebibyte. There will be no response.
+            Err(_) => self.fail(Fatal::Silent),
+        }
+    }
+
+    pub(super) fn reconnect(&mut self, now: Duration) {
+        if self.unanswered.is_empty() {
+            self.never_sent.clear();
+        }
+        self.end(Link::LoggingIn);
+        self.now = now;
+        self.connection = self.connection.wrapping_add(1);
+        if mem::take(&mut self.is_leaving) {
+            self.consumers = Consumers::default();
+        }
+        for queue in self.consumers.restore() {
+            self.last = self.next_id();
+            let command = Stored::new(self.last, &Consume { queue_name: (&queue).into() });
+            debug_assert!(command.is_ok(), "the name was sent before");
+            if let Ok(command) = command {
+                self.line.push(Stored { purpose: Purpose::Restore(queue), ..command });
+            }
+        }
+        self.log_in(Purpose::Connect);
+    }
+
+    pub(super) fn fail(&mut self, error: Fatal) {
+        self.end(Link::Failed { error, is_reported: false });
+    }
+
+    /// Returns the error that ended the connection, if any.
+    pub(super) fn report_failure(&mut self) -> Result<(), Error> {
+        let Link::Failed { error, is_reported } = &mut self.link else { return Ok(()) };
+        *is_reported = true;
+        let error = error.to_error();
+        self.give_up_all();
+        Err(error)
+    }
+
+    pub(super) fn end(&mut self, next: Link) {
+        self.link = next;
+        self.give_up_all();
+    }
+
+    fn give_up_all(&mut self) {
+        self.outgoing.0.clear();
+        for (id, command) in self.running.drain() {
+            self.give_up(id, command.purpose, command.len, command.transmission == self.transmission);
+        }
+        while let Some(command) = self.line.pop(false) {
+            self.give_up(command.id, command.purpose, command.frame.0.len(), true);
+        }
+    }
+
+    /// Reports a command of the application as `Unanswered`.
+    pub(super) fn give_up(&mut self, id: CommandId, purpose: Purpose, len: usize, was_never_sent: bool) {
+        if purpose.is_internal() {
+            return;
+        }
+        self.release(len);
+        self.consumers.unanswered(id, purpose);
+        self.unanswered.push_back(id);
+        if was_never_sent {
+            self.never_sent.insert(id);
+        }
+    }
+}

@@ -1,0 +1,136 @@
+//! Converts the messages of the broker to events.
+
+use alloc::string::ToString;
+use core::time::Duration;
+
+use super::commands::{MAX_NAME, Purpose};
+use super::connection::Link;
+use super::{ClientEvent, CommandId, Output, Unsettled};
+use crate::json::Raw;
+use crate::payload::MessageDelivered;
+use crate::session::error::{Error, Fatal};
+use crate::session::incoming::Incoming;
+use crate::session::lenient;
+use crate::{Message, Response, names};
+
+/// The receive buffer of a connection.
+#[derive(Debug)]
+pub struct Input {
+    pub(super) incoming: Incoming,
+}
+
+impl Input {
+    /// Returns the buffer to read into.
+    pub fn space(&mut self) -> &mut [u8] {
+        self.incoming.space()
+    }
+
+    /// Adds the first `len` bytes of the last [`space`](Self::space).
+    pub fn received(&mut self, len: usize, now: Duration, output: &mut Output) {
+        if !output.link.is_over() {
+            self.incoming.received(len);
+        }
+        output.received(len, now);
+    }
+
+    /// Returns the next event; `None` if more bytes are needed. Timers that are due run after the last received
+    /// message.
+    ///
+    /// # Errors
+    /// If the broker sent something invalid, does not respond, or refused to restore a consumer. Before a
+    /// [fatal](Error::is_fatal) error, all open commands are reported as `Unanswered`. Commands that you send in
+    /// between are reported after it.
+    pub fn next(&mut self, output: &mut Output) -> Result<Option<ClientEvent<'_>>, Error> {
+        let mut unread = self.incoming.unread();
+        while output.unanswered.is_empty() && !output.link.is_over() {
+            match unread.next() {
+                Ok(Some(envelope)) => {
+                    if let Some(event) = output.take(*envelope.message())? {
+                        return Ok(Some(event));
+                    }
+                }
+                Ok(None) => {
+                    output.run_timers();
+                    break;
+                }
+                Err(error) => output.fail(error),
+            }
+        }
+        match output.unanswered.pop_front() {
+            Some(command) => Ok(Some(ClientEvent::Unanswered(command))),
+            None => output.report_failure().map(|()| None),
+        }
+    }
+
+    /// Starts a new connection after the old one [was lost](super#after-a-lost-connection). Take all events first,
+    /// and discard any bytes that you have not written yet.
+    pub fn reconnect(&mut self, now: Duration, output: &mut Output) {
+        self.incoming = Incoming::new();
+        output.reconnect(now);
+    }
+}
+
+impl Output {
+    /// Returns the event for a message, if it is for the application.
+    fn take<'i>(&mut self, message: Message<'i>) -> Result<Option<ClientEvent<'i>>, Error> {
+        match message {
+            Message::Response(response) => return self.take_response(response),
+            Message::Event(event) if event.event == names::MESSAGE_DELIVERED => {
+                match self.read_delivery(event.payload.unwrap_or(Raw::NULL)) {
+                    Ok(event) => return Ok((!self.is_leaving).then_some(event)),
+                    Err(error) => self.fail(error),
+                }
+            }
+            Message::Event(_) => {}
+            Message::Command(_) => self.fail(Fatal::Command),
+        }
+        Ok(None)
+    }
+
+    fn take_response<'i>(&mut self, response: Response<'i>) -> Result<Option<ClientEvent<'i>>, Error> {
+        let Ok(id) = response.request_id.to_cow().parse().map(CommandId) else { return Ok(None) };
+        let result = response.result();
+        let Some(command) = self.running.remove(id) else {
+            self.consumers.answered_late(id, result.ok());
+            return Ok(None);
+        };
+        self.consumers.answered(&command.purpose, result.ok());
+        let event = match (command.purpose, result) {
+            (Purpose::Connect, Ok(_)) => {
+                self.log_in(Purpose::Auth);
+                Ok(None)
+            }
+            (Purpose::Auth, Ok(_)) => {
+                self.link = Link::Open;
+                Ok(Some(ClientEvent::Connected))
+            }
+            (Purpose::Connect | Purpose::Auth, Err(failure)) => {
+                self.end(Link::Closed);
+                Ok(Some(ClientEvent::Refused(failure)))
+            }
+            (Purpose::Restore(_), Ok(_)) => Ok(None),
+            (Purpose::Restore(queue), Err(failure)) => {
+                let (code, message) = (failure.code.to_string(), failure.message.to_string());
+                Err(Error::NotRestored { queue, code, message })
+            }
+            _ => {
+                self.release(command.len);
+                Ok(Some(ClientEvent::Response(id, result)))
+            }
+        };
+        self.proceed();
+        event
+    }
+
+    fn read_delivery<'i>(&self, payload: Raw<'i>) -> Result<ClientEvent<'i>, Fatal> {
+        let message: MessageDelivered<'i> =
+            lenient::read(payload).map_err(|error| Fatal::Payload(error.to_string()))?;
+        let texts = [message.delivery_tag, message.queue_name, message.message_id, message.consumer_tag];
+        let [tag, queue, id, consumer] = texts.map(|text| text.to_cow());
+        if tag.len() > MAX_NAME {
+            return Err(Fatal::Payload("the delivery tag is too long".into()));
+        }
+        let texts = [&*tag, &*queue, &*id, self.consumers.tag(&queue, &consumer)];
+        Ok(ClientEvent::Delivered(Unsettled::new(texts, self.connection, self.last), message))
+    }
+}

@@ -1,0 +1,121 @@
+//! The side that connects: a client.
+//!
+//! ```
+//! use mx_codec::payload::{Consume, QueueDeclare};
+//! use mx_codec::session::Error;
+//! use mx_codec::session::client::{ClientEvent, Settings, connect};
+//! # fn read(space: &mut [u8]) -> Option<usize> { None }
+//! # fn write(bytes: &[u8]) {}
+//! # fn now() -> core::time::Duration { core::time::Duration::ZERO }
+//!
+//! let settings = Settings { username: "ada".into(), password: "secret".into(), ..Settings::default() };
+//! let (mut input, mut output) = connect(settings, now());
+//! // Commands wait until the client is logged in, and for the responses to earlier commands.
+//! output.send(&QueueDeclare { name: "orders".into(), ..Default::default() })?;
+//! output.send(&Consume { queue_name: "orders".into() })?;
+//! loop {
+//!     // This is one small command at a time. With more, read while you write.
+//!     write(&output.transmit());
+//!     let Some(len) = read(input.space()) else { break };
+//!     input.received(len, now(), &mut output);
+//!     while let Some(event) = input.next(&mut output)? {
+//!         match event {
+//!             ClientEvent::Delivered(unsettled, message) => {
+//!                 println!("{}", message.body);
+//!                 output.ack(unsettled);
+//!             }
+//!             ClientEvent::Refused(failure) | ClientEvent::Response(_, Err(failure)) => Err(Error::from(failure))?,
+//!             ClientEvent::Unanswered(command) => eprintln!("no response to {command:?}"),
+//!             ClientEvent::Connected | ClientEvent::Response(..) => {}
+//!         }
+//!     }
+//! }
+//! # Ok::<(), Box<dyn std::error::Error>>(())
+//! ```
+//!
+//! # After a lost connection
+//!
+//! Call [`Input::reconnect`] for each attempt to connect, and continue the loop. Call it also if you give up, to
+//! get the remaining results.
+//!
+//! - Each open command is reported as [`Unanswered`](ClientEvent::Unanswered). None is repeated, because the
+//!   broker does not detect duplicates. See [`Output::was_never_sent`].
+//! - The session logs in, and consumes each queue again whose `CONSUME` had succeeded, unless you cancelled the
+//!   consumer, deleted the queue or disconnected. It declares nothing: the broker keeps queues and bindings.
+//! - The broker gives these consumers new tags, which their messages show. `CANCEL` still works with the tag
+//!   that you got, and [`Unsettled::subscription`] returns that one.
+//! - If the broker refuses a consumer, `next` returns [`NotRestored`](super::Error::NotRestored) once. This
+//!   always happens for an exclusive queue, which belongs to the old connection: declare one with a new name.
+//! - The broker takes unsettled messages back. Settling them sends nothing.
+
+mod commands;
+mod connection;
+mod consumers;
+mod events;
+mod input;
+mod line;
+mod output;
+mod timers;
+
+use alloc::string::String;
+use core::fmt;
+use core::time::Duration;
+
+pub use events::{ClientEvent, CommandId, Unsettled};
+pub use input::Input;
+pub use output::Output;
+
+use super::incoming::Incoming;
+
+/// The settings of a client.
+#[derive(Clone, PartialEq, Eq)]
+pub struct Settings {
+    /// The name of the client: 1 to 64 characters.
+    pub client_name: String,
+    /// The name of the user.
+    pub username: String,
+    /// The password. It is sent in plain text.
+    pub password: String,
+    /// The time to wait for the response to a command, from its turn; 0 means forever.
+    ///
+    /// After three timeouts without a byte from the broker, the session ends with [`Silent`](super::Error::Silent).
+    pub timeout: Duration,
+    /// The maximum number of commands that the broker executes at the same time. The session stores the others until it gets
+    /// responses.
+    ///
+    /// With 1, the broker executes commands in the order in which you send them. More are faster, but wait for the response to
+    /// a command before you send another one that depends on it.
+    ///
+    /// There are two exceptions to the order: [`Output::ack`] and [`Output::nack`] can overtake stored commands,
+    /// and after a timeout the next command starts although the broker may still execute the previous one.
+    pub max_concurrent: usize,
+}
+
+impl Default for Settings {
+    /// One command at a time, and the timeout of the official SDKs: 15 seconds.
+    fn default() -> Self {
+        Self {
+            client_name: "mx-codec".into(),
+            username: String::new(),
+            password: String::new(),
+            timeout: Duration::from_secs(15),
+            max_concurrent: 1,
+        }
+    }
+}
+
+// Without the password.
+impl fmt::Debug for Settings {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_struct("Settings")
+            .field("client_name", &self.client_name)
+            .field("username", &self.username)
+            .finish_non_exhaustive()
+    }
+}
+
+/// Starts the session of a new connection.
+#[must_use]
+pub fn connect(settings: Settings, now: Duration) -> (Input, Output) {
+    (Input { incoming: Incoming::new() }, Output::new(settings, now))
+}

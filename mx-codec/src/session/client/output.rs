@@ -1,0 +1,223 @@
+//! The state of a client, and the sending of commands.
+
+use alloc::collections::{BTreeSet, VecDeque};
+use alloc::vec::Vec;
+use core::time::Duration;
+
+use codec_common::session::{Fill, Pending, transmit_into};
+use codec_common::{Rule, Secret};
+
+use super::commands::{Purpose, Running, Stored};
+use super::connection::{AUTH, Link};
+use super::consumers::Consumers;
+use super::line::Line;
+use super::timers::Silence;
+use super::{CommandId, Settings, Unsettled};
+use crate::payload::{Ack, Cancel, Nack, Request};
+use crate::{EncodeError, EncodeReason, fields};
+
+static ENDED: Rule = Rule("the session has ended; reconnect first");
+
+/// The state of a connection, and the bytes to send.
+#[derive(Debug)]
+pub struct Output {
+    pub(super) settings: Settings,
+    pub(super) link: Link,
+    /// True after `disconnect`.
+    pub(super) is_leaving: bool,
+    /// The number of reconnects.
+    pub(super) connection: u64,
+    pub(super) outgoing: Secret<Vec<u8>>,
+    /// The number of the next `transmit`.
+    pub(super) transmission: u64,
+    pub(super) line: Line,
+    pub(super) running: Pending<CommandId, Running>,
+    /// The number of the application's commands in `line` and `running`.
+    pub(super) open: usize,
+    /// Their total length.
+    stored_bytes: usize,
+    max_stored_bytes: usize,
+    /// Events that the application has not taken.
+    pub(super) unanswered: VecDeque<CommandId>,
+    pub(super) never_sent: BTreeSet<CommandId>,
+    pub(super) consumers: Consumers,
+    pub(super) silence: Silence,
+    pub(super) last: CommandId,
+    /// The last time that was passed to the session.
+    pub(super) now: Duration,
+}
+
+impl Output {
+    pub(super) fn new(settings: Settings, now: Duration) -> Self {
+        let mut output = Self {
+            settings,
+            link: Link::LoggingIn,
+            is_leaving: false,
+            connection: 0,
+            outgoing: Secret::default(),
+            transmission: 0,
+            line: Line::default(),
+            running: Pending::default(),
+            open: 0,
+            stored_bytes: 0,
+            max_stored_bytes: 64 << 20,
+            unanswered: VecDeque::new(),
+            never_sent: BTreeSet::new(),
+            consumers: Consumers::default(),
+            silence: Silence::new(now),
+            last: AUTH,
+            now,
+        };
+        output.log_in(Purpose::Connect);
+        output
+    }
+
+    /// Sends a command. Its result is one [`Response`](super::ClientEvent::Response) or
+    /// [`Unanswered`](super::ClientEvent::Unanswered) with the same id.
+    ///
+    /// Commands leave in the order of the calls. To settle a message sooner, use [`ack`](Self::ack) or
+    /// [`nack`](Self::nack).
+    ///
+    /// # Errors
+    /// - `full` if the session [is full](Self::is_full). Continue the loop, and try again.
+    /// - `bad_value` after [`disconnect`](Self::disconnect), a refused login or a fatal error.
+    /// - Those of [`Request::encode`].
+    pub fn send(&mut self, request: &impl Request) -> Result<CommandId, EncodeError> {
+        if self.is_leaving || self.link.is_known_to_be_over() {
+            return Err(EncodeError::refused(&ENDED, &fields::COMMAND));
+        }
+        if self.is_full() {
+            return Err(EncodeError::new(EncodeReason::SessionFull, &fields::COMMAND));
+        }
+        let command = Stored::new(self.next_id(), request)?;
+        self.count(&command);
+        self.line.push(command);
+        self.proceed();
+        Ok(self.last)
+    }
+
+    /// Confirms a message. The broker then deletes it. This also works if the session is full.
+    ///
+    /// The command overtakes those that were stored before the message arrived, but it never overtakes a later
+    /// one. It is sent even if that one fails: if this matters, wait for the response first.
+    ///
+    /// If the message [cannot be settled](Self::can_settle), nothing is sent and the result is `Unanswered`.
+    pub fn ack(&mut self, message: Unsettled) -> CommandId {
+        self.settle(&message, &Ack { delivery_tag: message.delivery_tag().into() })
+    }
+
+    /// Rejects a message, and returns it to its queue or **deletes it**. See also [`ack`](Self::ack).
+    pub fn nack(&mut self, message: Unsettled, requeue: bool) -> CommandId {
+        self.settle(&message, &Nack { delivery_tag: message.delivery_tag().into(), requeue })
+    }
+
+    /// Returns false if the connection of a message has ended. The broker then takes the message back.
+    #[must_use]
+    pub fn can_settle(&self, message: &Unsettled) -> bool {
+        message.connection == self.connection && !self.link.is_over()
+    }
+
+    /// Returns true if an `Unanswered` command did not leave the session, so that it is safe to repeat it.
+    ///
+    /// Ask when you get the event: a later reconnect discards this information.
+    #[must_use]
+    pub fn was_never_sent(&self, command: CommandId) -> bool {
+        self.never_sent.contains(&command)
+    }
+
+    /// Returns the number and the size of your commands that have no result yet.
+    #[must_use]
+    pub fn fill(&self) -> Fill {
+        Fill::new(self.open, self.stored_bytes, self.outgoing.0.len())
+    }
+
+    /// Returns true if the stored or the unsent bytes have reached the limit, so that [`send`](Self::send) fails.
+    #[must_use]
+    pub fn is_full(&self) -> bool {
+        // A command that timed out occupies memory until it is transmitted.
+        let unsent = if matches!(self.link, Link::Open) { self.outgoing.0.len() } else { 0 };
+        self.stored_bytes.max(unsent) >= self.max_stored_bytes
+    }
+
+    /// Sets the limit for commands without a result: 64 MiB by default. The last accepted command can exceed
+    /// it, so an empty session accepts a command of any size.
+    pub fn set_max_stored_bytes(&mut self, bytes: usize) {
+        self.max_stored_bytes = bytes.max(1);
+    }
+
+    /// Removes and returns the bytes to send.
+    #[must_use = "the session does not keep the bytes"]
+    pub fn transmit(&mut self) -> Vec<u8> {
+        let mut bytes = Vec::new();
+        self.transmit_into(&mut bytes);
+        bytes
+    }
+
+    /// Moves the bytes to send to the end of `buffer`, whose memory you can use again.
+    pub fn transmit_into(&mut self, buffer: &mut Vec<u8>) {
+        self.transmission = self.transmission.wrapping_add(1);
+        transmit_into(&mut self.outgoing.0, buffer);
+    }
+
+    fn settle(&mut self, message: &Unsettled, request: &impl Request) -> CommandId {
+        self.last = self.next_id();
+        match Stored::new(self.last, request) {
+            Ok(command) if self.can_settle(message) => {
+                self.count(&command);
+                self.line.push_settlement(command, message.arrived_after);
+                self.proceed();
+            }
+            command => {
+                debug_assert!(command.is_ok(), "the tag was checked when it arrived");
+                self.unanswered.push_back(self.last);
+                self.never_sent.insert(self.last);
+            }
+        }
+        self.last
+    }
+
+    pub(super) const fn next_id(&self) -> CommandId {
+        CommandId(self.last.0.wrapping_add(1))
+    }
+
+    /// Records a new command of the application.
+    fn count(&mut self, command: &Stored) {
+        self.last = command.id;
+        self.open = self.open.saturating_add(1);
+        self.stored_bytes = self.stored_bytes.saturating_add(command.frame.0.len());
+    }
+
+    /// Records that a command of the application has its result.
+    pub(super) fn release(&mut self, len: usize) {
+        debug_assert!(self.open > 0 && self.stored_bytes >= len);
+        self.open = self.open.saturating_sub(1);
+        self.stored_bytes = self.stored_bytes.saturating_sub(len);
+    }
+
+    /// Starts as many stored commands as are allowed, or completes a disconnect.
+    pub(super) fn proceed(&mut self) {
+        if self.is_leaving && self.open == 0 && !self.link.is_over() {
+            self.end(Link::Closed);
+        }
+        while matches!(self.link, Link::Open)
+            && self.running.len() < self.settings.max_concurrent.max(1)
+            && let Some(command) = self.line.pop(self.consumers.is_restoring())
+        {
+            self.start(command);
+        }
+    }
+
+    pub(super) fn start(&mut self, Stored { id, purpose, mut frame }: Stored) {
+        let len = frame.0.len();
+        if let Purpose::Cancel(tag) = &purpose
+            && let Some(tag) = self.consumers.wire_tag(tag)
+        {
+            let command = Stored::new(id, &Cancel { consumer_tag: tag.into() });
+            debug_assert!(command.is_ok(), "the tag was checked when it arrived");
+            frame = command.map_or(frame, |command| command.frame);
+        }
+        self.outgoing.0.extend_from_slice(&frame.0);
+        let command = Running { purpose, len, transmission: self.transmission };
+        self.running.insert(id, command, self.settings.timeout);
+    }
+}

@@ -1,0 +1,94 @@
+//! The errors of both sides.
+
+use alloc::string::{String, ToString};
+
+use serde::de;
+use thiserror::Error;
+
+use crate::{DecodeError, EncodeError, Failure, FrameError, json};
+
+/// The error of a session. See [`is_fatal`](Self::is_fatal).
+#[derive(Debug, Error)]
+#[non_exhaustive]
+pub enum Error {
+    /// The stream is invalid and cannot continue.
+    #[error(transparent)]
+    Frame(#[from] FrameError),
+    /// The peer sent an invalid message.
+    #[error(transparent)]
+    Decode(#[from] DecodeError),
+    /// A payload does not have the documented members.
+    #[error("invalid payload: {0}")]
+    Payload(#[from] json::Error),
+    /// A broker sent a command.
+    #[error("a broker cannot send commands")]
+    Command,
+    /// A client did not log in in time. Or a broker did not respond to the login, or to the restoring of a
+    /// consumer, or sent nothing during three timeouts.
+    #[error("the peer does not respond")]
+    Silent,
+    /// A client sent more than 4 MiB while its `AUTH` waited for the answer.
+    #[error("the client sent too much before it was logged in")]
+    Flooded,
+    /// The broker refused a consumer after a reconnect. The session continues without it.
+    #[error("cannot consume {queue:?} again: {code}: {message}")]
+    #[non_exhaustive]
+    NotRestored {
+        /// The name of the queue.
+        queue: String,
+        /// See [`Failure::code`].
+        code: String,
+        /// See [`Failure::message`].
+        message: String,
+    },
+    /// A [`Failure`] that you converted with `?` or `from`, so that it outlives the receive buffer.
+    #[error("{code}: {message}")]
+    #[non_exhaustive]
+    Refused {
+        /// See [`Failure::code`].
+        code: String,
+        /// See [`Failure::message`].
+        message: String,
+    },
+    /// An error of sending that you converted with `?` or `from`.
+    #[error(transparent)]
+    Encode(#[from] EncodeError),
+}
+
+impl Error {
+    /// Returns true if the error ends the connection. `next` then repeats it.
+    #[must_use]
+    pub const fn is_fatal(&self) -> bool {
+        !matches!(self, Self::NotRestored { .. } | Self::Refused { .. } | Self::Encode(_))
+    }
+}
+
+impl From<Failure<'_>> for Error {
+    fn from(failure: Failure<'_>) -> Self {
+        Self::Refused { code: failure.code.to_string(), message: failure.message.to_string() }
+    }
+}
+
+/// A fatal error that a session can store and repeat. Those of serde_json are neither `Clone` nor `UnwindSafe`.
+#[derive(Debug)]
+pub(super) enum Fatal {
+    Frame(FrameError),
+    Decode(DecodeError),
+    Payload(String),
+    Command,
+    Silent,
+    Flooded,
+}
+
+impl Fatal {
+    pub(super) fn to_error(&self) -> Error {
+        match self {
+            Self::Frame(error) => Error::Frame(*error),
+            Self::Decode(error) => Error::Decode(*error),
+            Self::Payload(text) => Error::Payload(de::Error::custom(text)),
+            Self::Command => Error::Command,
+            Self::Silent => Error::Silent,
+            Self::Flooded => Error::Flooded,
+        }
+    }
+}

@@ -1,0 +1,132 @@
+//! The broker session against scripted commands.
+
+use std::time::Duration;
+
+use mx_codec::json::Object;
+use mx_codec::names::*;
+use mx_codec::payload::{Auth, AuthOk};
+use mx_codec::session::Error;
+use mx_codec::session::broker::{BrokerEvent, Input, Output, Settings, Unanswered, accept};
+use mx_codec::{Command, Encode, LIMITS};
+
+const NOW: Duration = Duration::from_secs(5);
+
+struct Broker {
+    input: Input,
+    output: Output,
+}
+
+impl Broker {
+    /// Returns a session whose `AUTH` waits for the answer.
+    fn new() -> (Self, Unanswered<Auth<'static>>) {
+        let settings = Settings { connection_id: "c".into(), login_timeout: Some(Duration::ZERO) };
+        let (input, output) = accept(settings, Duration::ZERO);
+        let mut broker = Self { input, output };
+        broker.send(CONNECT, r#"{"clientName":"c"}"#);
+        broker.send(AUTH, r#"{"username":"u","password":"p"}"#);
+        let Ok(Some(BrokerEvent::Auth(auth, _))) = broker.input.next(&mut broker.output) else { panic!() };
+        assert!(broker.outcome().contains("protocolVersion"));
+        (broker, auth)
+    }
+
+    fn accept(&mut self, auth: Unanswered<Auth<'static>>) {
+        let (username, connection_id, message) = Default::default();
+        self.output.accept(auth, &AuthOk { authenticated: true, username, connection_id, message });
+        assert!(!self.output.transmit().is_empty());
+    }
+
+    fn feed(&mut self, bytes: &[u8]) {
+        for chunk in bytes.chunks(8192) {
+            self.input.space()[..chunk.len()].copy_from_slice(chunk);
+            self.input.received(chunk.len(), NOW, &mut self.output);
+        }
+    }
+
+    fn send(&mut self, command: &str, payload: &str) {
+        let mut bytes = Vec::new();
+        Command::new(command, "r", Object::new(payload).unwrap()).encode(&mut bytes, &LIMITS).unwrap();
+        self.feed(&bytes);
+    }
+
+    /// Returns the next event, or else the responses.
+    fn outcome(&mut self) -> String {
+        match self.input.next(&mut self.output).unwrap() {
+            Some(event) => format!("{event:?}"),
+            None => String::from_utf8_lossy(&self.output.transmit()).into_owned(),
+        }
+    }
+}
+
+#[test]
+fn commands_wait_until_the_password_is_checked() {
+    for (is_accepted, expected) in [(true, "Consume("), (false, ERR_AUTH_REQUIRED)] {
+        let (mut broker, auth) = Broker::new();
+        broker.send(CONSUME, r#"{"queueName":"q"}"#);
+        assert_eq!((broker.outcome(), broker.output.deadline()), (String::new(), None));
+        if is_accepted {
+            broker.accept(auth)
+        } else {
+            broker.output.refuse(auth, ERR_AUTH_FAILED, "")
+        }
+        assert_eq!(broker.output.deadline(), Some(NOW));
+        assert!(broker.outcome().contains(expected) && broker.output.deadline().is_none());
+    }
+}
+
+#[test]
+fn at_most_4_mib_wait_and_a_late_answer_does_not_revive_the_session() {
+    let (mut broker, auth) = Broker::new();
+    broker.feed(&vec![0; 4 << 20]);
+    assert_eq!(broker.outcome(), "");
+    broker.feed(&[0]);
+    assert!(matches!(broker.input.next(&mut broker.output), Err(Error::Flooded)));
+    broker.accept(auth);
+    assert!(matches!(broker.input.next(&mut broker.output), Err(Error::Flooded)));
+}
+
+#[test]
+fn payloads_are_read_as_the_official_broker_reads_them() {
+    let count = |count: &str| format!(r#"{{"name":"q","maxDeliveryCount":{count}}}"#);
+    let name = |name: &str| format!(r#"{{"queueName":"{name}"}}"#);
+    let bind = |rest: &str| format!(r#"{{"exchangeName":"e","queueName":"q",{rest}}}"#);
+    let key = |len: usize| bind(&format!(r#""routingKey":"{}""#, "k".repeat(len)));
+    let arguments = |distinct: usize| {
+        let members: Vec<_> = (0..40).map(|number| format!("\"{}\":0", number % distinct)).collect();
+        bind(&format!(r#""arguments":{{{}}}"#, members.join(",")))
+    };
+    let (mut broker, auth) = Broker::new();
+    broker.accept(auth);
+    for (command, payload, expected) in [
+        (CONSUME, r#"{"queueName":1,"queue\u004eame":"last"}"#, "queue_name: \"last\""),
+        (CONSUME, r#"{"queueName":"q","queueName":1}"#, ERR_INVALID_QUEUE_NAME),
+        (CONSUME, r#"{"\ud800":1,"queueName":"q"}"#, "Consume("),
+        (CONSUME, "{}", ERR_INVALID_QUEUE_NAME),
+        (CONSUME, &name("\u{feff}"), ERR_INVALID_QUEUE_NAME),
+        (CONSUME, &name("\u{85}"), "Consume("),
+        (CONSUME, &name(&"q".repeat(255)), "Consume("),
+        (CONSUME, &name(&"\u{1f600}".repeat(128)), ERR_INVALID_QUEUE_NAME),
+        (CONNECT, r#"{"clientName":"x","clientName":"\ufeffc "}"#, r#""clientName":"c""#),
+        (CONNECT, r#"{"clientName":"c\u0085"}"#, ERR_ALREADY_CONNECTED),
+        (QUEUE_DECLARE, &count("3.0"), "Some(3)"),
+        (QUEUE_DECLARE, &count("2.147483647e9"), "Some(2147483647)"),
+        (QUEUE_DECLARE, &count("2147483648"), ERR_INVALID_MAX_DELIVERY_COUNT),
+        (QUEUE_DECLARE, &count("3.5"), ERR_INVALID_MAX_DELIVERY_COUNT),
+        (QUEUE_DECLARE, &count("0"), ERR_INVALID_MAX_DELIVERY_COUNT),
+        (QUEUE_DECLARE, &count("\"3\""), ERR_INVALID_MAX_DELIVERY_COUNT),
+        (EXCHANGE_DECLARE, r#"{"name":"e","type":"other"}"#, ERR_INVALID_EXCHANGE_TYPE),
+        (EXCHANGE_DELETE, "{}", ERR_INVALID_EXCHANGE_NAME),
+        (PUBLISH, r#"{"exchangeName":"e"}"#, ERR_MISSING_MESSAGE),
+        (ACK, r#"{"deliveryTag":" "}"#, ERR_INVALID_DELIVERY_TAG),
+        (NACK, r#"{"deliveryTag":"\t"}"#, ERR_INVALID_DELIVERY_TAG),
+        (CANCEL, r#"{"consumerTag":" "}"#, ERR_INVALID_CONSUMER_TAG),
+        (UNBIND, &key(255), "Unbind("),
+        (UNBIND, &key(256), ERR_INVALID_ROUTING_KEY),
+        (BIND, &arguments(32), "Bind("),
+        (BIND, &arguments(33), ERR_INVALID_BINDING_ARGUMENTS),
+        (BIND, &bind(r#""arguments":{"x-match":"some"}"#), ERR_INVALID_BINDING_ARGUMENTS),
+    ] {
+        broker.send(command, payload);
+        let outcome = broker.outcome();
+        assert!(outcome.contains(expected), "{payload}: {outcome}");
+    }
+}

@@ -1,0 +1,379 @@
+//! The client session against scripted responses.
+
+use std::panic::{RefUnwindSafe, UnwindSafe};
+use std::time::Duration;
+
+use mx_codec::json::{Object, Raw};
+use mx_codec::payload::{Cancel, Consume, Publish, QueueDelete};
+use mx_codec::session::client::{ClientEvent, CommandId, Input, Output, Settings, Unsettled, connect};
+use mx_codec::session::{Error, broker};
+use mx_codec::{Encode, EncodeError, Event, LIMITS, Message, Response, names};
+
+use crate::recordings::messages;
+use crate::{SAMPLES, frame};
+
+const NONE: [&str; 0] = [];
+const SILENT: &str = "the peer does not respond";
+
+struct Client {
+    input: Input,
+    output: Output,
+    now: Duration,
+    unsettled: Vec<Unsettled>,
+}
+
+impl Client {
+    fn new(max_concurrent: usize, timeout: u64) -> Self {
+        let settings =
+            Settings { max_concurrent, timeout: Duration::from_secs(timeout), ..Settings::default() };
+        let (input, output) = connect(settings, Duration::ZERO);
+        Self { input, output, now: Duration::ZERO, unsettled: Vec::new() }
+    }
+
+    fn logged_in(max_concurrent: usize) -> Self {
+        let mut client = Self::new(max_concurrent, 15);
+        client.log_in();
+        client
+    }
+
+    fn log_in(&mut self) {
+        assert_eq!(self.serve(2, "{}"), ["CONNECT mx-codec", "AUTH "]);
+    }
+
+    fn reconnect(&mut self) -> Vec<String> {
+        self.input.reconnect(self.now, &mut self.output);
+        let events = self.events();
+        self.log_in();
+        events
+    }
+
+    /// Returns the events up to the first error.
+    fn events(&mut self) -> Vec<String> {
+        let mut events = Vec::new();
+        loop {
+            match self.input.next(&mut self.output) {
+                Ok(None) => return events,
+                Err(error) => {
+                    assert_eq!(error.is_fatal(), self.output.has_ended());
+                    events.push(error.to_string());
+                    return events;
+                }
+                Ok(Some(ClientEvent::Delivered(message, _))) => self.unsettled.push(message),
+                Ok(Some(ClientEvent::Unanswered(id))) => {
+                    events.push(if self.output.was_never_sent(id) { "unsent" } else { "unknown" }.into());
+                }
+                Ok(Some(ClientEvent::Refused(failure))) => events.push(Error::from(failure).to_string()),
+                Ok(Some(_)) => events.push("answered".into()),
+            }
+        }
+    }
+
+    fn feed(&mut self, bytes: &[u8]) {
+        self.input.space()[..bytes.len()].copy_from_slice(bytes);
+        self.input.received(bytes.len(), self.now, &mut self.output);
+    }
+
+    fn receive(&mut self, message: impl Encode) -> Vec<String> {
+        let mut bytes = Vec::new();
+        message.encode(&mut bytes, &LIMITS).unwrap();
+        self.feed(&bytes);
+        self.events()
+    }
+
+    fn wait(&mut self, seconds: u64) -> Vec<String> {
+        self.output.timed_out(self.now);
+        self.now += Duration::from_secs(seconds);
+        self.output.timed_out(self.now);
+        self.events()
+    }
+
+    /// Returns the id of each transmitted command, and its name with its first value.
+    fn sent(&mut self) -> Vec<(String, String)> {
+        let mut sent = Vec::new();
+        messages(&self.output.transmit(), |envelope, _| {
+            let Message::Command(command) = envelope.message() else { panic!() };
+            let first = command.payload.members().next().unwrap().value.as_text().unwrap();
+            sent.push((command.request_id.to_string(), format!("{} {first}", command.command)));
+        })
+        .unwrap();
+        sent
+    }
+
+    /// Accepts the commands of some round trips, and returns them.
+    fn serve(&mut self, rounds: usize, payload: &str) -> Vec<String> {
+        let mut commands = Vec::new();
+        for _ in 0..rounds {
+            for (id, command) in self.sent() {
+                self.receive(Response::success(&id, Object::new(payload).unwrap()));
+                commands.push(command);
+            }
+        }
+        commands
+    }
+
+    fn try_publish(&mut self, exchange: &str) -> Result<CommandId, EncodeError> {
+        let (exchange_name, routing_key) = (exchange.into(), "".into());
+        self.output.send(&Publish { exchange_name, routing_key, message: Raw::NULL, headers: Object::EMPTY })
+    }
+
+    fn publish(&mut self, exchanges: &[&str]) {
+        for exchange in exchanges {
+            self.try_publish(exchange).unwrap();
+        }
+    }
+
+    fn consume(&mut self) {
+        self.output.send(&Consume { queue_name: " q ".into() }).unwrap();
+        self.serve(1, r#"{"consumerTag":"old"}"#);
+    }
+
+    fn cancel(&mut self, tag: &str) {
+        self.output.send(&Cancel { consumer_tag: tag.into() }).unwrap();
+    }
+
+    fn deliver(&mut self, tag: &str) -> Option<Unsettled> {
+        let payload =
+            format!(r#"{{"consumerTag":"new","queueName":"q","messageId":"m","deliveryTag":"{tag}"}}"#);
+        self.receive(Event::new(names::MESSAGE_DELIVERED, Object::new(&payload).unwrap()));
+        self.unsettled.pop()
+    }
+}
+
+#[test]
+fn settling_overtakes_older_commands_without_starving_them() {
+    let mut client = Client::logged_in(1);
+    client.publish(&["a", "b", "c"]);
+    let [first, second] = ["1", "2"].map(|tag| client.deliver(tag).unwrap());
+    client.output.ack(first);
+    client.output.nack(second, true);
+    assert_eq!(client.serve(2, "{}"), ["PUBLISH a", "ACK 1"]);
+    let third = client.deliver("3").unwrap();
+    client.output.ack(third);
+    assert_eq!(client.serve(9, "{}"), ["NACK 2", "PUBLISH b", "ACK 3", "PUBLISH c"]);
+}
+
+#[test]
+fn a_relay_publishes_before_it_acknowledges() {
+    let mut client = Client::logged_in(1);
+    client.publish(&["a", "b"]);
+    let message = client.deliver("1").unwrap();
+    client.publish(&["copy"]);
+    client.output.ack(message);
+    assert_eq!(client.serve(9, "{}"), ["PUBLISH a", "PUBLISH b", "PUBLISH copy", "ACK 1"]);
+}
+
+#[test]
+fn stores_64_mib_by_default() {
+    /// A command that is fast to encode.
+    #[derive(serde::Serialize)]
+    struct Mebibyte;
+    impl mx_codec::payload::Request for Mebibyte {
+        const COMMAND: &'static str = names::PUBLISH;
+        type Response<'r> = ();
+
+        fn encode<B: mx_codec::Buffer>(&self, _: &str, out: &mut B) -> Result<usize, EncodeError> {
+            out.put(&vec![0; 1 << 20]);
+            Ok(1 << 20)
+        }
+    }
+    let mut client = Client::logged_in(1);
+    assert_eq!((0..70).filter(|_| client.output.send(&Mebibyte).is_ok()).count(), 64);
+    let fill = client.output.fill();
+    assert_eq!((fill.pending, fill.stored_bytes, fill.unsent_bytes), (64, 64 << 20, 1 << 20));
+}
+
+#[test]
+fn a_full_session_refuses_commands_but_settles() {
+    let mut client = Client::new(1, 15);
+    client.output.set_max_stored_bytes(0);
+    client.publish(&["a"]);
+    client.log_in();
+    let error = client.try_publish("b").unwrap_err();
+    assert!(error.is_full() && client.output.is_full() && !Error::from(error).is_fatal());
+    assert_eq!(error.to_string(), "mx COMMAND: the session is full; wait for responses");
+    let message = client.deliver("1").unwrap();
+    client.output.ack(message);
+    assert_eq!(client.serve(9, "{}"), ["PUBLISH a", "ACK 1"]);
+    client.publish(&["b"]);
+    assert_eq!(client.wait(15), ["unknown"]);
+    assert!(client.output.is_full(), "the command is not transmitted yet");
+}
+
+#[test]
+fn a_dead_broker_fails_all_commands_after_three_timeouts() {
+    for concurrent in [1, 5] {
+        let mut client = Client::logged_in(concurrent);
+        client.publish(&["a"; 100]);
+        for _ in 0..2 {
+            assert_eq!(client.wait(15), vec!["unknown"; concurrent]);
+            client.feed(&[]);
+        }
+        assert_eq!(client.wait(14), NONE);
+        assert_eq!(client.wait(1).len(), 100 - 2 * concurrent + 1);
+        assert_eq!(client.events(), [SILENT]);
+        assert!(client.try_publish("a").is_err() && client.output.deadline().is_none());
+    }
+}
+
+#[test]
+fn commands_time_out_while_bytes_keep_arriving() {
+    let mut client = Client::logged_in(1);
+    client.publish(&["a"; 5]);
+    let mut events = Vec::new();
+    for _ in 0..5 * 16 {
+        client.now += Duration::from_secs(1);
+        events.extend(client.receive(Event::new("OTHER", Object::EMPTY)));
+    }
+    assert_eq!(events, ["unknown"; 5]);
+}
+
+#[test]
+fn a_timeout_of_zero_never_ends() {
+    let mut client = Client::new(1, 0);
+    client.publish(&["a"]);
+    assert_eq!(client.wait(9999), NONE);
+    client.log_in();
+    assert_eq!((client.wait(9999).len(), client.output.deadline()), (0, None));
+}
+
+#[test]
+fn a_command_that_is_repeated_before_a_fatal_error_gets_a_result() {
+    let mut client = Client::new(1, 15);
+    client.publish(&["a"]);
+    client.feed(&[0; 4]);
+    assert!(matches!(client.input.next(&mut client.output), Ok(Some(ClientEvent::Unanswered(_)))));
+    client.publish(&["a"]);
+    assert_eq!(client.output.deadline(), Some(client.now));
+    assert!(client.input.next(&mut client.output).is_err() && !client.output.has_ended());
+    assert_eq!(client.reconnect(), ["unsent"]);
+}
+
+#[test]
+fn a_refused_login_is_final() {
+    let mut client = Client::new(1, 15);
+    client.publish(&["a"]);
+    assert_eq!(client.receive(Response::failure("1", "ERR", "no")), ["ERR: no", "unsent"]);
+    assert!(client.output.has_ended() && client.try_publish("a").is_err() && client.deliver("1").is_none());
+}
+
+#[test]
+fn a_delivery_needs_only_a_tag_of_a_reasonable_length() {
+    let mut client = Client::logged_in(1);
+    client.feed(&frame(SAMPLES[2].as_bytes()));
+    let Ok(Some(ClientEvent::Delivered(_, message))) = client.input.next(&mut client.output) else {
+        panic!()
+    };
+    assert!(message.body.is_null() && message.headers == Object::EMPTY && message.queue_name == "orders");
+    assert!(client.deliver(r#"1","deliveryTag":"2"#).is_some());
+    assert!(client.deliver(&"t".repeat(1024)).is_some() && client.deliver(&"t".repeat(1025)).is_none());
+    assert_eq!(client.events(), ["invalid payload: the delivery tag is too long"]);
+}
+
+#[test]
+fn an_invalid_length_is_reported_with_its_offset_in_the_stream() {
+    let (mut client, ignored) = (Client::new(1, 15), frame(SAMPLES[1].as_bytes()));
+    client.feed(&ignored);
+    assert_eq!(client.events(), NONE);
+    client.feed(&[&ignored[..], &[0; 4]].concat());
+    let Err(Error::Frame(error)) = client.input.next(&mut client.output) else { panic!() };
+    assert_eq!(error.offset(), 2 * ignored.len() as u64);
+}
+
+#[test]
+fn a_reconnect_reports_open_commands_and_repeats_nothing() {
+    let mut client = Client::logged_in(2);
+    let message = client.deliver("1").unwrap();
+    client.publish(&["a"]);
+    client.sent();
+    client.publish(&["b", "c"]);
+    client.input.reconnect(client.now, &mut client.output);
+    assert_eq!(client.reconnect(), ["unknown", "unsent", "unsent"]);
+    assert!(!client.output.can_settle(&message));
+    client.output.ack(message);
+    assert_eq!(client.events(), ["unsent"]);
+    assert_eq!(client.serve(9, "{}"), NONE);
+}
+
+#[test]
+fn a_restored_consumer_is_cancelled_with_either_tag() {
+    for tag in ["old", "new"] {
+        let mut client = Client::logged_in(5);
+        client.consume();
+        assert_eq!(client.deliver("0").unwrap().subscription(), "new", "this is another consumer");
+        client.reconnect();
+        client.cancel(tag);
+        for expected in ["CONSUME q", "CANCEL new"] {
+            let message = client.deliver("1").unwrap();
+            assert_eq!((message.queue(), message.id(), message.subscription()), ("q", "m", "old"));
+            assert_eq!(client.serve(1, r#"{"consumerTag":"new"}"#), [expected]);
+        }
+        client.reconnect();
+        assert_eq!(client.serve(9, "{}"), NONE);
+    }
+}
+
+#[test]
+fn ended_consumers_are_not_restored() {
+    let ends: [fn(&mut Client); 4] = [
+        |client| client.cancel("old"),
+        |client| client.output.disconnect(),
+        |client| {
+            client.output.send(&QueueDelete { queue_name: "q".into() }).unwrap();
+            client.serve(1, "{}");
+        },
+        |client| {
+            client.reconnect();
+            let events = client.receive(Response::failure("4", names::ERR_EXCLUSIVE_QUEUE_ACCESS, "no"));
+            assert_eq!(events, ["cannot consume \"q\" again: ERR_EXCLUSIVE_QUEUE_ACCESS: no"]);
+        },
+    ];
+    for end in ends {
+        let mut client = Client::logged_in(1);
+        client.consume();
+        end(&mut client);
+        client.reconnect();
+        assert_eq!(client.serve(9, "{}"), NONE);
+    }
+}
+
+#[test]
+fn an_unanswered_restore_ends_the_connection_and_is_tried_again() {
+    let mut client = Client::logged_in(1);
+    client.consume();
+    client.reconnect();
+    assert_eq!(client.wait(15), [SILENT]);
+    client.reconnect();
+    assert_eq!(client.serve(9, "{}"), ["CONSUME q"]);
+}
+
+#[test]
+fn a_consumer_with_a_late_response_is_restored_unless_it_was_cancelled() {
+    let mut client = Client::logged_in(2);
+    for queue in ["a", "b"] {
+        client.output.send(&Consume { queue_name: queue.into() }).unwrap();
+    }
+    let late = client.sent();
+    assert_eq!(client.wait(15), ["unknown"; 2]);
+    client.cancel("from a delivery");
+    client.serve(1, r#"{"queueName":"b"}"#);
+    for (id, _) in late {
+        assert_eq!(client.receive(Response::success(&id, Object::EMPTY)), NONE);
+    }
+    client.reconnect();
+    assert_eq!(client.serve(9, "{}"), ["CONSUME a"]);
+}
+
+#[test]
+fn a_disconnect_waits_for_the_login_and_for_all_results() {
+    let mut client = Client::new(1, 15);
+    client.publish(&["a", "b"]);
+    client.output.disconnect();
+    assert!(!client.try_publish("c").unwrap_err().is_full());
+    client.log_in();
+    assert!(client.deliver("1").is_none() && !client.output.has_ended());
+    assert_eq!(client.serve(9, "{}"), ["PUBLISH a", "PUBLISH b"]);
+    assert!(client.output.has_ended());
+}
+
+const fn has_auto_traits<T: Send + Sync + Unpin + UnwindSafe + RefUnwindSafe>() {}
+const _: () = has_auto_traits::<(Input, Output, Unsettled, broker::Input, broker::Output)>();

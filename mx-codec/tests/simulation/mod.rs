@@ -1,0 +1,18 @@
+//! Each side alone against a scripted peer. The fuzz targets run the same code.
+
+mod broker;
+mod client;
+
+use proptest::prelude::*;
+
+proptest! {
+    #[test]
+    fn a_client_keeps_the_laws(bytes in prop::collection::vec(any::<u8>(), 0..3000)) {
+        client::run(&bytes);
+    }
+
+    #[test]
+    fn a_broker_keeps_the_laws(bytes in prop::collection::vec(any::<u8>(), 0..500)) {
+        broker::run(&bytes);
+    }
+}
