@@ -1,8 +1,9 @@
 //! What MessageX clients declare: exchanges, bindings, and the options of queues.
 
-use std::collections::{BTreeSet, HashMap};
+use std::collections::{BTreeMap, BTreeSet, HashMap};
 
 use mx_codec::json::{Object, Raw, RawBuf};
+use serde_json::Value;
 use uuid::Uuid;
 
 /// The maximum number of exchanges, queues and bindings together.
@@ -129,7 +130,7 @@ impl Exchanges {
 
 impl Binding {
     fn is(&self, queue: &str, key: &str, arguments: Object<'_>) -> bool {
-        self.queue == queue && self.routing_key == key && self.arguments.as_raw() == arguments.raw()
+        self.queue == queue && self.routing_key == key && is_equal(self.arguments.as_raw(), arguments.raw())
     }
 }
 
@@ -156,17 +157,34 @@ fn is_topic(pattern: &str, key: &str) -> bool {
 
 /// Returns true if headers have the values that the arguments of a binding ask for.
 fn has_headers(wanted: Object<'_>, headers: Object<'_>) -> bool {
-    let is_equal = |one: Raw<'_>, other: Raw<'_>| match (one.as_text(), other.as_text()) {
-        (None, None) => one == other,
-        (one, other) => one == other,
-    };
-    let mut found = wanted
-        .members()
-        .filter(|member| member.name != "x-match")
-        .map(|member| headers.get(&member.name.to_cow()).is_some_and(|value| is_equal(member.value, value)))
+    // The last of repeated members counts.
+    let values: BTreeMap<_, _> =
+        wanted.members().map(|member| (member.name.to_cow(), member.value)).collect();
+    let mut found = values
+        .into_iter()
+        .filter(|(name, _)| name != "x-match")
+        .map(|(name, value)| headers.get(&name).is_some_and(|header| is_equal(value, header)))
         .peekable();
     let is_any = wanted.get("x-match").and_then(|value| value.as_text()).is_some_and(|text| text == "any");
     if is_any && found.peek().is_some() { found.any(|found| found) } else { found.all(|found| found) }
+}
+
+/// Compares JSON as values. Texts that serde_json cannot read, such as very deep ones, must be identical.
+fn is_equal(one: Raw<'_>, other: Raw<'_>) -> bool {
+    let value = |raw: Raw<'_>| raw.deserialize().ok().map(with_floats);
+    one == other || (one.kind() == other.kind() && value(one).is_some_and(|one| Some(one) == value(other)))
+}
+
+/// Converts all numbers to floats, the only numbers of JavaScript.
+fn with_floats(value: Value) -> Value {
+    match value {
+        Value::Number(number) => number.as_f64().into(),
+        Value::Array(items) => items.into_iter().map(with_floats).collect(),
+        Value::Object(members) => {
+            members.into_iter().map(|(name, value)| (name, with_floats(value))).collect()
+        }
+        other => other,
+    }
 }
 
 #[cfg(test)]
@@ -197,6 +215,8 @@ mod tests {
         let headers = Object::new(r#"{"tenant":7,"region":"eu"}"#).unwrap();
         for (arguments, expected) in [
             ("{}", true),
+            (r#"{"tenant":7.0}"#, true),
+            (r#"{"tenant":8,"tenant":7}"#, true),
             (r#"{"tenant":7}"#, true),
             (r#"{"tenant":"7"}"#, false),
             (r#"{"tenant":7,"region":"us"}"#, false),

@@ -242,6 +242,8 @@ impl Client<'_> {
             }
             BrokerEvent::Cancel(command, cancel) => {
                 let name = self.cancel(cancel.consumer_tag);
+                // This returns unsent messages to their queue before the consumer can be removed.
+                self.deliver_all(output);
                 let response = name.as_ref().map(|name| CancelOk {
                     consumer_tag: cancel.consumer_tag,
                     queue_name: name.into(),
@@ -324,6 +326,9 @@ impl Client<'_> {
     /// Subscribes to a queue and returns the tag of the consumer.
     fn consume(&mut self, name: &str) -> Result<String, Refusal> {
         self.check_access(name)?;
+        if self.consumers.len() >= MAX_CONSUMERS {
+            self.forget_ended_consumers();
+        }
         let mut queues = lock(self.queues);
         self.consumers
             .retain(|_, consumer| consumer.queue_name != name || queues.change(&consumer.key, ACTIVE));
@@ -341,6 +346,19 @@ impl Client<'_> {
         Ok(tag.to_string())
     }
 
+    /// Removes the consumers of deleted queues, and cancelled ones without a message to settle.
+    fn forget_ended_consumers(&mut self) {
+        let mut queues = lock(self.queues);
+        self.consumers.retain(|_, consumer| match (consumer.tag, &consumer.unsettled) {
+            (Some(_), _) => queues.change(&consumer.key, ACTIVE),
+            (None, Some(_)) => queues.change(&consumer.key, Capacity::NONE),
+            (None, None) => {
+                queues.unsubscribe(&consumer.key);
+                false
+            }
+        });
+    }
+
     /// Ends a subscription and returns the name of its queue.
     fn cancel(&mut self, tag: Text<'_>) -> Result<String, Refusal> {
         let tag = Uuid::parse_str(&tag.to_cow()).ok();
@@ -356,13 +374,13 @@ impl Client<'_> {
 
     /// Deletes a message that the client has processed.
     fn ack(&mut self, tag: Text<'_>) -> Result<(), Refusal> {
-        let (_, key, id) = self.settle(tag)?;
+        let (_, key, id) = self.settle(tag, ERR_ACK_FAILED)?;
         lock(self.queues).confirm(&key, &id).then_some(()).ok_or(NO_DELIVERY)
     }
 
     /// Rejects a message. Returns the name of its queue, and what happened to the message unless it was deleted.
     fn nack(&mut self, tag: Text<'_>, requeue: bool) -> Result<(String, Option<Released>), Refusal> {
-        let (queue_name, key, id) = self.settle(tag)?;
+        let (queue_name, key, id) = self.settle(tag, ERR_NACK_FAILED)?;
         let mut queues = lock(self.queues);
         if requeue {
             let released = queues.release(&key, &id).ok_or(NO_DELIVERY)?;
@@ -372,9 +390,13 @@ impl Client<'_> {
     }
 
     /// Removes a delivery, because it can be settled only once. Returns its queue, its consumer and its
-    /// message.
-    fn settle(&mut self, tag: Text<'_>) -> Result<(String, ConsumerKey, [u8; 16]), Refusal> {
-        let tag = Uuid::parse_str(&tag.to_cow()).map_err(|_| (ERR_ACK_FAILED, "the tag is not a UUID"))?;
+    /// message. `malformed` is the error code for a tag that is not a UUID.
+    fn settle(
+        &mut self,
+        tag: Text<'_>,
+        malformed: &'static str,
+    ) -> Result<(String, ConsumerKey, [u8; 16]), Refusal> {
+        let tag = Uuid::parse_str(&tag.to_cow()).map_err(|_| (malformed, "the tag is not a UUID"))?;
         let settled = self.consumers.values_mut().find_map(|consumer| {
             let unsettled = consumer.unsettled.take_if(|unsettled| unsettled.tag == tag)?;
             Some((consumer.queue_name.clone(), consumer.key.clone(), unsettled.id))
@@ -475,5 +497,5 @@ fn send(
 
 /// Returns a name without white space at its ends, like the official broker.
 fn trimmed(name: Text<'_>) -> String {
-    name.to_cow().trim().to_owned()
+    trim_name(&name.to_cow()).to_owned()
 }

@@ -87,6 +87,45 @@ fn a_message_returns_to_its_queue_until_it_is_delivered_too_often() {
 }
 
 #[test]
+fn only_active_consumers_count_towards_the_limit() {
+    let broker = Broker::start();
+    for end in [Some("CANCEL"), Some("QUEUE_DELETE"), None] {
+        let mut client = Client::logged_in(&broker);
+        for number in 0..=1000 {
+            let answer = client.call("CONSUME", json!({"queueName": format!("q{number}")})).remove(0);
+            assert_eq!(answer["code"] == "ERR_CONSUME_FAILED", end.is_none() && number == 1000, "{end:?}");
+            if let Some(end) = end {
+                client.call(end, answer);
+            }
+        }
+    }
+}
+
+#[test]
+fn headers_and_arguments_are_compared_as_values() {
+    let broker = Broker::start();
+    let mut client = Client::logged_in(&broker);
+    let binding = |arguments: &Value| json!({"exchangeName": "e", "queueName": "q", "arguments": arguments});
+    client.call("EXCHANGE_DECLARE", json!({"name": "e", "type": "headers"}));
+    client.call("BIND", binding(&json!({"a": 1, "b": [{"x": 2, "y": 3}]})));
+    for (y, is_equal) in [(3.5, false), (3.0, true)] {
+        let values = json!({"b": [{"y": y, "x": 2}], "a": 1.0});
+        let publish = json!({"exchangeName": "e", "message": 0, "headers": values});
+        assert_eq!(client.call("PUBLISH", publish)[0]["routedQueues"], u8::from(is_equal));
+        assert_eq!(client.call("UNBIND", binding(&values))[0]["removed"], is_equal);
+    }
+}
+
+#[test]
+fn a_tag_that_is_not_a_uuid_fails_with_the_code_of_its_command() {
+    let broker = Broker::start();
+    let mut client = Client::logged_in(&broker);
+    for (command, code) in [("ACK", "ERR_ACK_FAILED"), ("NACK", "ERR_NACK_FAILED")] {
+        assert_eq!(client.call(command, json!({"deliveryTag": "x"}))[0]["code"], code);
+    }
+}
+
+#[test]
 fn a_deleted_queue_can_be_consumed_again() {
     let broker = Broker::start();
     let mut client = Client::logged_in(&broker);
