@@ -95,6 +95,11 @@ impl Reassembler {
         self.layout = layout;
     }
 
+    /// Changes the limits for further frames.
+    pub(crate) const fn set_limits(&mut self, limits: Limits) {
+        self.limits = limits;
+    }
+
     /// Adds a frame, and returns the operation that it completes.
     ///
     /// # Errors

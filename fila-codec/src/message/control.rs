@@ -2,6 +2,7 @@
 
 use crate::types::{Capabilities, ErrorCode, Secret, Str, StringMap};
 use crate::wire::records;
+use core::fmt;
 
 records! {
     /// Opens a connection. This is the client's first frame.
@@ -35,7 +36,8 @@ records! {
     /// Announces that the sender closes the connection.
     Disconnect {}
 
-    /// Reports that a request failed. For the request id of a subscription, it ends the subscription.
+    /// Reports that a request failed. For the request id of a subscription, it ends the subscription, unless
+    /// the code is `CreditExhausted`.
     Error<'a> {
         /// The reason.
         error_code: ErrorCode,
@@ -43,5 +45,12 @@ records! {
         message: Str<'a>,
         /// Details for programs; see [`metadata`](crate::metadata).
         metadata: StringMap<'a>,
+    }
+}
+
+/// The code and the description.
+impl fmt::Display for Error<'_> {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "{}: {}", self.error_code, self.message)
     }
 }

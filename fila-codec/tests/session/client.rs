@@ -1,5 +1,7 @@
 //! Tests of clients with recorded and constructed answers.
 
+mod laws;
+
 use crate::{deployed, operations, recorded, specified};
 use fila_codec::message::*;
 use fila_codec::metadata::Advice;
@@ -321,16 +323,16 @@ fn settled_messages_return_their_credit() {
     let mut sent = Vec::new();
     operations(&client.sent(), |operation| sent.push(format!("{:?}", operation.decode().unwrap().0)));
     assert_eq!(sent.len(), 3, "{sent:?}");
-    assert!(sent[0].starts_with("Nack") && sent[1].matches("AckItem").count() == 2, "{sent:?}");
+    assert!(sent[1].starts_with("Nack") && sent[0].matches("AckItem").count() == 2, "{sent:?}");
     assert_eq!(sent[2], "Credit(Credit { additional_credit: 3 })");
 
     client.events();
     let results = [ErrorCode::Ok, ErrorCode::MessageNotFound];
-    client.receive(&specified(AckResult { results: results[..].into() }, 3)).unwrap();
+    client.receive(&specified(AckResult { results: results[..].into() }, 2)).unwrap();
     client
         .receive(&specified(
             fila_codec::message::Error { error_code: ErrorCode::Forbidden, ..Default::default() },
-            2,
+            3,
         ))
         .unwrap();
     let not_settled = |id: u128, code: &str| format!("NotSettled({:?}, Some({code}))", Uuid::from_u128(id));

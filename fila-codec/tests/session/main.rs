@@ -12,14 +12,35 @@
 
 mod client;
 mod damaged;
+mod example;
 mod server;
 mod simulation;
+
+#[path = "../simulation/client/mod.rs"]
+mod client_simulation;
+#[path = "../simulation/server/mod.rs"]
+mod server_simulation;
 
 #[path = "../recorded/mod.rs"]
 #[allow(dead_code, reason = "each test uses a part")]
 mod recorded;
 
 use fila_codec::{FrameDecoder, FrameEncoder, LIMITS, Operation, RequestId, deployed};
+use proptest::prelude::*;
+
+proptest! {
+    #![proptest_config(ProptestConfig::with_cases(1000))]
+
+    #[test]
+    fn a_client_keeps_the_laws(bytes in prop::collection::vec(any::<u8>(), 0..800)) {
+        client_simulation::run(&bytes);
+    }
+
+    #[test]
+    fn a_server_keeps_the_laws(bytes in prop::collection::vec(any::<u8>(), 0..800)) {
+        server_simulation::run(&bytes);
+    }
+}
 
 /// Passes the operation of each frame to `each`.
 fn operations(stream: &[u8], mut each: impl FnMut(&Operation<'_>)) {

@@ -1,5 +1,7 @@
 //! Tests of servers with recorded and constructed requests.
 
+mod laws;
+
 use crate::{deployed, operations, recorded, specified};
 use fila_codec::message::*;
 use fila_codec::session::Error;

@@ -392,7 +392,8 @@ fn simulate(seed: u64) -> [u32; 3] {
             let handled =
                 if is_producer { results.producer(link) } else { results.consumer(&mut world, link) };
             let error = served.and(handled).err();
-            assert!(matches!(error, None | Some(Error::Silent)), "{error:?}");
+            let was_stalled = world.now < link.stalled_until + Duration::from_secs(2);
+            assert!(error.is_none() || error == Some(Error::Silent) && was_stalled, "{error:?}");
             if error.is_some() || world.is_rough && world.rng.once_in(100) {
                 *link = world.connect();
                 if is_producer {

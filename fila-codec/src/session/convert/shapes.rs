@@ -1,22 +1,21 @@
-//! Conversion of messages between the layouts.
+//! Conversion of rare messages.
 //!
-//! Both layouts name the same things alike, so one function over their shapes converts all messages.
+//! Both layouts name the same things alike, so one function over their shapes converts them all.
 
-use super::Error;
+use super::{Error, UNKNOWN_FIELD};
 use crate::layout::Layout;
 use crate::opcode::{Direction, Opcode};
 use crate::shape::{FieldShape, Shape};
 use crate::wire::{decode_count, decode_presence, decode_text, encode_length, field, max_length};
 use alloc::vec::Vec;
-use codec_common::{EncodeError, FieldRef, Reader, Rule, Uuid};
+use codec_common::{EncodeError, FieldRef, Reader, Rule};
 
 static UNKNOWN_MESSAGE: Rule = Rule("the peer does not support this message");
-static UNKNOWN_FIELD: Rule = Rule("the peer does not support this field");
 
 /// Appends the body of a message in the layout `to`, and returns its opcode there.
 ///
-/// Fields that only `to` has are 0, empty or absent, which means the default. Fields that only `from` has are dropped from answers and
-/// deliveries. In a request they are an error, unless they have their default.
+/// Fields that only `to` has are 0, empty or absent, which means the default. Fields that only `from` has are dropped from answers.
+/// In a request they are an error, unless they have their default.
 pub(super) fn convert(
     from: &Layout,
     to: &Layout,
@@ -24,11 +23,8 @@ pub(super) fn convert(
     body: &[u8],
     out: &mut Vec<u8>,
 ) -> Result<Opcode, Error> {
-    let Some(old) = from.info(opcode) else {
-        // An unknown message has no fields to convert.
-        out.extend_from_slice(body);
-        return Ok(opcode);
-    };
+    let old =
+        from.info(opcode).ok_or_else(|| EncodeError::refused(&UNKNOWN_MESSAGE, field!(frame.opcode)))?;
     let at = if let Shape::Record { at, .. } = old.shape { at } else { field!(frame.body) };
     let new = to.opcodes().iter().find(|row| row.name == old.name);
     let new = new.ok_or_else(|| EncodeError::refused(&UNKNOWN_MESSAGE, at))?;
@@ -78,18 +74,6 @@ impl Converter<'_> {
                 }
                 encode_length(new, text.len(), self.out);
                 self.out.extend_from_slice(text);
-            }
-            (Shape::Text { prefix }, Shape::Uuid) => {
-                // No message has the id 0, just as no message has a text as its id that is not a UUID.
-                let id = Uuid::try_parse_ascii(decode_text(prefix, &mut self.reader, at)?);
-                self.out.extend_from_slice(id.unwrap_or_default().as_bytes());
-            }
-            (Shape::Uuid, Shape::Text { prefix }) => {
-                let id = Uuid::from_bytes(*self.reader.array(at)?);
-                let mut text = [0; 36];
-                let text: &str = if id.is_nil() { "" } else { id.hyphenated().encode_lower(&mut text) };
-                encode_length(prefix, text.len(), self.out);
-                self.out.extend_from_slice(text.as_bytes());
             }
             // All other values are the same in all layouts.
             _ => self.out.extend_from_slice(from.take(&mut self.reader, at)?),
@@ -155,30 +139,6 @@ mod tests {
         for row in Layout::DEPLOYED.opcodes() {
             let other = Layout::SPECIFIED.opcodes().iter().find(|other| other.name == row.name).unwrap();
             check_order(row.shape, other.shape);
-        }
-    }
-
-    #[cfg(feature = "arbitrary")]
-    proptest::proptest! {
-        #[test]
-        fn every_message_can_be_converted_in_both_directions(
-            seed in proptest::collection::vec(proptest::prelude::any::<u8>(), 0..900)
-        ) {
-            for row in Layout::DEPLOYED.opcodes() {
-                let (mut body, mut source) = (Vec::new(), arbitrary::Unstructured::new(&seed));
-                row.shape.generate(&mut source, &mut body).unwrap();
-                let convert = |from, to: &Layout, opcode, body: &[u8]| {
-                    let mut converted = Vec::new();
-                    let opcode = convert(from, to, opcode, body, &mut converted).unwrap();
-                    assert!(to.fits(opcode, &converted), "{}", row.name);
-                    (opcode, converted)
-                };
-                let (opcode, specified) = convert(Layout::DEPLOYED, Layout::SPECIFIED, row.opcode, &body);
-                let (again, deployed) = convert(Layout::SPECIFIED, Layout::DEPLOYED, opcode, &specified);
-                assert_eq!(again, row.opcode);
-                // What only one of the layouts has was dropped by the first conversion.
-                assert_eq!(convert(Layout::DEPLOYED, Layout::SPECIFIED, again, &deployed).1, specified);
-            }
         }
     }
 }

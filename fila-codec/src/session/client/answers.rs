@@ -1,0 +1,107 @@
+//! Gives each request its result.
+
+use super::Output;
+use super::connection::State;
+use super::output::{Notice, Open, Purpose};
+use crate::connection::ViolationReason;
+use crate::message::{AckResult, Message, NackResult, Pong};
+use crate::session::Error;
+use crate::session::incoming::Stored;
+use crate::types::List32;
+use crate::wire::field;
+use crate::{EncodeError, ErrorCode, Opcode, RequestId, Uuid};
+use alloc::vec::Vec;
+use codec_common::Rule;
+
+impl Output {
+    /// Handles any message but a valid delivery. Returns true if it is for the application.
+    pub(super) fn take(&mut self, result: Result<(), Error>, message: &mut Stored) -> bool {
+        let id = message.header.request_id;
+        match (result, message.header.opcode) {
+            (Err(error), _) => return self.unreadable(&error, message),
+            (_, Opcode::PING) => self.emit(Pong {}, id),
+            (_, Opcode::DISCONNECT) => self.end(State::Left),
+            (_, Opcode::ERROR) if id == RequestId::HANDSHAKE => {
+                self.end(State::Ended);
+                return true;
+            }
+            _ => return self.answer(message),
+        }
+        false
+    }
+
+    /// Reports a request that was removed from the pending ones without an answer.
+    pub(super) fn give_up(&mut self, id: RequestId, open: Open) {
+        self.uncount(&open);
+        self.unsubscribe(id);
+        match open.purpose {
+            Purpose::Settle(ids) => {
+                self.notices.extend(ids.into_iter().map(|id| Notice::NotSettled(id, None)))
+            }
+            Purpose::Call | Purpose::Restore => self.notices.push_back(Notice::Unanswered(id)),
+        }
+    }
+
+    /// Fails the request or the subscription of a message, because the server will not send it again.
+    fn unreadable(&mut self, error: &Error, message: &mut Stored) -> bool {
+        let id = message.header.request_id;
+        let is_unknown =
+            matches!(error, Error::Handshake(rule) if rule.reason() == ViolationReason::UnknownOpcode);
+        if self.pending.get(id).is_none() && (is_unknown || !self.subscriptions.contains(id)) {
+            return false;
+        }
+        self.unsubscribe(id);
+        message.fail(id, error);
+        self.close_request(id).is_none_or(|open| self.finish(open, message))
+    }
+
+    fn answer(&mut self, message: &mut Stored) -> bool {
+        static OTHER: Rule = Rule("is not the answer to the request");
+        let (id, opcode) = (message.header.request_id, message.header.opcode);
+        let Some(open) = self.close_request(id) else {
+            // Other answers without a request are late.
+            let is_for_subscription = message.is_error() && self.subscriptions.contains(id);
+            if is_for_subscription && message.operation().error_code() != Some(ErrorCode::CreditExhausted) {
+                // The specification does not promise that the server has ended it.
+                self.unsubscribe(id);
+            }
+            return is_for_subscription;
+        };
+        if message.is_error() {
+            self.subscriptions.remove(id);
+        } else if opcode != open.result {
+            self.unsubscribe(id);
+            message.fail(id, &EncodeError::bad_value(opcode.0.into(), &OTHER, field!(frame.opcode)).into());
+        }
+        self.finish(open, message)
+    }
+
+    /// Returns true if the answer itself is the event.
+    fn finish(&mut self, open: Open, answer: &Stored) -> bool {
+        match open.purpose {
+            Purpose::Call => true,
+            Purpose::Restore => answer.is_error(),
+            Purpose::Settle(ids) => {
+                self.report_settled(ids, answer);
+                false
+            }
+        }
+    }
+
+    fn report_settled(&mut self, mut ids: Vec<Uuid>, answer: &Stored) {
+        let (results, refusal) = match answer.decode() {
+            Ok(Message::AckResult(AckResult { results }) | Message::NackResult(NackResult { results })) => {
+                (results, None)
+            }
+            _ => (List32::default(), answer.operation().error_code()),
+        };
+        let mut results = results.iter();
+        for id in ids.drain(..) {
+            let code = results.next();
+            if code != Some(ErrorCode::Ok) {
+                self.notices.push_back(Notice::NotSettled(id, code.or(refusal)));
+            }
+        }
+        self.settlements.spare = ids;
+    }
+}

@@ -1,0 +1,178 @@
+//! The beginning and the end of a connection, and its timers.
+
+use super::Output;
+use super::output::{Notice, Purpose};
+use crate::connection::VERSION;
+use crate::message::{Disconnect, Handshake, HandshakeOk, Ping};
+use crate::session::Error;
+use crate::session::incoming::Stored;
+use crate::session::peer::{CAPABILITIES, Peer};
+use crate::{FrameEncoder, Layout, MaxFrame, Opcode, RequestId};
+use alloc::sync::Arc;
+use codec_common::Secret;
+use codec_common::session::Heartbeat;
+use core::mem;
+use core::time::Duration;
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum State {
+    /// Accepts requests, also before the handshake is complete.
+    Open,
+    /// Waits for the last answers.
+    Leaving,
+    /// The server has disconnected, and the application does not know it yet.
+    Left,
+    Ended,
+    /// The application does not know the error yet.
+    Failing(Error),
+    Failed(Error),
+}
+
+impl State {
+    /// Returns true if the session still reads.
+    pub(super) const fn is_open(&self) -> bool {
+        matches!(self, Self::Open | Self::Leaving)
+    }
+}
+
+impl Output {
+    /// Ends the session after all earlier calls. Subscriptions end at once, and later calls fail, so settle your messages first.
+    ///
+    /// Continue the loop until [`Disconnected`](super::ClientEvent::Disconnected): then everything was transmitted and has its
+    /// result. The server may close the connection first, so handle the events once more at the end of the stream.
+    pub fn disconnect(&mut self) {
+        self.subscriptions.clear();
+        if self.state == State::Open {
+            self.leave();
+        }
+    }
+
+    /// Returns true if nothing more happens on this connection, and all events were taken. Close the connection.
+    #[must_use]
+    pub fn has_ended(&self) -> bool {
+        matches!(self.state, State::Ended | State::Failed(_)) && self.notices.is_empty()
+    }
+
+    /// Returns the time at which to call [`timed_out`](Self::timed_out) if no bytes arrive before. It is due while an event waits.
+    #[must_use]
+    pub fn deadline(&self) -> Option<Duration> {
+        if self.has_event() || self.has_input {
+            return Some(self.now);
+        }
+        self.pending.deadline(self.now).into_iter().chain(self.heartbeat.deadline()).min()
+    }
+
+    /// Sends a `Ping` if one is due, and reports requests without an answer in time. You can call it at any time.
+    pub fn timed_out(&mut self, now: Duration) {
+        self.set_time(now);
+        // Received messages may contain the answers. `Input::next` runs the timers after them.
+        if !self.has_input {
+            self.run_timers();
+        }
+    }
+
+    pub(super) fn set_time(&mut self, now: Duration) {
+        self.now = self.now.max(now);
+        self.pending.start(self.now);
+    }
+
+    pub(super) fn run_timers(&mut self) {
+        let is_ping_due = self.heartbeat.ask(self.now);
+        if self.heartbeat.is_dead() {
+            return self.end(State::Failing(Error::Silent));
+        }
+        while let Some((id, open)) = self.pending.expire(self.now) {
+            self.give_up(id, open);
+        }
+        if is_ping_due {
+            let id = self.next_id();
+            self.emit(Ping {}, id);
+        }
+    }
+
+    pub(super) fn has_event(&self) -> bool {
+        !self.notices.is_empty() || self.is_disconnected() || matches!(self.state, State::Failing(_))
+    }
+
+    /// Returns true if the event `Disconnected` is due.
+    pub(super) fn is_disconnected(&self) -> bool {
+        match self.state {
+            State::Leaving => self.peer.is_some() && self.pending.is_empty() && self.outgoing.0.is_empty(),
+            state => state == State::Left,
+        }
+    }
+
+    /// Sends the handshake. Servers with the deployed layout also accept the one of the specification.
+    pub(super) fn begin(&mut self) {
+        self.state = State::Open;
+        self.peer = None;
+        self.connection = Arc::new(());
+        self.heartbeat = Heartbeat::new(self.settings.timeout, 0, self.now);
+        let api_key = self.settings.api_key.as_deref().map(|key| Secret(key.into()));
+        let hello = Handshake { protocol_version: VERSION, api_key, client_capabilities: CAPABILITIES };
+        if let Err(error) = FrameEncoder::default().encode(&hello, RequestId::HANDSHAKE, &mut self.outgoing.0)
+        {
+            self.notices.push_back(Notice::Unsendable(RequestId::HANDSHAKE, error.into()));
+            return self.end(State::Ended);
+        }
+        for consume in self.subscriptions.restart() {
+            self.open_request(consume.header.request_id, Opcode::CONSUME_OK, Purpose::Restore);
+            self.write_stored(&consume);
+        }
+    }
+
+    /// Handles the answer to the handshake, and then sends the waiting requests.
+    pub(super) fn connected(&mut self, message: &mut Stored, layout: &'static Layout) -> Result<(), Error> {
+        if message.is_error() {
+            message.header.request_id = RequestId::HANDSHAKE;
+            self.end(State::Ended);
+            return Ok(());
+        }
+        let (answer, _) = message.operation().decode_as::<HandshakeOk>()?;
+        let max_frame = MaxFrame::advertised(answer.max_frame_size);
+        debug_assert!(max_frame.is_ok(), "the rules of the handshake check the size");
+        self.peer = Some(Peer::new(layout, max_frame.unwrap_or_default(), answer.server_capabilities));
+        self.heartbeat = Heartbeat::new(self.settings.ping_interval, 1, self.now);
+        let state = mem::replace(&mut self.state, State::Open);
+        for request in mem::take(&mut self.waiting) {
+            // A `Consume` may have been cancelled.
+            if self.pending.get(request.header.request_id).is_some() {
+                self.write_stored(&request);
+            }
+        }
+        if state == State::Leaving {
+            self.leave();
+        }
+        Ok(())
+    }
+
+    fn leave(&mut self) {
+        self.flush_settlements();
+        self.emit(Disconnect {}, RequestId::HANDSHAKE);
+        self.state = State::Leaving;
+        if self.peer.is_some() {
+            // A server reads no `Ping` after the `Disconnect`.
+            self.heartbeat.restart(Duration::ZERO, 0);
+        }
+    }
+
+    /// Gives up the connection and reports its open requests.
+    pub(super) fn end(&mut self, state: State) {
+        self.flush_settlements();
+        self.state = state;
+        if self.notices.is_empty() && self.calls > 0 {
+            self.never_sent.clear();
+        }
+        for (id, open) in self.pending.drain().filter(|(_, open)| open.purpose != Purpose::Restore) {
+            if open.purpose == Purpose::Call && open.transmission == self.transmissions {
+                self.never_sent.insert(id);
+            }
+            self.give_up(id, open);
+        }
+        self.heartbeat.restart(Duration::ZERO, 0);
+        self.outgoing.0.clear();
+        self.waiting.clear();
+        self.waiting_bytes = 0;
+        self.has_input = false;
+    }
+}

@@ -1,0 +1,165 @@
+//! Received bytes to events.
+
+use super::connection::State;
+use super::output::Notice;
+use super::{ClientEvent, Output};
+use crate::connection::Role;
+use crate::frame::OVERHEAD;
+use crate::message::{DeliveredMessage, Delivery, Message};
+use crate::session::Error;
+use crate::session::incoming::{Incoming, Stored};
+use crate::wire::{Accepted, Wire, decode_length};
+use crate::{Batch, Opcode, RequestId};
+use codec_common::Reader;
+use codec_common::session::space;
+use core::time::Duration;
+
+/// The receive buffer of a connection.
+#[derive(Debug)]
+pub struct Input {
+    incoming: Incoming,
+    /// The number of messages in the current delivery that were not returned yet.
+    undelivered: usize,
+    /// The position of the next one.
+    position: usize,
+}
+
+/// The effect of reading a message.
+enum Step {
+    /// The message is an event.
+    Event,
+    Handled,
+    NeedsBytes,
+}
+
+impl Input {
+    pub(super) fn new() -> Self {
+        Self { incoming: Incoming::new(Role::Client), undelivered: 0, position: 0 }
+    }
+
+    /// Returns the buffer to read into.
+    pub fn space(&mut self) -> &mut [u8] {
+        space(&mut self.incoming.frames)
+    }
+
+    /// Adds the first `len` bytes of the last [`space`](Self::space).
+    pub fn received(&mut self, len: usize, now: Duration, output: &mut Output) {
+        output.set_time(now);
+        if len == 0 || !output.state.is_open() {
+            return;
+        }
+        self.incoming.frames.advance(len);
+        output.has_input = self.has_input();
+        // Bytes do not extend the time for the handshake.
+        if output.peer.is_some() {
+            output.heartbeat.heard(output.now);
+        }
+    }
+
+    /// Continues the session on a new connection, also after [`Output::disconnect`]. Handle all events first, and discard the
+    /// unsent bytes of the old connection.
+    ///
+    /// Open requests are reported as [`Unanswered`](ClientEvent::Unanswered) or [`NotSettled`](ClientEvent::NotSettled). They are
+    /// not repeated, because a server would store their messages twice.
+    ///
+    /// Accepted subscriptions are restored with their ids and their initial credit. Only a failure makes an event, an error or
+    /// `Unanswered`, which ends the subscription.
+    pub fn reconnect(&mut self, now: Duration, output: &mut Output) {
+        *self = Self::new();
+        output.set_time(now);
+        output.end(State::Ended);
+        output.begin();
+    }
+
+    /// Returns the next event; `None` if more bytes are needed. Runs due timers after the received messages.
+    ///
+    /// # Errors
+    /// If the server sent something invalid, or does not respond. Open requests were reported before. Close the connection: the
+    /// error repeats until [`reconnect`](Self::reconnect).
+    pub fn next(&mut self, output: &mut Output) -> Result<Option<ClientEvent<'_>>, Error> {
+        loop {
+            if self.undelivered > 0 && output.subscriptions.contains(self.incoming.message.header.request_id)
+            {
+                return self.delivered(output).map(Some);
+            }
+            self.undelivered = 0;
+            match output.notices.pop_front() {
+                Some(Notice::Unanswered(id)) => return Ok(Some(ClientEvent::Unanswered(id))),
+                Some(Notice::NotSettled(id, code)) => return Ok(Some(ClientEvent::NotSettled(id, code))),
+                Some(Notice::Unsendable(id, error)) => {
+                    self.incoming.message.fail(id, &error);
+                    break;
+                }
+                None => {}
+            }
+            if output.is_disconnected() {
+                output.end(State::Ended);
+                return Ok(Some(ClientEvent::Disconnected));
+            }
+            match output.state {
+                State::Ended => return Ok(None),
+                State::Failing(error) | State::Failed(error) => {
+                    output.state = State::Failed(error);
+                    return Err(error);
+                }
+                _ => {}
+            }
+            let step = self.read(output);
+            output.has_input = output.state.is_open() && self.has_input();
+            match step {
+                Ok(Step::Event) => break,
+                Ok(Step::Handled) => {}
+                Ok(Step::NeedsBytes) => {
+                    output.run_timers();
+                    if !output.has_event() {
+                        return Ok(None);
+                    }
+                }
+                Err(error) => output.end(State::Failing(error)),
+            }
+        }
+        let id = self.incoming.message.header.request_id;
+        Ok(Some(match self.incoming.message.decode()? {
+            Message::HandshakeOk(answer) => ClientEvent::Connected(answer),
+            Message::Error(error) if id == RequestId::HANDSHAKE => ClientEvent::Refused(error),
+            Message::Error(error) => ClientEvent::Response(id, Err(error)),
+            message => ClientEvent::Response(id, Ok(message)),
+        }))
+    }
+
+    fn has_input(&self) -> bool {
+        self.undelivered > 0 || self.incoming.has_frame()
+    }
+
+    fn read(&mut self, output: &mut Output) -> Result<Step, Error> {
+        if output.peer.is_some() {
+            // Servers with the deployed layout send each message in one frame, whatever its length.
+            self.incoming.set_ready(output.max_message.saturating_add(OVERHEAD), output.max_message);
+        }
+        let Some(result) = self.incoming.next()? else { return Ok(Step::NeedsBytes) };
+        let message = &mut self.incoming.message;
+        if output.peer.is_none() {
+            result?;
+            output.connected(message, self.incoming.layout)?;
+            return Ok(Step::Event);
+        }
+        if result.is_ok() && message.header.opcode == Opcode::DELIVERY {
+            self.position = Delivery::COUNT_LEN;
+            self.undelivered =
+                decode_length(self.position, &mut Reader::new(&message.body), Delivery::ITEMS)?;
+            return Ok(Step::Handled);
+        }
+        Ok(if output.take(result, message) { Step::Event } else { Step::Handled })
+    }
+
+    /// Returns the next message of the current delivery.
+    fn delivered(&mut self, output: &mut Output) -> Result<ClientEvent<'_>, Error> {
+        let Stored { header, body } = &self.incoming.message;
+        let mut reader = Reader::new(body.get(self.position..).unwrap_or_default());
+        let message = DeliveredMessage::decode_again(&mut reader, Delivery::ITEMS, Accepted(()))?;
+        self.undelivered = self.undelivered.saturating_sub(1);
+        self.position = self.position.saturating_add(reader.offset());
+        output.has_input = self.has_input();
+        Ok(ClientEvent::Delivered(output.unsettled(header.request_id, &message), message))
+    }
+}

@@ -1,0 +1,336 @@
+//! Requests to bytes, within the limits.
+
+use super::Settings;
+use super::connection::State;
+use super::settle::Settlements;
+use super::subscriptions::Subscriptions;
+use crate::message::{CancelConsume, Credit, Enqueue, Message, MessageType};
+use crate::session::incoming::Stored;
+use crate::session::peer::{Peer, body_len};
+use crate::session::{Error, Fill, Request};
+use crate::wire::{Wire, field};
+use crate::{EncodeError, ErrorCode, LIMITS, Layout, Opcode, RequestId, RequestIds, Uuid};
+use alloc::collections::{BTreeSet, VecDeque};
+use alloc::sync::Arc;
+use alloc::vec::Vec;
+use codec_common::session::{Heartbeat, Pending, transmit_into};
+use codec_common::{FirstError, Rule, Secret};
+use core::time::Duration;
+
+/// Room for the fields that a server adds when it delivers a message.
+const DELIVERY_FIELDS: usize = 256;
+
+/// The state of a connection, and the bytes to send.
+#[derive(Debug)]
+pub struct Output {
+    pub(super) settings: Settings,
+    pub(super) max_message: usize,
+    max_stored_bytes: usize,
+
+    pub(super) state: State,
+    /// `None` until the server has accepted the connection.
+    pub(super) peer: Option<Peer>,
+    /// Its address identifies the connection, even among those of other sessions.
+    pub(super) connection: Arc<()>,
+    pub(super) heartbeat: Heartbeat,
+    /// The latest known time.
+    pub(super) now: Duration,
+    /// The receive buffer contains messages that were not handled yet.
+    pub(super) has_input: bool,
+
+    pub(super) outgoing: Secret<Vec<u8>>,
+    /// How often the application has taken the bytes of an accepted connection.
+    pub(super) transmissions: u64,
+    /// Requests that wait for the connection.
+    pub(super) waiting: Vec<Stored>,
+    pub(super) waiting_bytes: usize,
+    pub(super) settlements: Settlements,
+
+    ids: RequestIds,
+    pub(super) pending: Pending<RequestId, Open>,
+    /// The number of pending requests with [`Purpose::Call`].
+    pub(super) calls: usize,
+    pub(super) never_sent: BTreeSet<RequestId>,
+    pub(super) subscriptions: Subscriptions,
+    pub(super) notices: VecDeque<Notice>,
+}
+
+/// A request that waits for its answer.
+#[derive(Debug)]
+pub(super) struct Open {
+    /// The opcode of its result.
+    pub result: Opcode,
+    pub purpose: Purpose,
+    /// The number of transmissions before its own.
+    pub transmission: u64,
+}
+
+#[derive(Debug, PartialEq, Eq)]
+pub(super) enum Purpose {
+    /// The application waits for the answer.
+    Call,
+    /// Settles these messages for [`Output::ack`] or [`Output::nack`].
+    Settle(Vec<Uuid>),
+    /// Restores a subscription on a new connection.
+    Restore,
+}
+
+/// An event that waits for the application.
+#[derive(Debug)]
+pub(super) enum Notice {
+    Unanswered(RequestId),
+    NotSettled(Uuid, Option<ErrorCode>),
+    Unsendable(RequestId, Error),
+}
+
+impl Output {
+    pub(super) fn new(settings: Settings, now: Duration) -> Self {
+        Self {
+            settings,
+            max_message: LIMITS.max_message(),
+            max_stored_bytes: 64 << 20,
+            state: State::Ended,
+            peer: None,
+            connection: Arc::new(()),
+            heartbeat: Heartbeat::new(Duration::ZERO, 0, now),
+            now,
+            has_input: false,
+            outgoing: Secret::default(),
+            transmissions: 0,
+            waiting: Vec::new(),
+            waiting_bytes: 0,
+            settlements: Settlements::default(),
+            ids: RequestIds::client(),
+            pending: Pending::default(),
+            calls: 0,
+            never_sent: BTreeSet::new(),
+            subscriptions: Subscriptions::default(),
+            notices: VecDeque::new(),
+        }
+    }
+
+    /// Sends a request. Its answer arrives as [`Response`](super::ClientEvent::Response) with the same id. Requests leave in the
+    /// order of the calls.
+    ///
+    /// The id of a `Consume` identifies the subscription. Servers of the deployed layout allow one subscription for each connection.
+    /// An `Ack` or a `Nack` returns the credit of its messages.
+    ///
+    /// # Errors
+    /// [`Error::Full`] if the session [is full](Self::is_full); [`Error::Encode`] if a value is [too long](Self::set_max_message), or
+    /// if the server does not support the request or one of its fields; [`Error::Usage`] after the end of the session, or the
+    /// error that ended it.
+    pub fn send<'m, R: Request<'m>>(&mut self, request: &R) -> Result<RequestId, Error> {
+        if self.state == State::Open && self.is_full() {
+            return Err(Error::Full);
+        }
+        let message = request.to_message();
+        if let Message::Enqueue(enqueue) = &message {
+            self.check_lengths(enqueue)?;
+        }
+        let id = self.call(request)?;
+        match message {
+            Message::Consume(consume) => self.subscriptions.add(id, &consume),
+            Message::Ack(ack) => {
+                ack.items.iter().for_each(|item| self.subscriptions.settled_anywhere(item.message_id))
+            }
+            Message::Nack(nack) => {
+                nack.items.iter().for_each(|item| self.subscriptions.settled_anywhere(item.message_id))
+            }
+            _ => {}
+        }
+        Ok(id)
+    }
+
+    /// Ends a subscription. It gets no further answer or delivery. Unsettled messages remain leased until their leases expire.
+    pub fn cancel(&mut self, subscription: RequestId) {
+        if self.subscriptions.contains(subscription) {
+            self.close_request(subscription);
+            self.unsubscribe(subscription);
+        }
+    }
+
+    /// Allows a subscription more messages, in addition to the credit that settling returns. There is no answer. It has no effect
+    /// if the subscription has no limit, as on all servers of the deployed layout.
+    pub fn grant(&mut self, subscription: RequestId, credit: u32) {
+        self.subscriptions.grant(subscription, credit);
+    }
+
+    /// Removes and returns the bytes to send.
+    #[must_use = "the session does not keep the bytes"]
+    pub fn transmit(&mut self) -> Vec<u8> {
+        let mut bytes = Vec::new();
+        self.transmit_into(&mut bytes);
+        bytes
+    }
+
+    /// Moves the bytes to send to the end of `buffer`. Reusing it saves allocations.
+    pub fn transmit_into(&mut self, buffer: &mut Vec<u8>) {
+        self.flush();
+        if self.peer.is_some() {
+            self.transmissions = self.transmissions.wrapping_add(1);
+        }
+        transmit_into(&mut self.outgoing.0, buffer);
+    }
+
+    /// Returns the layout of the server; `None` until it has accepted the connection.
+    #[must_use]
+    pub fn layout(&self) -> Option<&'static Layout> {
+        self.peer.map(|peer| peer.layout)
+    }
+
+    /// Returns the fill level. Settlements that share a frame are one request, and their bytes are estimated.
+    #[must_use]
+    pub fn fill(&self) -> Fill {
+        let collected = self.settlements.bytes();
+        let bytes = self.outgoing.0.len().saturating_add(collected);
+        let (stored, unsent) = match self.peer {
+            Some(_) => (bytes, bytes),
+            None => (self.waiting_bytes.saturating_add(collected), self.outgoing.0.len()),
+        };
+        Fill::new(self.pending.len().saturating_add(usize::from(collected > 0)), stored, unsent)
+    }
+
+    /// Returns true if [`Settings::max_pending`] or the [limit of stored bytes](Self::set_max_stored_bytes) is reached. Results and
+    /// transmitting make room. Messages can be settled at any fill level.
+    #[must_use]
+    pub fn is_full(&self) -> bool {
+        self.calls >= self.settings.max_pending || self.fill().stored_bytes >= self.max_stored_bytes.max(1)
+    }
+
+    /// Limits the bytes that wait for the connection or for [`transmit`](Self::transmit). One request can exceed the limit. The
+    /// default is 64 MiB.
+    pub const fn set_max_stored_bytes(&mut self, bytes: usize) {
+        self.max_stored_bytes = bytes;
+    }
+
+    /// Limits the body of a delivery or an answer. A longer frame ends the connection. The default is 64 MiB.
+    ///
+    /// [`send`](Self::send) refuses to enqueue a message that this session could not receive. It leaves 256 bytes for the fields
+    /// that a server adds.
+    pub const fn set_max_message(&mut self, bytes: usize) {
+        self.max_message = bytes;
+    }
+
+    /// Returns true if the connection ended before a request was transmitted, so that it is safe to send it again. Ask when you
+    /// handle its [`Unanswered`](super::ClientEvent::Unanswered): the next lost connection can replace this knowledge.
+    #[must_use]
+    pub fn was_never_sent(&self, id: RequestId) -> bool {
+        self.never_sent.contains(&id)
+    }
+
+    fn check_lengths(&self, enqueue: &Enqueue<'_>) -> Result<(), EncodeError> {
+        let (mut errors, at) = (FirstError::new(), field!(Enqueue.messages));
+        for message in enqueue.messages {
+            let len = message.measure(&mut errors, at);
+            errors.check_len(len, self.max_message.saturating_sub(DELIVERY_FIELDS), at);
+        }
+        errors.result()
+    }
+
+    /// Sends a request of the application, at any fill level.
+    pub(super) fn call<'m, R: Request<'m>>(&mut self, request: &R) -> Result<RequestId, Error> {
+        match self.state {
+            State::Open => {}
+            State::Failing(error) | State::Failed(error) => return Err(error),
+            _ => return Err(Error::Usage("the session has ended or is disconnecting")),
+        }
+        self.flush();
+        let id = self.next_id();
+        self.write(&request.to_message(), id)?;
+        self.open_request(id, <R::Result<'_> as MessageType<'_>>::OPCODE, Purpose::Call);
+        Ok(id)
+    }
+
+    pub(super) fn next_id(&mut self) -> RequestId {
+        // Memory runs out long before the ids do.
+        loop {
+            let is_used = |id| {
+                self.pending.get(id).is_some()
+                    || self.subscriptions.contains(id)
+                    || self.never_sent.contains(&id)
+            };
+            if let Some(id) = self.ids.next_free(is_used) {
+                return id;
+            }
+        }
+    }
+
+    pub(super) fn open_request(&mut self, id: RequestId, result: Opcode, purpose: Purpose) {
+        self.calls = self.calls.saturating_add(usize::from(purpose == Purpose::Call));
+        self.pending.insert(
+            id,
+            Open { result, purpose, transmission: self.transmissions },
+            self.settings.timeout,
+        );
+    }
+
+    pub(super) fn close_request(&mut self, id: RequestId) -> Option<Open> {
+        self.pending.remove(id).inspect(|open| self.uncount(open))
+    }
+
+    pub(super) fn uncount(&mut self, open: &Open) {
+        self.calls = self.calls.saturating_sub(usize::from(open.purpose == Purpose::Call));
+    }
+
+    /// Appends a request to the bytes to send, or stores it until the client is connected.
+    pub(super) fn write(&mut self, message: &Message<'_>, id: RequestId) -> Result<(), Error> {
+        static ONE: Rule = Rule("the server allows one subscription for each connection");
+        let Some(peer) = self.peer else {
+            self.waiting_bytes = self.waiting_bytes.saturating_add(body_len(message)?);
+            self.waiting.push(Stored::new(message, id));
+            return Ok(());
+        };
+        let is_exclusive = message.opcode() == Opcode::CONSUME && peer.is_deployed();
+        if is_exclusive && self.subscriptions.exclusive.is_some() {
+            return Err(EncodeError::refused(&ONE, field!(Consume)).into());
+        }
+        peer.encode(message, id, &mut self.outgoing.0)?;
+        if is_exclusive {
+            self.subscriptions.exclusive = Some(id);
+        }
+        Ok(())
+    }
+
+    /// Writes a request that is already open. A failure becomes its result.
+    pub(super) fn write_stored(&mut self, request: &Stored) {
+        let id = request.header.request_id;
+        let Err(error) = request.decode().map_err(Error::from).and_then(|message| self.write(&message, id))
+        else {
+            return;
+        };
+        let open = self.close_request(id);
+        debug_assert!(
+            open.is_some_and(|open| !matches!(open.purpose, Purpose::Settle(_))),
+            "every server can read a settlement"
+        );
+        self.subscriptions.remove(id);
+        self.notices.push_back(Notice::Unsendable(id, error));
+    }
+
+    /// Sends a message that has no result, if the server still reads.
+    pub(super) fn emit(&mut self, message: impl Into<Message<'static>>, id: RequestId) {
+        if let (Some(peer), State::Open) = (self.peer, self.state) {
+            let result = peer.encode(&message.into(), id, &mut self.outgoing.0);
+            debug_assert!(result.is_ok(), "{result:?}");
+        }
+    }
+
+    /// Ends a subscription on both sides, if it exists.
+    pub(super) fn unsubscribe(&mut self, id: RequestId) {
+        if self.subscriptions.remove(id) {
+            self.flush_settlements();
+            self.emit(CancelConsume {}, id);
+        }
+    }
+
+    /// Sends the collected settlements and credit.
+    fn flush(&mut self) {
+        self.flush_settlements();
+        let Some(peer) = self.peer else { return };
+        while let Some((id, additional_credit)) = self.subscriptions.next_grant() {
+            if peer.has_credit {
+                self.emit(Credit { additional_credit }, id);
+            }
+        }
+    }
+}

@@ -1,0 +1,83 @@
+//! Errors of sessions, and refusals as errors.
+
+use crate::{DecodeError, EncodeError, ErrorCode, FrameError, ReassemblyError, message};
+use alloc::boxed::Box;
+use alloc::string::{String, ToString};
+use thiserror::Error;
+
+/// An error of a session, or of a message to send.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Error)]
+#[non_exhaustive]
+pub enum Error {
+    /// The stream is invalid and cannot continue.
+    #[error(transparent)]
+    Frame(#[from] FrameError),
+    /// The peer sent frames that do not form a message.
+    #[error(transparent)]
+    Reassembly(#[from] ReassemblyError),
+    /// The peer sent an invalid handshake.
+    #[error(transparent)]
+    Handshake(#[from] crate::connection::Violation),
+    /// A message is malformed.
+    #[error(transparent)]
+    Decode(#[from] DecodeError),
+    /// The message cannot be sent to this peer.
+    #[error(transparent)]
+    Encode(#[from] EncodeError),
+    /// Too many requests wait for their answers.
+    #[error("too many requests wait for their answers")]
+    Full,
+    /// The peer did not answer in time.
+    #[error("the peer does not respond")]
+    Silent,
+    /// The current state of the session does not allow the call.
+    #[error("{0}")]
+    Usage(&'static str),
+    /// The session cannot continue on this connection, for this reason.
+    #[error("{0}")]
+    Ended(&'static str),
+}
+
+impl Error {
+    /// Returns true if the connection must be closed, as after each error of `Input::next`. Otherwise only one call failed.
+    #[must_use]
+    pub const fn is_fatal(&self) -> bool {
+        !matches!(self, Self::Encode(_) | Self::Full | Self::Usage(_))
+    }
+}
+
+/// An [`Error`](struct@message::Error) of a server that does not borrow from the receive buffer.
+///
+/// `?` creates it in a function that returns `Box<dyn Error>`. Elsewhere, use `map_err(Refusal::from)`.
+#[derive(Clone, Debug, PartialEq, Eq, Error)]
+#[error("{text}")]
+pub struct Refusal {
+    code: ErrorCode,
+    text: String,
+}
+
+impl Refusal {
+    /// Returns the reason.
+    #[must_use]
+    pub const fn code(&self) -> ErrorCode {
+        self.code
+    }
+}
+
+impl From<message::Error<'_>> for Refusal {
+    fn from(error: message::Error<'_>) -> Self {
+        Self { code: error.error_code, text: error.to_string() }
+    }
+}
+
+impl From<message::Error<'_>> for Box<dyn core::error::Error + '_> {
+    fn from(error: message::Error<'_>) -> Self {
+        Box::new(Refusal::from(error))
+    }
+}
+
+impl From<message::Error<'_>> for Box<dyn core::error::Error + Send + Sync + '_> {
+    fn from(error: message::Error<'_>) -> Self {
+        Box::new(Refusal::from(error))
+    }
+}
