@@ -1,6 +1,6 @@
 //! A Fila connection.
 
-use std::collections::HashMap;
+use std::collections::{HashMap, HashSet};
 use std::sync::Mutex;
 use std::time::{Duration, UNIX_EPOCH};
 
@@ -13,10 +13,8 @@ use tokio::time::sleep_until;
 
 use crate::message::{Content, Message};
 use crate::queues::{Capacity, ConsumerKey, Delivery, Queues, Refused};
-use crate::{Connection, START, lock, uri};
+use crate::{Connection, DOMAIN, START, lock, uri};
 
-/// How long a client may take to settle a message.
-const LEASE: Duration = Duration::from_secs(30);
 /// The maximum length of the name of a queue.
 const MAX_NAME: usize = 512;
 /// The maximum number of subscriptions of a client.
@@ -32,10 +30,9 @@ pub async fn serve(mut connection: Connection, number: u32, queues: &Mutex<Queue
         number,
         queues,
         consumers: HashMap::new(),
-        leases: HashMap::new(),
+        watched: HashSet::new(),
         next_expiry: Duration::MAX,
         sender,
-        has_left: false,
     };
     let mut error = None;
     loop {
@@ -49,7 +46,7 @@ pub async fn serve(mut connection: Connection, number: u32, queues: &Mutex<Queue
             client.deliver(&delivery, &mut output);
         }
         connection.send(output.transmit());
-        if client.has_left || error.is_some() {
+        if output.has_ended() {
             connection.close().await?;
             return error.map_or(Ok(()), Err);
         }
@@ -63,7 +60,7 @@ pub async fn serve(mut connection: Connection, number: u32, queues: &Mutex<Queue
             Some(delivery) = deliveries.recv(), if connection.is_idle() => client.deliver(&delivery, &mut output),
             () = sleep_until((*START + deadline).into()) => {
                 output.timed_out(START.elapsed());
-                client.end_leases(&output);
+                client.end_leases();
             }
         }
         loop {
@@ -86,12 +83,11 @@ struct Client<'q> {
     queues: &'q Mutex<Queues>,
     /// The consumers by the number in their deliveries.
     consumers: HashMap<u64, Consumer>,
-    /// Messages that the client has to settle.
-    leases: HashMap<LeaseKey, Lease>,
+    /// The names of the queues in which this client has started or changed leases.
+    watched: HashSet<String>,
     /// No lease ends before this time.
     next_expiry: Duration,
     sender: UnboundedSender<Delivery>,
-    has_left: bool,
 }
 
 /// A subscription. It is kept after its end while the client has to settle messages.
@@ -100,16 +96,6 @@ struct Consumer {
     subscription: Option<RequestId>,
     queue_name: String,
     key: ConsumerKey,
-    /// The number of messages that the client has to settle.
-    leases: usize,
-}
-
-/// The name of a queue, and the id of a message.
-type LeaseKey = (String, Uuid);
-
-struct Lease {
-    consumer: u64,
-    expires: Duration,
 }
 
 impl Client<'_> {
@@ -124,7 +110,9 @@ impl Client<'_> {
             ServerEvent::Credit(subscription) => {
                 let mut consumers = self.consumers.values();
                 if let Some(consumer) = consumers.find(|one| one.subscription == Some(subscription)) {
-                    lock(self.queues).change(&consumer.key, consumer.capacity(output));
+                    let mut queues = lock(self.queues);
+                    let capacity = capacity(queues.leases(&consumer.key), output.credit(subscription));
+                    queues.change(&consumer.key, capacity);
                 }
             }
             ServerEvent::Cancel(subscription) => {
@@ -132,22 +120,23 @@ impl Client<'_> {
                 if let Some(consumer) = consumers.find(|one| one.subscription == Some(subscription)) {
                     consumer.subscription = None;
                     lock(self.queues).change(&consumer.key, Capacity::NONE);
-                    let number = consumer.key.number;
-                    self.forget_if_unused(number);
+                    self.forget_unused();
                 }
             }
             ServerEvent::Ack(request, ack) => {
                 let settle = |item: AckItem<'_>| {
-                    self.settle(&(item.queue.as_str().into(), item.message_id), output, Queues::confirm)
+                    self.settle(item.queue.as_str(), item.message_id, Queues::confirm_lease)
                 };
                 let results: Vec<_> = ack.items.iter().map(settle).collect();
+                self.forget_unused();
                 output.accept(request, &AckResult { results: results[..].into() });
             }
             ServerEvent::Nack(request, nack) => {
                 let settle = |item: NackItem<'_>| {
-                    self.settle(&(item.queue.as_str().into(), item.message_id), output, release)
+                    self.settle(item.queue.as_str(), item.message_id, Queues::release_lease)
                 };
                 let results: Vec<_> = nack.items.iter().map(settle).collect();
+                self.forget_unused();
                 output.accept(request, &NackResult { results: results[..].into() });
             }
             ServerEvent::ExtendLease(request, extend) => {
@@ -159,7 +148,11 @@ impl Client<'_> {
                 let error_code = if lock(self.queues).contains(&uri(name)) {
                     ErrorCode::QueueAlreadyExists
                 } else {
-                    self.open(name).err().unwrap_or(ErrorCode::Ok)
+                    let time = Duration::from_millis(create.visibility_timeout_ms);
+                    self.open(name)
+                        .map(|uri| lock(self.queues).set_lease_time(&uri, time))
+                        .err()
+                        .unwrap_or(ErrorCode::Ok)
                 };
                 output.accept(request, &CreateQueueResult { error_code, queue_id: create.name });
             }
@@ -168,7 +161,8 @@ impl Client<'_> {
                 let error_code = if is_deleted { ErrorCode::Ok } else { ErrorCode::QueueNotFound };
                 output.accept(request, &DeleteQueueResult { error_code });
             }
-            ServerEvent::Disconnect => self.has_left = true,
+            ServerEvent::ListQueues(request, _) => self.list(request, output),
+            ServerEvent::Disconnect => {}
             other => {
                 other.refuse(output, ErrorCode::InvalidFrame, "mini-broker does not support this request")
             }
@@ -183,6 +177,22 @@ impl Client<'_> {
         let uri = uri(name);
         lock(self.queues).open(&uri, Some("")).map_err(|_| ErrorCode::ChannelFull)?;
         Ok(uri)
+    }
+
+    fn list(&self, request: Unanswered<ListQueues>, output: &mut Output) {
+        let queues = lock(self.queues);
+        let entries = queues.list().filter_map(|(uri, app)| {
+            Some(QueueEntry {
+                name: uri.strip_prefix(DOMAIN)?.into(),
+                depth: app.len() as u64,
+                in_flight: app.unconfirmed() as u64,
+                active_consumers: app.consumers().try_into().unwrap_or(u32::MAX),
+                leader_node_id: 0,
+            })
+        });
+        let mut entries: Vec<_> = entries.collect();
+        entries.sort_by_key(|entry| entry.name);
+        output.accept(request, &ListQueuesResult { queues: entries[..].into(), ..Default::default() });
     }
 
     /// Stores a message.
@@ -203,6 +213,7 @@ impl Client<'_> {
 
     /// Subscribes to a queue.
     fn consume(&mut self, request: Unanswered<Consume<'static>>, queue_name: &str, output: &mut Output) {
+        self.forget_unused();
         if self.consumers.len() >= MAX_CONSUMERS {
             return output.refuse(request, ErrorCode::ChannelFull, "too many subscriptions");
         }
@@ -215,91 +226,86 @@ impl Client<'_> {
         let capacity = capacity(0, output.credit(subscription));
         let key = lock(self.queues).subscribe(&uri, "", capacity, self.sender.clone());
         let (subscription, queue_name) = (Some(subscription), queue_name.to_owned());
-        self.consumers.insert(key.number, Consumer { subscription, queue_name, key, leases: 0 });
+        self.consumers.insert(key.number, Consumer { subscription, queue_name, key });
     }
 
     fn deliver(&mut self, delivery: &Delivery, output: &mut Output) {
-        let Some(consumer) = self.consumers.get_mut(&delivery.consumer) else { return };
-        let id = delivery.message.id;
-        match send(delivery, consumer, output) {
-            Ok(true) => {
-                let expires = START.elapsed() + LEASE;
-                self.next_expiry = self.next_expiry.min(expires);
-                consumer.leases += 1;
-                let lease = Lease { consumer: delivery.consumer, expires };
-                self.leases.insert((consumer.queue_name.clone(), Uuid::from_bytes(id)), lease);
-            }
+        let Some(consumer) = self.consumers.get(&delivery.consumer) else { return };
+        let (id, now) = (delivery.message.id, START.elapsed());
+        let Some(time) = lock(self.queues).lease(&consumer.key, &id, now) else { return };
+        match send(delivery, consumer, time, output) {
+            Ok(true) => self.watch(consumer.queue_name.clone(), now.saturating_add(time)),
             Ok(false) => {
                 // The subscription has ended.
                 let mut queues = lock(self.queues);
                 queues.change(&consumer.key, Capacity::NONE);
+                queues.cancel_lease(&consumer.key, &id);
                 queues.take_unsent(&consumer.key, &id);
             }
             Err(error) => {
                 eprintln!("connection {}: cannot deliver a message: {error}", self.number);
-                lock(self.queues).set_aside(&consumer.key, &id);
+                let mut queues = lock(self.queues);
+                queues.cancel_lease(&consumer.key, &id);
+                queues.set_aside(&consumer.key, &id);
             }
         }
     }
 
     /// Ends the lease of a message. `settle` decides what happens to it.
     fn settle(
-        &mut self,
-        lease: &LeaseKey,
-        output: &Output,
-        settle: impl Fn(&mut Queues, &ConsumerKey, &[u8; 16]) -> bool,
+        &self,
+        queue_name: &str,
+        id: Uuid,
+        settle: fn(&mut Queues, &str, &[u8; 16]) -> Option<()>,
     ) -> ErrorCode {
-        let lost = ErrorCode::MessageNotFound;
-        let Some(Lease { consumer: number, .. }) = self.leases.remove(lease) else { return lost };
-        let Some(consumer) = self.consumers.get_mut(&number) else { return lost };
-        consumer.leases -= 1;
-        let mut queues = lock(self.queues);
-        // A settled message makes no room for another one before the client grants more credit.
-        queues.change(&consumer.key, consumer.capacity(output));
-        let is_settled = settle(&mut queues, &consumer.key, lease.1.as_bytes());
-        drop(queues);
-        self.forget_if_unused(number);
-        if is_settled { ErrorCode::Ok } else { lost }
+        let (mut queues, uri) = (lock(self.queues), uri(queue_name));
+        let is_leased = queues.expiry(&uri, id.as_bytes(), START.elapsed()).is_some();
+        if is_leased && settle(&mut queues, &uri, id.as_bytes()).is_some() {
+            ErrorCode::Ok
+        } else {
+            ErrorCode::MessageNotFound
+        }
     }
 
     fn extend(&mut self, item: &ExtendLeaseItem<'_>) -> ExtendLeaseItemResult {
-        let Some(lease) = self.leases.get_mut(&(item.queue.as_str().into(), item.message_id)) else {
+        let (mut queues, now) = (lock(self.queues), START.elapsed());
+        let Some(expires) = queues.expiry(&uri(item.queue.as_str()), item.message_id.as_bytes(), now) else {
             return ExtendLeaseItemResult { error_code: ErrorCode::MessageNotFound, lease_expires_at: 0 };
         };
         let time = Duration::from_millis(item.extend_by_ms);
-        lease.expires = START.elapsed().saturating_add(time);
-        self.next_expiry = self.next_expiry.min(lease.expires);
+        *expires = now.saturating_add(time);
+        self.watch(item.queue.to_string(), *expires);
         ExtendLeaseItemResult { error_code: ErrorCode::Ok, lease_expires_at: unix_millis(time) }
     }
 
-    /// Takes back the messages that the client did not settle in time.
-    fn end_leases(&mut self, output: &Output) {
+    /// Makes this connection check the leases of a queue at a time.
+    fn watch(&mut self, queue_name: String, expires: Duration) {
+        self.watched.insert(queue_name);
+        self.next_expiry = self.next_expiry.min(expires);
+    }
+
+    /// Takes back the messages that were not settled in time.
+    fn end_leases(&mut self) {
         let now = START.elapsed();
         if self.next_expiry > now {
             return;
         }
-        let late = self.leases.iter().filter(|(_, lease)| lease.expires <= now);
-        for key in late.map(|(key, _)| key.clone()).collect::<Vec<_>>() {
-            self.settle(&key, output, release);
+        self.next_expiry = Duration::MAX;
+        for name in std::mem::take(&mut self.watched) {
+            if let Some(expires) = lock(self.queues).expire_leases(&uri(&name), now) {
+                self.watch(name, expires);
+            }
         }
-        self.next_expiry = self.leases.values().map(|lease| lease.expires).min().unwrap_or(Duration::MAX);
+        self.forget_unused();
     }
 
-    /// Removes a consumer that was cancelled and has nothing to settle.
-    fn forget_if_unused(&mut self, number: u64) {
-        let is_unused = |consumer: &Consumer| consumer.subscription.is_none() && consumer.leases == 0;
-        if self.consumers.get(&number).is_some_and(is_unused)
-            && let Some(consumer) = self.consumers.remove(&number)
-        {
-            lock(self.queues).unsubscribe(&consumer.key);
-        }
-    }
-}
-
-impl Consumer {
-    fn capacity(&self, output: &Output) -> Capacity {
-        self.subscription
-            .map_or(Capacity::NONE, |subscription| capacity(self.leases, output.credit(subscription)))
+    /// Removes the consumers that were cancelled and have nothing to settle.
+    fn forget_unused(&mut self) {
+        let queues = self.queues;
+        let unused = self
+            .consumers
+            .extract_if(|_, one| one.subscription.is_none() && lock(queues).leases(&one.key) == 0);
+        unused.for_each(|(_, consumer)| lock(queues).unsubscribe(&consumer.key));
     }
 }
 
@@ -317,13 +323,8 @@ fn capacity(leases: usize, credit: Option<u32>) -> Capacity {
     Capacity { priority: 0, messages, bytes: usize::MAX }
 }
 
-/// Returns a message to its queue.
-fn release(queues: &mut Queues, key: &ConsumerKey, id: &[u8; 16]) -> bool {
-    queues.release(key, id).is_some()
-}
-
 /// Sends a message. Returns false if the subscription accepts none now.
-fn send(delivery: &Delivery, consumer: &Consumer, output: &mut Output) -> Result<bool> {
+fn send(delivery: &Delivery, consumer: &Consumer, lease: Duration, output: &mut Output) -> Result<bool> {
     let Some(subscription) = consumer.subscription else { return Ok(false) };
     let message = delivery.message.to_fila()?;
     let is_sent = message.with_view(|message| {
@@ -332,13 +333,13 @@ fn send(delivery: &Delivery, consumer: &Consumer, output: &mut Output) -> Result
             queue: consumer.queue_name.as_str().into(),
             headers: message.headers,
             payload: message.payload,
-            fairness_key: message.fairness_key.unwrap_or_default(),
+            fairness_key: message.fairness_key.unwrap_or("default".into()),
             weight: message.weight.unwrap_or(1),
             attempt_count: delivery.count,
             redrive_count: 0,
             enqueued_at: delivery.message.arrived.as_millis().try_into().unwrap_or(0),
             leased_at: unix_millis(Duration::ZERO),
-            lease_expires_at: unix_millis(LEASE),
+            lease_expires_at: unix_millis(lease),
         };
         output.deliver(subscription, &delivered)
     })?;

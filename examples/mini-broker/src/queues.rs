@@ -1,5 +1,7 @@
 //! Queues in memory. They store messages, independently of the protocol.
 
+mod leases;
+
 use std::collections::{HashMap, HashSet, VecDeque};
 use std::sync::Arc;
 
@@ -75,6 +77,7 @@ struct Queue {
     max_deliveries: u32,
     /// The queue for messages that reached this maximum.
     dead_letters: Option<String>,
+    leases: leases::Leases,
 }
 
 /// Identifies a consumer.
@@ -103,6 +106,7 @@ impl Queues {
             apps: HashMap::new(),
             max_deliveries: u32::MAX,
             dead_letters: None,
+            leases: leases::Leases::default(),
         });
         if let Some(app) = app {
             queue.apps.entry(app.to_owned()).or_default();
@@ -113,6 +117,11 @@ impl Queues {
     /// Returns true if a queue exists.
     pub fn contains(&self, queue: &str) -> bool {
         self.queues.contains_key(queue)
+    }
+
+    /// Returns the queues without fan-out, in any order.
+    pub fn list(&self) -> impl Iterator<Item = (&str, &App)> {
+        self.queues.iter().filter_map(|(name, queue)| Some((name.as_str(), queue.apps.get("")?)))
     }
 
     /// Sets the maximum number of deliveries, and the queue for messages that reach it.
@@ -211,6 +220,7 @@ impl Queues {
         let Some(stored) = app.take(key.number, id) else { return false };
         app.deliver();
         self.bytes -= stored.message.len() + OVERHEAD;
+        self.cancel_lease(key, id);
         true
     }
 
@@ -258,6 +268,7 @@ impl Queues {
                 released = Some(Released::Waiting);
                 continue;
             }
+            queue.leases.remove(&stored.message.id);
             let (number, dead_letters) = (queue.number, queue.dead_letters.clone());
             self.bytes -= stored.message.len() + OVERHEAD;
             // The message may return if the other queue has this one as its dead-letter queue.

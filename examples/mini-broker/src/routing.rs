@@ -113,6 +113,16 @@ impl App {
         self.consumers.len()
     }
 
+    /// Returns the number of unconfirmed messages.
+    pub fn unconfirmed(&self) -> usize {
+        self.consumers.values().map(|consumer| consumer.unconfirmed.len()).sum()
+    }
+
+    /// Returns true if a consumer has this unconfirmed message.
+    pub fn has(&self, number: u64, id: &Id) -> bool {
+        self.consumers.get(&number).is_some_and(|consumer| consumer.find(id).is_some())
+    }
+
     /// Returns all messages.
     pub fn into_messages(mut self) -> impl Iterator<Item = Stored> {
         self.unpark();
@@ -186,6 +196,26 @@ impl App {
         let stored = self.consumers.get_mut(&number)?.take(id)?;
         self.len -= 1;
         Some(stored)
+    }
+
+    /// Removes a message that waits, or that any consumer has.
+    pub fn take_anywhere(&mut self, id: &Id) -> Option<Stored> {
+        let stored = self.consumers.values_mut().find_map(|consumer| consumer.take(id)).or_else(|| {
+            self.unpark();
+            let number = self.waiting.values().find(|stored| stored.message.id == *id)?.number;
+            self.waiting.remove(&number)
+        })?;
+        self.len -= 1;
+        Some(stored)
+    }
+
+    /// Lets a consumer of all messages accept one message less.
+    pub fn shrink(&mut self, number: u64) {
+        if let Some(only) =
+            self.consumers.get_mut(&number).and_then(|consumer| consumer.subscriptions.first_mut())
+        {
+            only.capacity.messages = only.capacity.messages.saturating_sub(1);
+        }
     }
 
     /// Undoes a delivery.
@@ -329,8 +359,12 @@ impl App {
 }
 
 impl Consumer {
+    fn find(&self, id: &Id) -> Option<(Id, u64)> {
+        self.unconfirmed.range((*id, 0)..=(*id, u64::MAX)).next().map(|(key, _)| *key)
+    }
+
     fn take(&mut self, id: &Id) -> Option<Stored> {
-        let (&found, _) = self.unconfirmed.range((*id, 0)..=(*id, u64::MAX)).next()?;
+        let found = self.find(id)?;
         let (stored, index) = self.unconfirmed.remove(&found)?;
         self.windows[index].messages -= 1;
         self.windows[index].bytes -= stored.message.len();

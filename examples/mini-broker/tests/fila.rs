@@ -82,6 +82,77 @@ fn a_consumer_gets_as_many_messages_as_it_has_credit() {
     assert_eq!(payloads, [1, 2, 4]);
 }
 
+/// Acknowledges a message over a new connection.
+fn ack_elsewhere(broker: &Broker, message_id: fila_codec::Uuid) -> ErrorCode {
+    let items = [message::AckItem { queue: "orders".into(), message_id }];
+    let start = |output: &mut Output| _ = output.send(&message::Ack { items: items[..].into() }).unwrap();
+    fila::run(broker, start, |_, event| {
+        let ClientEvent::Response(_, Ok(message::Message::AckResult(result))) = event else { return None };
+        result.results.iter().next()
+    })
+}
+
+/// Returns the name of each queue, and its numbers of messages, unsettled messages and consumers.
+fn list(broker: &Broker) -> Vec<String> {
+    let start = |output: &mut Output| _ = output.send(&message::ListQueues {}).unwrap();
+    fila::run(broker, start, |_, event| {
+        let ClientEvent::Response(_, Ok(message::Message::ListQueuesResult(result))) = event else {
+            return None;
+        };
+        let queues = result.queues.iter();
+        Some(
+            queues
+                .map(|one| format!("{} {} {} {}", one.name, one.depth, one.in_flight, one.active_consumers))
+                .collect(),
+        )
+    })
+}
+
+#[test]
+fn any_connection_can_acknowledge_a_leased_message() {
+    let broker = Broker::start();
+    produce(&broker, 2);
+    let never_delivered = fila::produce(&broker, "orders", b"3", &[]).parse().unwrap();
+    let second = fila::run(&broker, subscribe(2), |_, event| {
+        let ClientEvent::Delivered(_, message) = event else { return None };
+        if message.payload.as_bytes() == [2] {
+            return Some(message.message_id);
+        }
+        assert_eq!(ack_elsewhere(&broker, message.message_id), ErrorCode::Ok);
+        assert_eq!(list(&broker), ["orders 2 1 1"]);
+        None
+    });
+    assert!((0..1000).any(|_| list(&broker) == ["orders 2 0 0"]), "the consumer has left");
+    let codes = [second, second, never_delivered].map(|id| ack_elsewhere(&broker, id));
+    assert_eq!(codes, [ErrorCode::Ok, ErrorCode::MessageNotFound, ErrorCode::MessageNotFound]);
+    assert_eq!(fila::consume(&broker, "orders").payload, b"3");
+}
+
+#[test]
+fn lists_queues_by_name() {
+    let broker = Broker::start();
+    assert!(list(&broker).is_empty());
+    for queue in ["b", "a", "b"] {
+        fila::produce(&broker, queue, b"x", &[]);
+    }
+    assert_eq!(list(&broker), ["a 1 0 0", "b 2 0 0"]);
+}
+
+#[test]
+fn a_lease_ends_after_the_visibility_timeout_of_its_queue() {
+    let broker = Broker::start();
+    let create =
+        message::CreateQueue { name: "orders".into(), visibility_timeout_ms: 20, ..Default::default() };
+    let start = |output: &mut Output| _ = output.send(&create).unwrap();
+    fila::run(&broker, start, |_, event| matches!(event, ClientEvent::Response(..)).then_some(()));
+    produce(&broker, 1);
+    fila::run(&broker, subscribe(10), |_, event| {
+        let ClientEvent::Delivered(_, message) = event else { return None };
+        assert!(message.lease_expires_at < message.leased_at + 20_000);
+        (message.attempt_count == 2).then_some(())
+    });
+}
+
 /// A client that speaks the layout of today's servers.
 struct TodaysClient {
     stream: TcpStream,
@@ -126,7 +197,7 @@ fn clients_of_todays_servers_can_publish_and_consume() {
         let Message::Delivery(delivery) = message else { return None };
         let message = delivery.messages.iter().next()?;
         assert_eq!((message.message_id.as_str(), message.payload.as_bytes()), (&id[..], &b"hello"[..]));
-        assert_eq!(message.attempt_count, 0);
+        assert_eq!((message.attempt_count, message.fairness_key.as_str()), (0, "default"));
         Some(())
     });
     for expected in [ErrorCode::Ok, ErrorCode::MessageNotFound] {
