@@ -35,6 +35,7 @@ pub fn of_target(target: &str) -> io::Result<Vec<Seed>> {
         "wirescope_filter" => filters(),
         "wirescope_stats" => streams()?,
         _ if target.ends_with("_stream") => of_protocol(protocol)?.iter().flat_map(cut).collect(),
+        _ if protocol == "fila" => [of_protocol(protocol)?, vectors::recorded()].concat(),
         _ => of_protocol(protocol)?,
     };
     seeds.extend(kept(target, usize::MAX)?);

@@ -4,7 +4,7 @@ use arbitrary::Unstructured;
 use codec_testkit::fila::vectors::{hex, lines, opcode};
 use codec_testkit::oracle::{self, fila::frame};
 use codec_testkit::seeds;
-use fila_codec::Opcode;
+use fila_codec::{Layout, Opcode};
 use proptest::prelude::*;
 
 codec_testkit::count_allocations!();
@@ -19,7 +19,7 @@ fn bodies() -> Vec<(Opcode, Vec<u8>)> {
         })
         .collect();
     let mut state = 1u64;
-    for row in Opcode::ALL {
+    for row in Layout::ALL.iter().flat_map(|layout| layout.opcodes()) {
         for _ in 0..8 {
             let noise: Vec<u8> = (0..400).map(|_| next(&mut state)).collect();
             let mut body = Vec::new();

@@ -5,8 +5,9 @@ use crate::input;
 use fila_codec::connection::{Phase, Role, Rules};
 use fila_codec::message::*;
 use fila_codec::{
-    Batch, BatchBuilder, Buffer, CreditLedger, EncodeError, Frame, FrameEncoder, Header, LIMITS, MaxFrame,
-    Opcode, Operation, RequestId, RequestIds, SliceBuffer, Split, Validate, split_frame, truncate,
+    Batch, BatchBuilder, Buffer, CreditLedger, EncodeError, Frame, FrameEncoder, Header, LIMITS, Layout,
+    MaxFrame, Opcode, Operation, RequestId, RequestIds, SliceBuffer, Split, Validate, deployed, split_frame,
+    truncate,
 };
 
 /// Reads every frame of a stream: messages, spans, the items of batches, and rules.
@@ -50,14 +51,22 @@ fn read_frame(frame: &Frame<'_>, server: bool, digest: &mut Digest) {
             digest.bytes(error.leader_addr().unwrap_or_default().as_bytes());
         }
     }
-    let walked = operation.opcode().shape().inspect(operation.body(), digest);
+    if let Some((message, trailing)) = digest.result(deployed::Message::of(&operation)) {
+        digest.bytes(trailing);
+        message.problems(&mut |problem| digest.bytes(problem.rule.as_bytes()));
+    }
+    let layout = Layout::detect(operation.opcode(), operation.body()).unwrap_or(Layout::DEPLOYED);
+    let walked = layout.shape(operation.opcode()).inspect(operation.body(), digest);
     digest.result(walked);
+    stream::<deployed::Enqueue>(&operation, digest);
+    stream::<deployed::Delivery>(&operation, digest);
+    stream::<deployed::Ack>(&operation, digest);
     stream::<Enqueue>(&operation, digest);
     stream::<Delivery>(&operation, digest);
     stream::<Ack>(&operation, digest);
     let (role, phase) =
         if server { (Role::Server, Phase::Ready) } else { (Role::Client, Phase::Handshaking) };
-    if let Err(violation) = Rules::new(role, phase).check(&operation) {
+    if let Err(violation) = Rules::new(role, phase).with_layout(layout).check(&operation) {
         digest.bytes(violation.reason().name().as_bytes());
     }
 }
@@ -91,6 +100,11 @@ pub unsafe extern "C" fn fila_write(
     let max_frame = MaxFrame::advertised(max_frame).unwrap_or_default();
     let mut ids = RequestIds::client();
     let id = ids.next_free(|id| id.0 == max_frame.get()).unwrap_or_default();
+    if let Some((message, _)) = digest.result(deployed::Message::decode(Opcode(opcode), body)) {
+        let mut buffer = SliceBuffer::new(&mut *out);
+        let written = FrameEncoder::new(max_frame).encode(&message, id, &mut buffer);
+        digest.written(written.map(|_| buffer.written()));
+    }
     if let Some((message, _)) = digest.result(Message::decode(Opcode(opcode), body)) {
         let mut buffer = SliceBuffer::new(&mut *out);
         let written = FrameEncoder::new(max_frame).encode(&message, id, &mut buffer);

@@ -11,12 +11,19 @@ pub use read::{expand, hex, lines, text, to_hex};
 #[must_use]
 pub fn all_bytes() -> Vec<(String, Vec<u8>)> {
     let files = [("good.jsonl", "frame"), ("bad.jsonl", "bytes"), ("stream.jsonl", "bytes")];
-    let each = |(file, member): (&str, &str)| -> Vec<(String, Vec<u8>)> {
-        let bytes = |vector: &Value| vector[member].as_str().map(hex);
-        let name = |vector: &Value| vector["name"].as_str().unwrap_or_default().to_owned();
-        lines(file).iter().filter_map(|vector| Some((name(vector), bytes(vector)?))).collect()
-    };
-    files.into_iter().flat_map(each).collect()
+    files.into_iter().flat_map(named_bytes).collect()
+}
+
+/// Returns the name and bytes of every recorded stream. They have the deployed layout.
+#[must_use]
+pub fn recorded() -> Vec<(String, Vec<u8>)> {
+    named_bytes(("deployed.jsonl", "bytes"))
+}
+
+fn named_bytes((file, member): (&str, &str)) -> Vec<(String, Vec<u8>)> {
+    let bytes = |vector: &Value| vector[member].as_str().map(hex);
+    let name = |vector: &Value| vector["name"].as_str().unwrap_or_default().to_owned();
+    lines(file).iter().filter_map(|vector| Some((name(vector), bytes(vector)?))).collect()
 }
 
 /// Reads an opcode in the notation of the vectors, such as `"0x10"`.
