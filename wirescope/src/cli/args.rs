@@ -264,7 +264,7 @@ pub(super) struct InputArgs {
     /// Several captures are read as one: connections continue from file to file.
     #[arg(value_name = "FILE", required_unless_present_any = ["c2s", "s2c"], conflicts_with_all = ["c2s", "s2c"])]
     pub(super) files: Vec<PathBuf>,
-    /// Keep reading while the file grows or standard input is open, and write each frame at once
+    /// Keep reading while the file grows. Not for `stats`
     #[arg(short, long, conflicts_with_all = ["c2s", "s2c"])]
     pub(super) follow: bool,
     /// Captures: read the connections to or from a port as this protocol, such as 40001=bmq. Can be repeated
@@ -400,7 +400,12 @@ impl ReadArgs {
 
 /// Checks an argument such as `127.0.0.1:30115`.
 fn address(text: &str) -> Result<String, String> {
-    let port = text.rsplit_once(':').and_then(|(_, port)| port.parse::<u16>().ok());
+    // The SDKs of BlazingMQ take this form.
+    let text = text.strip_prefix("tcp://").unwrap_or(text);
+    let port = text
+        .rsplit_once(':')
+        .filter(|(host, _)| !host.contains('/'))
+        .and_then(|(_, port)| port.parse::<u16>().ok());
     port.map(|_| text.to_owned()).ok_or_else(|| "expected a host and a port, such as 127.0.0.1:30115".into())
 }
 

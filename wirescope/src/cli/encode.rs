@@ -118,7 +118,7 @@ const MOST_OPENED: u64 = 1024;
 struct Capture<W> {
     writer: CaptureWriter<W>,
     connections: HashMap<u64, Conversation>,
-    /// All connections below this number are open.
+    /// The number after the highest one that is open.
     opened: u64,
 }
 
@@ -135,14 +135,16 @@ impl<W: Write> Capture<W> {
                 result = writer.segment(segment, time);
             }
         };
-        let first = if number - (*opened).min(number) < MOST_OPENED { *opened } else { number };
+        let first =
+            if number.checked_sub(*opened).is_some_and(|gap| gap < MOST_OPENED) { *opened } else { number };
         for number in first..=number {
+            let index = connections.len() as u64;
             connections.entry(number).or_insert_with(|| {
-                let (client, server) = addresses(number);
+                let (client, server) = addresses(index);
                 Conversation::open(client, server, &mut send)
             });
         }
-        *opened = (*opened).max(number + 1);
+        *opened = (*opened).max(number.saturating_add(1));
         if let Some(connection) = connections.get_mut(&number) {
             connection.data(direction, bytes, &mut send);
         }

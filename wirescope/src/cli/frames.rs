@@ -42,10 +42,8 @@ fn run<'s>(
         let mut input = Input::open(&args.files, None, args, &options)?;
         frames.has_files = args.files.len() > 1;
         while !frames.is_full() && input.read_on(&mut |file, event| frames.take(file, event))? {
-            frames.check()?;
-            if args.follow {
-                frames.flush()?;
-            }
+            // The next read may wait for a pipe.
+            frames.flush()?;
         }
         frames.is_damaged |= input.is_damaged;
     } else {

@@ -2,15 +2,14 @@
 
 use super::args::ProtocolArg;
 use super::output::{json, plain, refuse_terminal};
+use super::replace::replace;
 use super::{Failure, Outcome};
 use crate::generate::{GenerateError, Generator, Wanted, types};
 use crate::protocol::Protocol;
-use crate::text::plain::Plain;
 use crate::{Options, Stream};
 use bmq_codec::{Dialect, EncodingType};
 use clap::{Args, ValueEnum};
-use std::fs::File;
-use std::io::{BufWriter, Write};
+use std::io::Write;
 use std::path::PathBuf;
 
 #[derive(Debug, Args)]
@@ -119,18 +118,24 @@ pub(super) fn run(args: &GenerateArgs) -> Result<Outcome, Failure> {
     }
     let protocol = named.ok_or_else(|| Failure::Usage("gen needs a protocol: bmq, fila or mx".into()))?;
     let mut generator = Generator::new(protocol, &args.name, args.seed, &args.wanted())?;
-    let mut out: Box<dyn Write> =
-        match &args.output {
-            Some(path) => Box::new(BufWriter::new(File::create(path).map_err(|error| {
-                Failure::Usage(format!("cannot write {}: {error}", Plain(path.display())))
-            })?)),
-            None => {
-                if !args.json {
-                    refuse_terminal()?;
-                }
-                Box::new(plain())
+    match &args.output {
+        Some(path) => replace(path, |out| write(args, protocol, &mut generator, out))?,
+        None => {
+            if !args.json {
+                refuse_terminal()?;
             }
-        };
+            write(args, protocol, &mut generator, &mut plain())?;
+        }
+    }
+    Ok(Outcome::Clean)
+}
+
+fn write(
+    args: &GenerateArgs,
+    protocol: Protocol,
+    generator: &mut Generator,
+    mut out: &mut dyn Write,
+) -> Result<(), Failure> {
     let options = Options { show_secrets: true, ..Options::default() };
     let mut stream = Stream::new(protocol, &options);
     for _ in 0..args.count.unwrap_or_else(|| generator.turn()) {
@@ -147,8 +152,7 @@ pub(super) fn run(args: &GenerateArgs) -> Result<Outcome, Failure> {
         });
         written?;
     }
-    out.flush()?;
-    Ok(Outcome::Clean)
+    Ok(out.flush()?)
 }
 
 /// Writes a line with protocol and name for each type.

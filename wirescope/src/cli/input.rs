@@ -1,8 +1,8 @@
 //! Reads the files of an input piece by piece, with a progress bar for long ones.
 
-use super::Failure;
 use super::args::InputArgs;
 use super::unpack::unpack;
+use super::{Failure, interrupt};
 use crate::input::Event;
 use crate::model::Facts;
 use crate::text::plain::Plain;
@@ -30,14 +30,17 @@ const PAUSE: Duration = Duration::from_millis(100);
 /// Opens a file, or standard input for `-`. Returns the length of regular files.
 pub(super) fn open(path: &Path) -> Result<(Box<dyn Read>, Option<u64>), Failure> {
     if path == Path::new("-") {
-        return Ok((Box::new(io::stdin().lock()), None));
+        return Ok((interrupt::until_requested(Box::new(io::stdin()))?, None));
     }
     let file = File::open(path).map_err(|error| unreadable(path, &error))?;
     let meta = file.metadata().map_err(|error| unreadable(path, &error))?;
     if meta.is_dir() {
         return Err(Failure::Usage(format!("cannot read {}: it is a directory", Plain(path.display()))));
     }
-    Ok((Box::new(file), meta.is_file().then_some(meta.len())))
+    if !meta.is_file() {
+        return Ok((interrupt::until_requested(Box::new(file))?, None));
+    }
+    Ok((Box::new(file), Some(meta.len())))
 }
 
 fn unreadable(path: &Path, error: &io::Error) -> Failure {
@@ -125,7 +128,20 @@ impl Input {
         if self.has_ended {
             return Ok(false);
         }
-        let len = self.read()?;
+        let len = self.read();
+        if interrupt::is_requested() {
+            // Whole frames may still wait for a missing packet. Unfinished ones are not malformed.
+            let mut whole = |event: Event<'_>| {
+                if matches!(event, Event::Frame(frame) if !frame.facts.is_unframed) {
+                    give(&self.name, event);
+                }
+            };
+            self.session.read(&self.buffer[..len.unwrap_or(0)], &mut whole);
+            self.session.end(&mut whole);
+            self.has_ended = true;
+            return Ok(false);
+        }
+        let len = len?;
         let Self { name, buffer, progress, session, is_damaged, is_quiet, has_ended, files, .. } = self;
         let mut unrecognised = None;
         let mut take = |event: Event<'_>| match give(name, event) {

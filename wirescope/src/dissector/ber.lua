@@ -10,6 +10,17 @@ local CONTROL = {
 }
 local control = {}
 
+-- Returns true if the text of an admin command or its answer may contain a credential.
+local function has_credentials(text)
+    text = text:lower()
+    for _, name in ipairs({ "stringval", "intval", "longval", "doubleval", "%f[%a]identity", "password", "secret", "token" }) do
+        if text:find(name .. '\\*"%s*:') or text:find(name .. "%s*=") then
+            return true
+        end
+    end
+    return false
+end
+
 -- Declares the fields of the schema: `bmq.Type.member`.
 local function declare_schema(fields)
     local function declare(key, label, shape)
@@ -163,7 +174,9 @@ function ber_value(fields, tree, input, tag, key, shape, depth)
         end
     elseif kind == "text" or kind == "binary" then
         local range = contents(input, tag)
-        if kind == "text" then
+        if key:find("^bmq%.AdminCommand") and range:len() > 0 and has_credentials(range:raw()) then
+            tree:add(fields.secret, range)
+        elseif kind == "text" then
             tree:add_packet_field(field, range, ENC_UTF_8)
             if about then
                 control[about] = control[about] or range:string(ENC_UTF_8)

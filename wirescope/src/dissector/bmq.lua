@@ -28,7 +28,7 @@ protocol("bmq", "BlazingMQ", function(proto)
     declare("bytes", "extra", "Unknown part of a header")
     declare("bytes", "body", "Body")
     declare("string", "json", "Text", base.UNICODE)
-    declare("bytes", "secret", "Credentials (not shown)")
+    declare("none", "secret", "Credentials (not shown)")
     declare("bytes", "padding", "Padding")
 
     declare("none", "message", "Message")
@@ -625,6 +625,10 @@ protocol("bmq", "BlazingMQ", function(proto)
             uri = text:match('"uri"%s*:%s*"([^"]*)"'),
             category = text:match('"category"%s*:%s*"?(%w+)'),
         })
+        if text:find('"adminCommand', 1, true) and has_credentials(text) then
+            tree:add(fields.secret, range)
+            return
+        end
         tree:add_packet_field(fields.json, range, ENC_UTF_8):set_hidden()
         if not is_shown(tree) then
             return

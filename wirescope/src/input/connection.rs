@@ -114,6 +114,12 @@ impl Connection {
         }
     }
 
+    /// Reports that a side has reset the connection.
+    pub(crate) fn report_reset(&self, direction: Direction, time: Option<Time>, cx: &mut Context<'_>) {
+        let by = if direction == Direction::ClientToServer { "client" } else { "server" };
+        cx.note(Note::new(NoteKind::Reset, format!("reset by the {by}")).of(self.origin().at(time)));
+    }
+
     /// Ends both streams.
     pub(crate) fn finish(&mut self, cx: &mut Context<'_>) {
         self.detect(true, cx);

@@ -16,6 +16,11 @@ pub(crate) trait Decoded {
     /// Returns whether the members of a valid frame encode to its bytes, or `None` if only trying can tell, which is slow.
     fn is_canonical(&self, facts: &Facts) -> Option<bool>;
 
+    /// Returns true if credentials within a text are replaced, which the members do not show.
+    fn is_masked(&self) -> bool {
+        false
+    }
+
     fn structure(&self) -> Structure {
         Structure::Frame(Layout::SPECIFIED)
     }
@@ -63,6 +68,7 @@ impl ReadFrame<'_> {
     pub(crate) fn write_bytes(&self, members: Option<&Map<String, Value>>, sink: &mut dyn Sink) {
         let name = match self.decoded {
             _ if self.facts.error.is_some() => "bytes",
+            Some(decoded) if decoded.is_masked() => return sink.value("bytes", redacted(self.bytes.len())),
             Some(decoded) if self.options.raw && self.needs_raw(decoded, members) => "raw",
             _ => return,
         };

@@ -108,14 +108,14 @@ pub(crate) fn walk(
 ) -> Result<(), DecodeError> {
     static TRAILING: Field = Field::new("", "frame", "trailing");
     static UNREAD: Field = Field::new("", "frame", "unread");
-    let mut explained = Explained { visitor, end: 0, open: 0 };
+    let secrets = &Secrets::new(protocol, bytes, options);
+    let mut explained = Explained { visitor, secrets, end: 0, open: 0 };
     let inspect = |layout, visitor: &mut dyn Visitor| match protocol {
         Protocol::Fila => fila::inspect(bytes, layout, false, visitor),
         _ => protocol::inspect(protocol, bytes, options, visitor),
     };
     let header_len = if protocol == Protocol::Fila { OVERHEAD } else { EventHeader::LEN };
     let body = bytes.get(header_len..).unwrap_or_default();
-    let secrets = Secrets::new(protocol, bytes, options);
     let result = match structure {
         Structure::Frame(layout) if secrets.hides_damage() => {
             inspect(layout, &mut ()).and_then(|()| inspect(layout, &mut explained))
@@ -181,6 +181,7 @@ impl Visitor for Count {
 /// Passes all fields on and remembers where the last one ends.
 struct Explained<'v> {
     visitor: &'v mut dyn Visitor,
+    secrets: &'v Secrets<'v>,
     end: usize,
     /// The number of open groups.
     open: usize,
@@ -189,6 +190,10 @@ struct Explained<'v> {
 impl Visitor for Explained<'_> {
     fn value(&mut self, at: FieldRef, span: Range<usize>, value: Value<'_>) {
         self.end = self.end.max(span.end);
+        let value = match value {
+            Value::Text(text) if self.secrets.mask(at, text).is_some() => Value::Secret(text.len()),
+            value => value,
+        };
         self.visitor.value(at, span, value);
     }
 

@@ -402,3 +402,30 @@ fn reads_captures_with_checksums_and_undeclared_interfaces() {
     let (_, out, err) = run(decode(&["-"]).write_stdin(file));
     assert!(out.is_empty() && err.contains("1 of 1 packets cannot be read"), "{out}{err}");
 }
+
+#[test]
+fn shows_the_frames_of_a_pipe_that_stays_open() {
+    let mut child = spawn(&["-"]);
+    child.stdin.as_mut().unwrap().write_all(&HEARTBEAT).unwrap();
+    let line = BufReader::new(child.stdout.take().unwrap()).lines().next().unwrap().unwrap();
+    assert!(line.contains("HEARTBEAT_REQ") && child.wait().unwrap().success());
+}
+
+#[cfg(unix)]
+#[test]
+fn stats_prints_its_numbers_after_an_interrupt() {
+    let mut command = std::process::Command::new(assert_cmd::cargo::cargo_bin!("wirescope"));
+    command
+        .args(["stats", "--json", "-"])
+        .stdin(Stdio::piped())
+        .stdout(Stdio::piped())
+        .stderr(Stdio::piped());
+    let mut child = command.spawn().unwrap();
+    let mut input = child.stdin.take().unwrap();
+    input.write_all(&HEARTBEAT.repeat(4)[..30]).unwrap();
+    // The note about the protocol shows that the bytes were read.
+    child.stderr.as_mut().unwrap().read_exact(&mut [0]).unwrap();
+    crate::program::interrupt(&child);
+    let stats: Value = serde_json::from_slice(&child.wait_with_output().unwrap().stdout).unwrap();
+    assert_eq!([&stats["frames"], &stats["errors"]], [3, 0]);
+}

@@ -3,6 +3,7 @@
 codec_testkit::count_allocations!();
 
 mod bombs;
+mod cluster;
 mod direct;
 mod fila_layouts;
 mod fila_lines;
@@ -15,6 +16,7 @@ mod memory;
 mod mx;
 mod pairing;
 mod pcap;
+mod program;
 mod proxy;
 mod reassembly;
 mod released;

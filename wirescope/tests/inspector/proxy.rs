@@ -161,3 +161,37 @@ fn continues_after_a_failure_of_server_or_client() {
     server.read_exact(&mut [0; 8]).unwrap();
     assert!(proxy.output().contains("HEARTBEAT_REQ"));
 }
+
+#[cfg(unix)]
+#[test]
+fn an_interrupt_leaves_a_complete_capture_although_nobody_reads_the_output() {
+    let (address, server) = server(Vec::new());
+    let capture = tempfile::NamedTempFile::new().unwrap();
+    let path = capture.path().to_str().unwrap();
+    let mut proxy = Proxy::start(&format!("tcp://{address}"), &["--json", "--write", path]);
+    proxy.exchange(&session().0.repeat(2000));
+    server.join().unwrap();
+    crate::program::interrupt(&proxy.child);
+    proxy.child.wait().unwrap();
+    let stats = crate::program::run(&["stats", "--json", path], "");
+    assert_eq!((stats.status, stats.lines()[0]["frames"].as_u64()), (0, Some(10_000)));
+}
+
+#[cfg(unix)]
+#[test]
+fn passes_a_reset_on() {
+    let listener = TcpListener::bind("127.0.0.1:0").unwrap();
+    let mut proxy = Proxy::start(&listener.local_addr().unwrap().to_string(), &[]);
+    for by in ["server", "client"] {
+        let (client, server) = (TcpStream::connect(&proxy.address).unwrap(), listener.accept().unwrap().0);
+        let (resetting, mut other) = if by == "server" { (server, client) } else { (client, server) };
+        other.write_all(&session().0).unwrap();
+        // Closing with unread bytes sends a reset.
+        resetting.peek(&mut [0]).unwrap();
+        drop(resetting);
+        assert_eq!(other.read(&mut [0]).unwrap_err().kind(), std::io::ErrorKind::ConnectionReset);
+        assert!(
+            (&mut proxy.notes).lines().any(|note| note.unwrap().ends_with(&format!("reset by the {by}")))
+        );
+    }
+}

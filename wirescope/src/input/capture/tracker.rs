@@ -182,7 +182,7 @@ impl Followed {
 
     /// Handles the next segment.
     fn segment(&mut self, segment: &Segment<'_>, time: Option<Time>, cx: &mut Context<'_>) {
-        let Self { tcp, connection, number, .. } = self;
+        let Self { tcp, connection, .. } = self;
         let (direction, was_reset) = (tcp.direction(segment), tcp.is_reset);
         connection.see(direction, segment.syn);
         tcp.segment(segment, time, &mut |direction, part, time| connection.feed(direction, part, time, cx));
@@ -190,9 +190,7 @@ impl Followed {
             connection.end(direction, cx);
         }
         if tcp.is_reset && !was_reset && connection.bytes() > 0 && !connection.is_other() {
-            let by = if direction == Direction::ClientToServer { "client" } else { "server" };
-            let origin = Origin { conn: Some(*number), dir: None, time };
-            cx.note(Note::new(NoteKind::Reset, format!("reset by the {by}")).of(origin));
+            connection.report_reset(direction, time, cx);
         }
     }
 

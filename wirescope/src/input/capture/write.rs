@@ -100,8 +100,6 @@ pub(crate) struct Conversation {
     server: SocketAddr,
     /// The next sequence numbers of client and server.
     next: [u32; 2],
-    /// True for a side that has finished.
-    ended: [bool; 2],
 }
 
 /// Receives segments.
@@ -110,7 +108,7 @@ pub(crate) type Send<'s> = &'s mut dyn FnMut(&Segment<'_>);
 impl Conversation {
     /// Opens a connection.
     pub(crate) fn open(client: SocketAddr, server: SocketAddr, send: Send<'_>) -> Self {
-        let mut this = Self { client, server, next: [0; 2], ended: [false; 2] };
+        let mut this = Self { client, server, next: [0; 2] };
         send(&Segment { syn: true, ack: None, ..this.segment(Direction::ClientToServer, &[]) });
         this.next[0] = 1;
         send(&Segment { syn: true, ..this.segment(Direction::ServerToClient, &[]) });
@@ -133,12 +131,11 @@ impl Conversation {
         send(&Segment { fin: true, ..self.segment(direction, &[]) });
         let side = usize::from(direction == Direction::ServerToClient);
         self.next[side] = self.next[side].wrapping_add(1);
-        self.ended[side] = true;
     }
 
-    /// Returns true if both sides have finished.
-    pub(crate) fn is_closed(&self) -> bool {
-        self.ended == [true; 2]
+    /// Resets the connection.
+    pub(crate) fn reset(&self, direction: Direction, send: Send<'_>) {
+        send(&Segment { rst: true, ..self.segment(direction, &[]) });
     }
 
     fn segment<'a>(&self, direction: Direction, payload: &'a [u8]) -> Segment<'a> {

@@ -110,7 +110,9 @@ impl Visitor for Writer<'_> {
             Field::Unsigned(number) => json.number(name, number),
             Field::Signed(number) | Field::Named(number, None) => json.signed(name, number),
             Field::Bool(value) => json.value(name, value.into()),
-            Field::Text(bytes) => json.text_or_hex(name, bytes),
+            Field::Text(bytes) => {
+                json.text_or_hex(name, self.secrets.mask(at, bytes).as_deref().unwrap_or(bytes))
+            }
             Field::Bytes(bytes) => json.bytes(name, bytes),
             Field::Secret(len) if !self.secrets.hides(&value) => {
                 json.bytes(name, self.event.get(span.end - len..span.end).unwrap_or_default());

@@ -10,6 +10,7 @@ use crate::sink::Sink;
 use bmq_codec::build::cluster_state_event;
 use bmq_codec::compression::Inflater;
 use bmq_codec::interbroker::{ClusterStateRecord, NewClusterStateRecord};
+use bmq_codec::schema::ControlChoice;
 use bmq_codec::{Body, DecodeError, EncodingType, Event, EventHeader, EventType, Messages, SchemaMessage};
 use codec_common::inspect::Value::Filler;
 use std::cell::{OnceCell, RefCell};
@@ -57,6 +58,16 @@ impl Decoded for DecodedEvent<'_> {
             }
         }
         sink.end();
+    }
+
+    fn is_masked(&self) -> bool {
+        let Content::Control(_, message) = &self.content else { return false };
+        let SchemaMessage::Control(message) = **message else { return false };
+        match message.choice {
+            ControlChoice::AdminCommand(command) => self.secrets.masks(command.command.as_bytes()),
+            ControlChoice::AdminCommandResponse(response) => self.secrets.masks(response.text.as_bytes()),
+            _ => false,
+        }
     }
 
     fn is_canonical(&self, facts: &Facts) -> Option<bool> {

@@ -8,6 +8,7 @@
 //!
 //! Readers, writers and byte spans ask [`Secrets`]. No other code looks at [`Options::show_secrets`].
 
+mod admin;
 pub(super) mod mx;
 mod nested;
 
@@ -62,6 +63,16 @@ impl<'a> Secrets<'a> {
                 Value::Filler(bytes) => bytes.len() > PADDING && self.may_be_binary() || may_be_text(bytes),
                 _ => false,
             }
+    }
+
+    /// Returns the text of a field without the credentials in it, or `None` if all of it may be shown.
+    pub(super) fn mask(&self, at: FieldRef, text: &[u8]) -> Option<Vec<u8>> {
+        (self.are_hidden() && at.message.starts_with("AdminCommand")).then(|| admin::mask(text))?
+    }
+
+    /// Returns true if [`mask`](Self::mask) changes the text of an admin command or its answer.
+    pub(super) fn masks(&self, text: &[u8]) -> bool {
+        self.are_hidden() && admin::mask(text).is_some()
     }
 
     /// Returns true if no field of a body may be shown, because it may contain a whole frame with credentials.

@@ -52,7 +52,10 @@ fn search(mut rest: &[u8], types: [u8; 2], next: u8, begins: fn(&[u8]) -> bool) 
 
 /// Returns true if `bytes` begin with an event that may contain credentials.
 fn begins_event(bytes: &[u8]) -> bool {
-    matches!(bytes, [0, _, _, _, AUTHENTICATION | CONTROL, 2..=3, encoding, 0, ..] if encoding & 0x1F == 0)
+    let [0, _, _, _, AUTHENTICATION | CONTROL, words @ 2..=3, encoding, 0, ..] = bytes else { return false };
+    // Numbers in journal records can look like a header, so a message in BER or JSON must follow.
+    let first = bytes.get(usize::from(*words) * 4);
+    matches!((encoding, first), (0, Some(0x30)) | (0x20, Some(b'{' | b' ' | b'\t' | b'\r' | b'\n')))
 }
 
 /// True if `bytes` begin with a frame that contains an API key.

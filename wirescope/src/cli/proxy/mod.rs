@@ -1,0 +1,129 @@
+//! `wirescope proxy`. Threads `forward` the bytes and `record` them, and the main thread shows copies.
+
+mod faults;
+mod forward;
+mod record;
+
+use super::args::ProxyArgs;
+use super::frames::{Frames, needed};
+use super::{Failure, Outcome, decode, interrupt};
+use crate::Direction;
+use crate::input::connection::Connection;
+use crate::input::stream::Part;
+use crate::input::{Event, Shared};
+use crate::text::plain::Plain;
+use faults::Fault;
+use forward::{PAUSE, Route};
+use record::{Recorder, Report, Step};
+use std::collections::HashMap;
+use std::io;
+use std::net::TcpListener;
+use std::sync::Arc;
+use std::sync::mpsc::{Receiver, sync_channel};
+use std::thread;
+use std::time::Duration;
+
+/// The maximum number of chunks that wait to be shown, and of those that wait for their delay. If it is reached,
+/// forwarding waits.
+const WAITING: usize = 1024;
+
+/// How long the display may take to catch up after Ctrl-C.
+const GRACE: Duration = Duration::from_secs(2);
+
+pub(super) fn run(args: &ProxyArgs) -> Result<Outcome, Failure> {
+    let cannot = |what: &str, error: &io::Error| Failure::Usage(format!("cannot {what}: {error}"));
+    let listener = TcpListener::bind(&args.listen)
+        .map_err(|error| cannot(&format!("listen on {}", Plain(&args.listen)), &error))?;
+    let address = listener.local_addr().map_err(|error| cannot("listen", &error))?;
+    let options = args.read.options();
+    let mut view = decode::view(args.verbose, &args.view, &options);
+    let selection = args.view.filter.selection()?;
+    let needed = needed(options.clone(), &selection, Some(&*view));
+    let mut viewer = Viewer {
+        frames: Frames::new(args.read.limit, selection, Some(&mut *view)),
+        shared: Shared::new(needed),
+        connections: HashMap::new(),
+        is_quiet: args.read.quiet,
+    };
+    let (reports, received) = sync_channel(WAITING);
+    // This replaces the file, so all arguments are checked before.
+    let recorder = Arc::new(Recorder::new(args.write.as_deref(), reports)?);
+    let route = Route {
+        to: args.to.clone(),
+        delay: Duration::from_millis(args.delay),
+        fault: args.drop_after.map(|frames| Fault { frames, bytes: args.cut }),
+        protocol: options.protocol,
+        recorder: Arc::clone(&recorder),
+    };
+    let watched = Arc::clone(&recorder);
+    interrupt::watch(GRACE, move || watched.stop())
+        .and_then(|()| thread::Builder::new().spawn(move || forward::accept(&listener, &Arc::new(route))))
+        .map_err(|error| cannot("start a thread", &error))?;
+    if !args.read.quiet {
+        say!("listening on {address}, forwarding to {}", Plain(&args.to));
+    }
+    let shown = viewer.run(&received);
+    recorder.stop();
+    shown?;
+    if !interrupt::is_requested() {
+        // Frames are shown before they are forwarded, so the last bytes may still be on their way.
+        thread::sleep(PAUSE + Duration::from_millis(args.delay));
+    }
+    Ok(viewer.frames.outcome(&args.read))
+}
+
+/// Shows the forwarded frames.
+struct Viewer<'v> {
+    frames: Frames<'v>,
+    shared: Shared,
+    /// Each connection, and its addresses until a note says that it has another protocol.
+    connections: HashMap<u64, (Connection, Option<String>)>,
+    is_quiet: bool,
+}
+
+impl Viewer<'_> {
+    /// Handles reports until enough frames are shown, or the user interrupts.
+    fn run(&mut self, reports: &Receiver<io::Result<Report>>) -> io::Result<()> {
+        while !self.frames.is_full() {
+            match reports.recv_timeout(interrupt::POLL) {
+                Ok(report) => self.show(report?),
+                Err(_) if interrupt::is_requested() => break,
+                Err(_) => {}
+            }
+            self.frames.flush()?;
+        }
+        Ok(())
+    }
+
+    fn show(&mut self, Report { number, time, step }: Report) {
+        let Self { frames, shared, connections, is_quiet } = self;
+        let mut show = |event: Event<'_>| {
+            if let Some(note) = frames.take("", event)
+                && !*is_quiet
+            {
+                say!("{}", Plain(note));
+            }
+        };
+        let cx = &mut shared.context(&mut show);
+        if let Step::Opened(ends @ [client, server]) = step {
+            connections
+                .insert(number, (Connection::captured(number, ends), Some(format!("{client} > {server}"))));
+        }
+        let Some((connection, addresses)) = connections.get_mut(&number) else { return };
+        match &step {
+            Step::Opened(_) => {
+                Direction::ALL.into_iter().for_each(|direction| connection.see(direction, true))
+            }
+            Step::Data(direction, bytes) => connection.feed(*direction, Part::Bytes(bytes), Some(time), cx),
+            Step::Ended(direction) => connection.end(*direction, cx),
+            Step::Reset(direction) => connection.report_reset(*direction, Some(time), cx),
+            Step::Closed => connection.finish(cx),
+        }
+        if let Some(addresses) = addresses.take_if(|_| connection.is_other() && !*is_quiet) {
+            say!("connection {number}: {addresses}: unknown protocol, not shown");
+        }
+        if matches!(step, Step::Closed) {
+            connections.remove(&number);
+        }
+    }
+}

@@ -1,0 +1,41 @@
+//! The traffic of real BlazingMQ brokers, and their admin commands.
+
+use crate::program::run;
+use codec_testkit::fixtures::read_testdata;
+use serde_json::json;
+use wirescope::{Options, dissect, hex};
+
+#[test]
+fn encoding_changes_no_byte_of_a_cluster() {
+    let frames = |input: &[u8]| -> Vec<_> {
+        dissect(input, &Options::default()).frames.into_iter().map(|frame| frame.line.bytes).collect()
+    };
+    for name in ["cluster-fsm.pcap", "cluster-legacy.pcap", "storage-sequence-16642.bin"] {
+        let input = read_testdata(&format!("cluster/{name}"));
+        let encoded = run(&["encode"], run(&["--json", "-"], &input).out);
+        assert_eq!((encoded.status, &*encoded.err), (0, ""), "{name}");
+        assert!(!encoded.out.is_empty() && frames(&encoded.out) == frames(&input), "{name}");
+    }
+}
+
+#[test]
+fn hides_passwords_in_admin_answers() {
+    let text = json!({ "settings": [{ "key": "ada", "value": { "stringVal": "ZZZZZZZZ" } }] }).to_string();
+    for encoding in ["BER", "JSON"] {
+        let message = json!({ "encoding": encoding, "control": { "rId": 1, "adminCommandResponse": { "text": text } } });
+        let event =
+            run(&["encode"], json!({ "protocol": "bmq", "type": "CONTROL", "message": message }).to_string())
+                .out;
+        for form in ["list", "-v", "--json", "--hex", "explain"] {
+            let shown = run(&[form, "-"], &event);
+            assert!(
+                !shown.text().contains("ZZ") && !shown.text().contains(&hex::encode(b"ZZ")),
+                "{}",
+                shown.text()
+            );
+            assert!(form == "explain" || shown.text().contains("ada"), "{}", shown.text());
+        }
+        assert!(run(&["encode"], run(&["--json", "-"], &event).out).err.contains("is redacted"));
+        assert_eq!(run(&["encode"], run(&["--json", "--show-secrets", "-"], &event).out).out, event);
+    }
+}
