@@ -14,7 +14,8 @@ impl Test {
     /// # Errors
     /// Returns the position of the error, and the expected input.
     pub fn parse(text: &str) -> Result<Self, Failure> {
-        Filter::parse(text).map(Self).map_err(|error| error.to_string())
+        let filter = Filter::parse(text).map_err(|error| error.to_string())?;
+        filter.mistake().map(str::to_owned).map_or(Ok(Self(filter)), Err)
     }
 }
 

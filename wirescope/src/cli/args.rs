@@ -261,7 +261,7 @@ impl From<SideArg> for Side {
 pub(super) struct InputArgs {
     /// Packet captures, raw streams or hex dumps, also compressed with gzip or zstd; - for standard input
     ///
-    /// Several captures are read as one: connections continue from file to file.
+    /// Several captures are read as one, in the order of their times: connections continue from file to file.
     #[arg(value_name = "FILE", required_unless_present_any = ["c2s", "s2c"], conflicts_with_all = ["c2s", "s2c"])]
     pub(super) files: Vec<PathBuf>,
     /// Keep reading while the file grows. Not for `stats`
@@ -350,6 +350,9 @@ pub(super) struct ReadArgs {
     /// Captures: the maximum size of data that is out of order or of an unknown protocol [default: 67108864]
     #[arg(long, value_name = "BYTES", hide_short_help = true)]
     max_unordered: Option<usize>,
+    /// The maximum number of requests that wait for their response [default: 65536]
+    #[arg(long, value_name = "REQUESTS", hide_short_help = true)]
+    pub(super) max_pending: Option<usize>,
 }
 
 impl InputArgs {

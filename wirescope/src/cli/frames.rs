@@ -6,7 +6,7 @@ use super::output::{Selected, Show};
 use super::{Failure, Outcome};
 use crate::filter::Selection;
 use crate::input::Event;
-use crate::model::Facts;
+use crate::model::{Facts, Fault};
 use crate::stats::Stats;
 use crate::text::plain::count;
 use crate::{Direction, Note, Options};
@@ -28,7 +28,7 @@ pub(super) fn counted(args: &InputArgs, selection: Selection) -> Result<(Stats, 
 /// Returns the options for reading what the filters and the output need.
 pub(super) fn needed(options: Options, selection: &Selection, show: Option<&dyn Show>) -> Options {
     let raw = selection.needs_raw() || show.is_some_and(|show| show.shows_raw());
-    Options { raw, lists_queues: !selection.queues.is_empty(), ..options }
+    Options { raw, lists_queues: selection.needs_queues(), ..options }
 }
 
 fn run<'s>(
@@ -37,7 +37,7 @@ fn run<'s>(
     show: Option<&'s mut dyn Show>,
 ) -> Result<Frames<'s>, Failure> {
     let options = needed(args.options(), &selection, show.as_deref());
-    let mut frames = Frames::new(args.read.limit, selection, show);
+    let mut frames = Frames::new(&args.read, selection, show);
     if !args.files.is_empty() {
         let mut input = Input::open(&args.files, None, args, &options)?;
         frames.has_files = args.files.len() > 1;
@@ -98,16 +98,24 @@ pub(super) struct Frames<'s> {
     findings: u64,
     /// True if the input itself is damaged.
     is_damaged: bool,
+    /// True until a note says that the name of a queue is unknown.
+    watches_queues: bool,
+    /// The options for the limits that frames have reached.
+    limits: Vec<&'static str>,
     failed: Option<io::Error>,
 }
 
 impl<'s> Frames<'s> {
-    pub(super) fn new(limit: Option<u64>, selection: Selection, show: Option<&'s mut dyn Show>) -> Self {
+    pub(super) fn new(args: &ReadArgs, selection: Selection, show: Option<&'s mut dyn Show>) -> Self {
+        let mut counts = Stats::new();
+        counts.pairing_mut().set_limit(args.max_pending);
         Self {
+            watches_queues: selection.needs_queues() && !args.quiet,
+            limits: Vec::new(),
             selection,
             show,
-            counts: Stats::new(),
-            left: limit.unwrap_or(u64::MAX),
+            counts,
+            left: args.limit.unwrap_or(u64::MAX),
             has_files: false,
             file: String::new(),
             is_new_file: false,
@@ -149,6 +157,20 @@ impl<'s> Frames<'s> {
         self.counts.pairing_mut().frame(facts, &mut |pair| frame.add_pair(pair));
         let is_selected = self.selection.selects(facts, || frame.line());
         self.left -= u64::from(is_selected);
+        if let Some(option) = facts.error.as_ref().and_then(limit_option)
+            && !self.limits.contains(&option)
+        {
+            self.limits.push(option);
+        }
+        if self.watches_queues
+            && !is_selected
+            && let Some(id) = self.selection.unknown_queue(facts)
+        {
+            self.watches_queues = false;
+            say!(
+                "the name of queue {id} is unknown, because its openQueue is not in the input; select it with --queue-id"
+            );
+        }
         let Some(show) = &mut self.show else {
             return if is_selected { self.counts.add(facts) } else { self.counts.learn_queue(facts) };
         };
@@ -172,6 +194,16 @@ impl<'s> Frames<'s> {
     /// Writes the number of malformed frames and findings to standard error.
     pub(super) fn outcome(&self, args: &ReadArgs) -> Outcome {
         let Self { frames, errors, findings, .. } = self;
+        if !args.quiet {
+            self.limits
+                .iter()
+                .for_each(|option| say!("a frame is over a limit; if it is valid, raise {option}"));
+            if let evicted @ 1.. = self.counts.pairing().evicted() {
+                say!(
+                    "limit on waiting requests reached (--max-pending): {evicted} were not paired, and count as unanswered"
+                );
+            }
+        }
         if (*errors > 0 || *findings > 0) && !args.quiet {
             let (frames, found) =
                 (count(*frames, "frame", "frames"), count(*findings, "finding", "findings"));
@@ -183,4 +215,18 @@ impl<'s> Frames<'s> {
             Outcome::Clean
         }
     }
+}
+
+/// Returns the option that sets the limit that caused an error.
+fn limit_option(error: &Fault) -> Option<&'static str> {
+    Some(match (&*error.reason, error.field) {
+        ("too_long", "fields" | "properties") => "--max-fields",
+        ("too_long", "payload") => "--max-message or --max-inflated",
+        ("frame_too_large", _) => "--max-frame",
+        ("message_too_large", _) => "--max-message",
+        ("too_many_fragments", _) => "--max-fragments",
+        ("too_many_streams", _) => "--max-open-streams",
+        ("buffer_full", _) => "--max-buffered",
+        _ => return None,
+    })
 }

@@ -4,6 +4,7 @@ use super::args::InputArgs;
 use super::unpack::unpack;
 use super::{Failure, interrupt};
 use crate::input::Event;
+use crate::input::capture::first_time;
 use crate::model::Facts;
 use crate::text::plain::Plain;
 use crate::{Direction, Line, Note, NoteKind, Options, Session};
@@ -53,6 +54,28 @@ fn unreadable(path: &Path, error: &io::Error) -> Failure {
     Failure::Usage(format!("cannot read {}: {error}{advice}", Plain(path.display())))
 }
 
+/// Sorts captures by their first packets, because the names of rotated files are not in that order. Other files keep
+/// their places.
+fn in_order_of_time(files: &[PathBuf], is_quiet: bool) -> Vec<PathBuf> {
+    let time = |path: &PathBuf| {
+        // A pipe can be read only once.
+        let file = File::open(Some(path).filter(|path| files.len() > 1 && path.is_file())?).ok()?;
+        let mut head = Vec::new();
+        // Errors are reported when the file is read.
+        let _ = unpack(Box::new(file)).ok()?.0.take(2 * CHUNK as u64).read_to_end(&mut head);
+        first_time(&head)
+    };
+    let given: Vec<_> =
+        files.iter().enumerate().filter_map(|(place, path)| Some((time(path)?, place))).collect();
+    let (mut by_time, mut sorted) = (given.clone(), files.to_vec());
+    by_time.sort_unstable();
+    given.iter().zip(&by_time).for_each(|((_, to), (_, from))| sorted[*to].clone_from(&files[*from]));
+    if by_time != given && !is_quiet {
+        say!("reading the captures in the order of their first packets");
+    }
+    sorted
+}
+
 /// The files of an input, and the session that reads them.
 pub(super) struct Input {
     /// The files after the current one.
@@ -85,7 +108,7 @@ impl Input {
             Some(direction) => Session::one_direction(options, direction),
         };
         let mut input = Self {
-            files: files.iter().cloned().collect(),
+            files: in_order_of_time(files, args.read.quiet).into(),
             reader: Box::new(io::empty()),
             name: String::new(),
             buffer: vec![0; if direction.is_none() { CHUNK } else { CHUNK_IN_TURN }],
@@ -163,7 +186,11 @@ impl Input {
             session.end_file(&mut take);
         }
         if let Some(note) = unrecognised {
-            let text = format!("cannot detect the protocol of {name}: {}; set it with --protocol", note.text);
+            // The other notes name a cause that the option does not cure.
+            let may_help =
+                ["unrecognised data", "no known frame"].iter().any(|start| note.text.starts_with(start));
+            let advice = if may_help { "; set it with --protocol" } else { "" };
+            let text = format!("cannot detect the protocol of {name}: {}{advice}", note.text);
             return Err(Failure::Usage(text));
         }
         match &self.progress {

@@ -1,91 +1,38 @@
 //! The names that filters accept, and suggestions for misspelt ones.
 
 use super::args::Cli;
+use crate::filter::fields::FIELDS;
 use crate::filter::{Check, Comparison, Expr, Value as Wanted};
-use crate::protocol::Protocol;
-use crate::{dissector, generate, schema};
+use bmq_codec::{OptionType, PropertyType};
 use clap::CommandFactory as _;
-use serde_json::Value;
-use std::collections::BTreeSet;
-
-/// Members of lines that neither the JSON Schema of lines nor the protocols' tables describe.
-const MORE_FIELDS: [&str; 21] = [
-    // The deployed layout of Fila.
-    "throttle_keys",
-    "per_throttle_stats",
-    "tokens",
-    "rate_per_second",
-    "burst",
-    // Events between BlazingMQ brokers, and members that the inspector adds.
-    "messageType",
-    "partitionId",
-    "journalOffsetWords",
-    "isFinalChunk",
-    "chunkType",
-    "chunkSequenceNumber",
-    "md5",
-    "chunk",
-    "sequenceNumber",
-    "primaryLeaseId",
-    "recordType",
-    "electorTerm",
-    "timestamp",
-    "hex",
-    "redacted",
-    "file",
-];
 
 /// Returns an error if no frame and no control message has this type.
 pub(super) fn check_type(name: &str) -> Result<(), String> {
-    let types = Protocol::ALL.iter().flat_map(|protocol| generate::types(*protocol));
-    // `CONTROL.openQueue` is a CONTROL frame with a message `openQueue`.
-    let names: BTreeSet<String> =
-        types.flat_map(|name| name.split('.').map(str::to_owned).collect::<Vec<_>>()).collect();
-    if name.parse::<u8>().is_ok() || names.iter().any(|known| known.eq_ignore_ascii_case(name)) {
+    let is_frame =
+        |name: &&str| OptionType::from_name(name).is_none() && PropertyType::from_name(name).is_none();
+    let types = || FIELDS["type"].names.iter().map(|name| name.text).filter(is_frame);
+    if name.parse::<u8>().is_ok() || types().any(|known| known.eq_ignore_ascii_case(name)) {
         return Ok(());
     }
-    Err(unknown("type", name, names.iter().map(String::as_str)))
+    Err(unknown("type", name, types()))
 }
 
 /// Returns an error if an expression contains an unknown field or type.
 pub(super) fn check(expr: &Expr) -> Result<(), String> {
-    check_fields(expr, &fields())
-}
-
-fn check_fields(expr: &Expr, fields: &BTreeSet<String>) -> Result<(), String> {
     match expr {
-        Expr::Or(parts) | Expr::And(parts) => parts.iter().try_for_each(|part| check_fields(part, fields)),
-        Expr::Not(part) => check_fields(part, fields),
-        Expr::Test(path, _) if !fields.contains(&path.first) => {
-            Err(unknown("field", &path.first, fields.iter().map(String::as_str)))
-        }
+        Expr::Or(parts) | Expr::And(parts) => parts.iter().try_for_each(check),
+        Expr::Not(part) => check(part),
         Expr::Test(path, Check::Compare(Comparison::Equal | Comparison::Differs, Wanted::Text(name)))
-            if path.first == "type" && path.steps.is_empty() =>
+            if path.is("type") =>
         {
             check_type(name)
         }
-        Expr::Test(..) => Ok(()),
-    }
-}
-
-/// Returns the names of all members that lines can have, except those in MessageX payloads.
-fn fields() -> BTreeSet<String> {
-    let mut names: BTreeSet<String> =
-        MORE_FIELDS.into_iter().chain(dissector::fields()).map(str::to_owned).collect();
-    let schema: Value = serde_json::from_str(schema::LINES).unwrap_or_default();
-    let mut todo = vec![&schema];
-    while let Some(value) = todo.pop() {
-        match value {
-            Value::Object(members) => {
-                let properties = members.get("properties").and_then(Value::as_object);
-                names.extend(properties.into_iter().flat_map(|properties| properties.keys().cloned()));
-                todo.extend(members.values());
-            }
-            Value::Array(items) => todo.extend(items),
-            _ => {}
+        Expr::Test(path, _) => {
+            let mut names = path.names().take(if path.is_in_payload() { 1 } else { usize::MAX });
+            let wrong = names.find(|name| !FIELDS.contains_key(name));
+            wrong.map_or(Ok(()), |name| Err(unknown("field", name, FIELDS.keys().copied())))
         }
     }
-    names
 }
 
 fn unknown<'n>(what: &str, name: &str, known: impl Iterator<Item = &'n str>) -> String {
@@ -115,41 +62,37 @@ fn nearest<'n>(name: &str, known: impl Iterator<Item = &'n str>) -> Option<&'n s
 mod tests {
     use super::*;
     use crate::filter::Filter;
-    use crate::{Options, dissect};
+    use crate::protocol::Protocol;
+    use crate::{Options, dissect, generate};
     use codec_testkit::fixtures::testdata;
+    use serde_json::Value;
     use std::fs;
 
-    /// Calls `give` with the names of all members, except those in MessageX payloads.
-    fn members(value: &Value, give: &mut dyn FnMut(&str)) {
-        match value {
-            Value::Object(object) => {
-                for (name, value) in object {
-                    give(name);
-                    if name != "payload" && name != "value" {
-                        members(value, give);
-                    }
-                }
-            }
-            Value::Array(items) => items.iter().for_each(|item| members(item, give)),
-            _ => {}
-        }
+    /// Checks that filters accept all members with their values, except in MessageX payloads. Returns their number.
+    fn members(name: &str, value: &Value) -> usize {
+        assert!(FIELDS.contains_key(name), "{name}");
+        let wanted = match value {
+            _ if name == "payload" || name == "value" => return 1,
+            Value::Object(object) => return object.iter().map(|(name, value)| members(name, value)).sum(),
+            Value::Array(items) => return items.iter().map(|item| members(name, item)).sum(),
+            Value::String(text) => Wanted::Text(text.clone()).to_string(),
+            value => value.to_string(),
+        };
+        assert_eq!(Filter::parse(&format!("{name} = {wanted}")).unwrap().mistake(), None);
+        1
     }
 
     #[test]
     fn knows_every_member_of_every_line() {
-        let known = fields();
         let mut seen = 0;
-        for folder in ["pcap", "bmq/cpp", "bmq/node", "bmq/tolerance"] {
+        for folder in ["pcap", "cluster", "bmq/cpp", "bmq/node", "bmq/tolerance"] {
             for entry in fs::read_dir(testdata().join(folder)).unwrap() {
                 let path = entry.unwrap().path();
                 if path.is_dir() {
                     continue;
                 }
                 for frame in dissect(&fs::read(&path).unwrap(), &Options::default()).frames {
-                    members(&Value::Object(frame.line.json), &mut |name| {
-                        assert!(known.contains(name), "{name} in {}", path.display());
-                        seen += 1;
-                    });
+                    seen += members("message", &Value::Object(frame.line.json));
                 }
             }
         }
@@ -158,9 +101,7 @@ mod tests {
                 generate::Generator::new(*protocol, "all", 1, &generate::Wanted::default()).unwrap();
             for _ in 0..generator.turn() {
                 for frame in dissect(&generator.frame().unwrap(), &Options::default()).frames {
-                    members(&Value::Object(frame.line.json), &mut |name| {
-                        assert!(known.contains(name), "{name}")
-                    });
+                    seen += members("message", &Value::Object(frame.line.json));
                 }
             }
         }

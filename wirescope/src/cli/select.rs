@@ -61,7 +61,10 @@ impl FilterArgs {
         selection.findings = self.findings;
         for text in &self.filters {
             let filter = Filter::parse(text).map_err(|error| error.to_string());
-            let filter = filter.and_then(|filter| names::check(filter.expr()).map(|()| filter));
+            let filter = filter.and_then(|filter| {
+                names::check(filter.expr())?;
+                filter.mistake().map(str::to_owned).map_or(Ok(filter), Err)
+            });
             selection.filters.push(filter.map_err(|error| Failure::Usage(format!("--where: {error}")))?);
         }
         Ok(selection)

@@ -49,12 +49,6 @@ pub fn lua(protocols: &[Protocol]) -> String {
     script
 }
 
-/// Returns the names of all fields in the tables.
-#[cfg(feature = "cli")]
-pub(crate) fn fields() -> impl Iterator<Item = &'static str> {
-    records::fields().into_iter().chain(schema::fields())
-}
-
 /// Returns a Lua string.
 fn quoted(text: &str) -> String {
     debug_assert!(text.chars().all(|c| c.is_ascii_alphanumeric() || c == '_'), "names need no escapes");

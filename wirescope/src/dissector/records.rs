@@ -33,14 +33,6 @@ impl Found {
     }
 }
 
-/// Returns the names of all fields.
-#[cfg(feature = "cli")]
-pub(super) fn fields() -> Vec<&'static str> {
-    let mut found = Found::default();
-    Opcode::ALL.iter().for_each(|row| found.look(row.shape));
-    found.records.values().flat_map(|fields| fields.iter().map(|field| field.at.field)).collect()
-}
-
 pub(super) fn write(script: &mut String) {
     let mut found = Found::default();
     Opcode::ALL.iter().for_each(|row| found.look(row.shape));

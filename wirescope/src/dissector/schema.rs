@@ -37,14 +37,6 @@ impl Found {
     }
 }
 
-/// Returns the names of all members.
-#[cfg(feature = "cli")]
-pub(super) fn fields() -> Vec<&'static str> {
-    let mut found = Found::default();
-    MESSAGES.iter().for_each(|shape| found.look(shape));
-    found.types.values().flat_map(|members| members.iter().map(|member| member.name())).collect()
-}
-
 /// Returns the selections of a message that consists only of a choice. In Lua, such a message is the choice.
 const fn only_choice(members: &'static [Member]) -> Option<&'static [Member]> {
     match members {

@@ -31,6 +31,23 @@ pub(super) fn any(value: &Value, bytes: bool, check: &Check) -> bool {
     }
 }
 
+/// Compares the time of a line with the start of a time, or of a time of day. These texts sort like the times.
+pub(super) fn time(time: &str, comparison: Comparison, wanted: &str) -> bool {
+    let time = if wanted.contains('T') { time } else { time.split_once('T').map_or(time, |(_, time)| time) };
+    ordered(Some(time.get(..wanted.len()).unwrap_or(time).cmp(wanted)), comparison)
+}
+
+/// Checks something that has several names. It differs from a value only if all of them do.
+pub(super) fn any_name<'n>(mut names: impl Iterator<Item = &'n str>, check: &Check) -> bool {
+    let holds = |name: &str| match check {
+        Check::Compare(comparison, Wanted::Text(wanted)) => {
+            parts(name.as_bytes(), *comparison, wanted.as_bytes())
+        }
+        check => any(&name.into(), false, check),
+    };
+    if matches!(check, Check::Compare(Comparison::Differs, _)) { names.all(holds) } else { names.any(holds) }
+}
+
 /// Returns the text to search for a pattern. Bytes are read as text.
 fn text(value: &Value, bytes: bool) -> Option<Cow<'_, str>> {
     let text = value.as_str()?;

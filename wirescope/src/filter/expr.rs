@@ -28,6 +28,28 @@ pub struct Path {
     pub steps: Vec<Step>,
 }
 
+impl Path {
+    pub(crate) fn names(&self) -> impl Iterator<Item = &str> {
+        let steps =
+            self.steps.iter().filter_map(|step| if let Step::Name(name) = step { Some(name) } else { None });
+        std::iter::once(&self.first).chain(steps).map(String::as_str)
+    }
+
+    pub(super) fn last(&self) -> &str {
+        self.names().last().unwrap_or(&self.first)
+    }
+
+    /// Returns true if the path consists of this name.
+    pub(crate) fn is(&self, name: &str) -> bool {
+        self.first == name && self.steps.is_empty()
+    }
+
+    /// Returns true if the path leads into JSON of an application, which can have any members.
+    pub(crate) fn is_in_payload(&self) -> bool {
+        self.names().skip_while(|name| !matches!(*name, "payload" | "value")).nth(1).is_some()
+    }
+}
+
 /// A step of a path.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Step {
@@ -86,6 +108,10 @@ impl Comparison {
         (Self::StartsWith, "starts with"),
         (Self::EndsWith, "ends with"),
     ];
+
+    pub(super) const fn is_equality(self) -> bool {
+        matches!(self, Self::Equal | Self::Differs)
+    }
 
     /// Returns true for comparisons with a part of text or bytes.
     #[must_use]

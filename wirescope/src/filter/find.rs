@@ -1,11 +1,12 @@
 //! Evaluates filters.
 
 use super::compare;
-use super::expr::{Check, Comparison, Expr, Path, Step, Value as Wanted};
+use super::expr::{Check, Expr, Path, Step, Value as Wanted};
+use crate::model::control::{selection, type_names};
 use serde_json::{Map, Value};
 
 /// Members that contain bytes in hexadecimal.
-const BYTES: [&str; 8] = ["payload", "body", "bytes", "raw", "chunk", "md5", "trailing", "hex"];
+pub(super) const BYTES: [&str; 8] = ["payload", "body", "bytes", "raw", "chunk", "md5", "trailing", "hex"];
 
 /// The context of a value.
 #[derive(Clone, Copy)]
@@ -15,36 +16,23 @@ struct Place {
 }
 
 impl Expr {
-    /// Returns true if the line satisfies the expression.
-    pub(super) fn matches(&self, line: &Map<String, Value>) -> bool {
-        match self {
-            Self::Or(parts) => parts.iter().any(|part| part.matches(line)),
-            Self::And(parts) => parts.iter().all(|part| part.matches(line)),
-            Self::Not(part) => !part.matches(line),
-            Self::Test(path, check) => path.any(line, check),
-        }
-    }
-
     /// Returns true if the expression contains a path with this name.
     #[cfg(feature = "cli")]
     pub(super) fn mentions(&self, name: &str) -> bool {
         match self {
             Self::Or(parts) | Self::And(parts) => parts.iter().any(|part| part.mentions(name)),
             Self::Not(part) => part.mentions(name),
-            Self::Test(path, _) => {
-                let is_step = |step: &Step| matches!(step, Step::Name(step) if step == name);
-                path.first == name || path.steps.iter().any(is_step)
-            }
+            Self::Test(path, _) => path.names().any(|known| known == name),
         }
     }
 
-    /// Returns the result for a frame of this type, if the type alone decides.
-    pub(super) fn decide_by_type(&self, kind: &Value) -> Option<bool> {
+    /// Returns the result if the tests that `known` can answer decide it.
+    pub(super) fn decide(&self, known: &dyn Fn(&Path, &Check) -> Option<bool>) -> Option<bool> {
         // One part with the value `decisive` decides; otherwise all must be known.
         let join = |parts: &[Self], decisive: bool| {
             let mut all = Some(!decisive);
             for part in parts {
-                match part.decide_by_type(kind) {
+                match part.decide(known) {
                     Some(holds) if holds == decisive => return Some(decisive),
                     Some(_) => {}
                     None => all = None,
@@ -55,42 +43,33 @@ impl Expr {
         match self {
             Self::Or(parts) => join(parts, true),
             Self::And(parts) => join(parts, false),
-            Self::Not(part) => part.decide_by_type(kind).map(|holds| !holds),
-            Self::Test(path, check) => path.is_type().then(|| is_type(kind, check)),
+            Self::Not(part) => part.decide(known).map(|holds| !holds),
+            Self::Test(path, check) => known(path, check),
         }
     }
 }
 
 impl Path {
     /// Returns true if any value at the path in `line` satisfies `check`.
-    fn any(&self, line: &Map<String, Value>, check: &Check) -> bool {
+    pub(super) fn any(&self, line: &Map<String, Value>, check: &Check) -> bool {
         let place = Place { json_payloads: line.get("protocol").is_some_and(|protocol| protocol == "mx") };
         // The line's own `bytes` and `raw` are hexadecimal in every protocol.
         let own = Place { json_payloads: false };
         match line.get(&self.first) {
-            Some(kind) if self.is_type() => is_type(kind, check),
+            Some(Value::String(kind)) if self.is("type") => {
+                let control = line.get("message").and_then(|message| selection(&message["control"]));
+                compare::any_name(type_names(kind, control), check)
+            }
+            Some(Value::String(time)) if self.is("time") => match check {
+                Check::Compare(how, Wanted::Text(wanted)) if !how.is_part() => {
+                    compare::time(time, *how, wanted)
+                }
+                check => compare::any(&time.as_str().into(), false, check),
+            },
             Some(value) => place.follow(value, own.is_bytes(&self.first, line), &self.steps, check),
             None if self.anchored => false,
             None => line.values().any(|value| place.search(value, self, check)),
         }
-    }
-
-    /// Returns true for the path to the type of a frame.
-    pub(super) fn is_type(&self) -> bool {
-        self.first == "type" && self.steps.is_empty()
-    }
-}
-
-/// Checks the type of a frame, ignoring case.
-pub(super) fn is_type(kind: &Value, check: &Check) -> bool {
-    match (kind, check) {
-        (Value::String(name), Check::Compare(Comparison::Equal, Wanted::Text(wanted))) => {
-            name.eq_ignore_ascii_case(wanted)
-        }
-        (Value::String(name), Check::Compare(Comparison::Differs, Wanted::Text(wanted))) => {
-            !name.eq_ignore_ascii_case(wanted)
-        }
-        _ => compare::any(kind, false, check),
     }
 }
 

@@ -16,8 +16,10 @@
 mod compare;
 mod error;
 mod expr;
+pub(crate) mod fields;
 mod find;
 mod parse;
+mod resolve;
 mod select;
 
 pub use error::FilterError;
@@ -48,6 +50,9 @@ pub const MAX_DEPTH: usize = 64;
 #[derive(Clone, Debug, PartialEq)]
 pub struct Filter {
     expr: Expr,
+    /// The same with values as lines have them.
+    resolved: Expr,
+    mistake: Option<String>,
 }
 
 impl Filter {
@@ -62,7 +67,21 @@ impl Filter {
     /// Returns true if the line satisfies the filter.
     #[must_use]
     pub fn matches(&self, line: &Line) -> bool {
-        self.expr.matches(&line.json)
+        self.resolved.decide(&|path, check| Some(path.any(&line.json, check))) == Some(true)
+    }
+
+    /// Describes the first value that its member can never have, if there is one. Show this to the user, because such a
+    /// test selects all frames or none.
+    ///
+    /// ```
+    /// use wirescope::filter::Filter;
+    /// assert_eq!(Filter::parse("dir = C2S and latency > 2ms")?.mistake(), None);
+    /// assert_eq!(Filter::parse("dir = up")?.mistake(), Some(r#"`dir` cannot be compared with "up": expected c2s, s2c"#));
+    /// # Ok::<(), wirescope::filter::FilterError>(())
+    /// ```
+    #[must_use]
+    pub fn mistake(&self) -> Option<&str> {
+        self.mistake.as_deref()
     }
 
     /// Returns the syntax tree.
@@ -74,7 +93,8 @@ impl Filter {
 
 impl From<Expr> for Filter {
     fn from(expr: Expr) -> Self {
-        Self { expr }
+        let mut mistake = None;
+        Self { resolved: expr.resolve(&mut mistake), expr, mistake }
     }
 }
 

@@ -5,10 +5,11 @@ use super::error::FilterError;
 use super::expr::{
     Check, Comparison, Expr, Path, Pattern, RESERVED, Step, Value, begins_word, is_guid, is_word,
 };
+use super::find::BYTES;
 use nom::branch::alt;
 use nom::bytes::complete::{tag, take_while, take_while1};
 use nom::character::complete::{char, digit1, multispace0, satisfy};
-use nom::combinator::{all_consuming, cut, map_opt, not, opt, recognize, value, verify};
+use nom::combinator::{all_consuming, consumed, cut, map_opt, not, opt, recognize, value, verify};
 use nom::error::{ErrorKind, ParseError};
 use nom::multi::{fold_many0, many0};
 use nom::sequence::{delimited, pair, preceded, terminated};
@@ -109,8 +110,25 @@ fn one(input: &str, depth: usize) -> Read<'_, Expr> {
         .map(|expr| Expr::Not(Box::new(expr)));
     let close = expected("`)`, `and` or `or`", char(')'));
     let grouped = delimited(char('('), cut(|input| any_of(input, deeper)), cut(close));
-    let test = pair(path, cut(check)).map(|(path, check)| Expr::Test(path, check));
     expected("a name, `not` or `(`", alt((negated, grouped, test))).parse(input)
+}
+
+fn test(input: &str) -> Read<'_, Expr> {
+    let (rest, (path, (written, check))) = pair(path, cut(consumed(check))).parse(input)?;
+    // Wireshark writes bytes as `68:65`. Without quotes, that can also be text, such as a time.
+    if let Check::Compare(how, text @ Value::Text(word)) = &check
+        && (BYTES.contains(&path.last()) || path.last() == "guid")
+        && !written.ends_with('"')
+        && word.len() > 2
+        && word.split(':').all(|pair| pair.len() == 2)
+        && let Some(bytes) = crate::hex::decode(&word.replace(':', ""))
+    {
+        return Ok((
+            rest,
+            Expr::any_form(&path, *how, vec![(*how, text.clone()), (*how, Value::Bytes(bytes))]),
+        ));
+    }
+    Ok((rest, Expr::Test(path, check)))
 }
 
 fn path(input: &str) -> Read<'_, Path> {
@@ -195,6 +213,11 @@ fn bytes(input: &str) -> Read<'_, Value> {
     }
 }
 
+/// Parses text that consists of a number.
+pub(super) fn whole_number(text: &str) -> Option<Value> {
+    all_consuming(number).parse(text).ok().map(|(_, number)| number)
+}
+
 fn number(input: &str) -> Read<'_, Value> {
     let fraction = preceded(char('.'), digit1);
     let exponent = (alt((char('e'), char('E'))), opt(alt((char('+'), char('-')))), digit1);
@@ -234,7 +257,7 @@ fn part(input: &str) -> Read<'_, Value> {
 /// Parses a value without quotes: a number, a constant or bytes if possible, otherwise text. It can contain
 /// the characters of GUIDs, times, queue names and addresses.
 fn bare(input: &str) -> Read<'_, Value> {
-    let inside = take_while1(|c| is_word(c) || matches!(c, ':' | '/' | '.' | '+'));
+    let inside = take_while1(|c| is_word(c) || matches!(c, ':' | '/' | '.' | '+' | 'µ'));
     let (rest, word) = verify(inside, |word: &str| !RESERVED.contains(&word)).parse(input)?;
     let text = || Value::Text(word.to_owned());
     let value = match word {

@@ -1,11 +1,12 @@
 //! Selects lines by their most important properties.
 
-use super::Filter;
-use crate::model::control::without_query;
+use super::{Check, Filter, Path, compare};
+use crate::model::control::{short_queue, type_names, without_query};
 use crate::model::queues::Numbers;
 use crate::model::{Facts, Protocol, QueueRef};
+use crate::text::names::cut;
 use crate::{Direction, Line};
-use serde_json::Value;
+use std::cell::LazyCell;
 
 /// Conditions on a line. Each list that is not empty must contain a value that matches the line. All
 /// `filters` must match.
@@ -40,8 +41,8 @@ pub struct Selection {
     pub findings: bool,
     /// Filter expressions.
     pub filters: Vec<Filter>,
-    /// For each queue id, whether the queue was selected.
-    numbers: Numbers<bool>,
+    /// For each queue id, whether the queue is one of `queues`, and its URI.
+    numbers: Numbers<(bool, String)>,
 }
 
 impl Selection {
@@ -52,12 +53,14 @@ impl Selection {
 
     /// Returns true if a frame is selected. Making its `line` is slow, and only expressions may need it.
     pub(crate) fn selects<'l>(&mut self, facts: &Facts, line: impl FnOnce() -> &'l Line) -> bool {
-        let control = || facts.name().filter(|_| facts.protocol == Some(Protocol::Bmq));
-        let is_type = |wanted: &String| {
-            facts.kind.eq_ignore_ascii_case(wanted)
-                || control().is_some_and(|name| name.eq_ignore_ascii_case(wanted))
-        };
-        // The queue comes first, because frames that are not selected may open it.
+        if let Some((id, uri)) = facts.opened {
+            self.numbers.set(
+                facts.origin.conn,
+                id,
+                (self.is_wanted(&facts[uri], facts), cut(&facts[uri]).into()),
+            );
+        }
+        let is_type = |wanted: &String| types(facts).any(|name| name.eq_ignore_ascii_case(wanted));
         (self.queues.is_empty() || self.in_queue(facts))
             && any(&self.types, is_type)
             && any(&self.queue_ids, |wanted| facts.items.iter().any(|item| item.queue_id() == Some(*wanted)))
@@ -70,11 +73,49 @@ impl Selection {
     }
 
     fn satisfies_filters<'l>(&self, facts: &Facts, line: impl FnOnce() -> &'l Line) -> bool {
-        let kind = facts.kind.starts_with(char::is_alphabetic).then(|| Value::from(&*facts.kind));
-        let by_type = |filter: &Filter| filter.expr().decide_by_type(kind.as_ref()?);
-        let line = std::cell::LazyCell::new(line);
-        self.filters.iter().all(|filter| by_type(filter) != Some(false))
-            && self.filters.iter().all(|filter| by_type(filter).is_some() || filter.matches(&line))
+        let line = LazyCell::new(line);
+        let by_facts = |path: &Path, check: &Check| self.test(path, check, facts);
+        let by_line =
+            |path: &Path, check: &Check| by_facts(path, check).or_else(|| Some(path.any(&line.json, check)));
+        self.filters.iter().all(|Filter { resolved, .. }| {
+            resolved.decide(&by_facts).or_else(|| resolved.decide(&by_line)) == Some(true)
+        })
+    }
+
+    /// Returns the result of a test if the facts decide it.
+    fn test(&self, path: &Path, check: &Check, facts: &Facts) -> Option<bool> {
+        if path.is("type") && facts.kind.starts_with(char::is_alphabetic) {
+            return Some(compare::any_name(types(facts), check));
+        }
+        if !path.is("queue") || path.anchored {
+            return None;
+        }
+        let mut names = queues(facts).filter_map(|queue| match queue {
+            QueueRef::Id(id) => self.numbers.get(facts.origin.conn, id).map(|(_, uri)| uri.as_str()),
+            QueueRef::Name(name) => Some(&facts[name]),
+        });
+        match facts.protocol? {
+            Protocol::Bmq => {
+                Some(names.any(|uri| compare::any_name([uri, short_queue(uri)].into_iter(), check)))
+            }
+            _ => names.any(|name| compare::any_name([name].into_iter(), check)).then_some(true),
+        }
+    }
+
+    /// Returns true if frames are selected by the name of their queue.
+    #[cfg(feature = "cli")]
+    pub(crate) fn needs_queues(&self) -> bool {
+        !self.queues.is_empty() || self.filters.iter().any(|filter| filter.expr().mentions("queue"))
+    }
+
+    /// Returns the id of a queue of the frame whose name is not known.
+    #[cfg(feature = "cli")]
+    pub(crate) fn unknown_queue(&self, facts: &Facts) -> Option<u64> {
+        facts
+            .items
+            .iter()
+            .filter_map(|item| item.queue_id())
+            .find(|id| self.numbers.get(facts.origin.conn, *id).is_none())
     }
 
     /// Returns true if a filter needs [`Options::raw`](crate::Options::raw).
@@ -85,20 +126,28 @@ impl Selection {
     }
 
     /// Returns true if the frame concerns a selected queue.
-    fn in_queue(&mut self, facts: &Facts) -> bool {
-        let (conn, has_uris) = (facts.origin.conn, facts.protocol == Some(Protocol::Bmq));
-        let is_wanted =
-            |name: &str| self.queues.iter().any(|queue| name == queue || has_uris && is_queue(name, queue));
-        if let Some((id, uri)) = facts.opened {
-            self.numbers.set(conn, id, is_wanted(&facts[uri]));
-        }
-        let of_items =
-            facts.items.chunk_by(|one, next| one.queue == next.queue).flat_map(|items| &items[0].queue);
-        facts.queues.iter().chain(of_items).any(|queue| match *queue {
-            QueueRef::Id(id) => self.numbers.get(conn, id) == Some(&true),
-            QueueRef::Name(name) => is_wanted(&facts[name]),
+    fn in_queue(&self, facts: &Facts) -> bool {
+        queues(facts).any(|queue| match queue {
+            QueueRef::Id(id) => matches!(self.numbers.get(facts.origin.conn, id), Some((true, _))),
+            QueueRef::Name(name) => self.is_wanted(&facts[name], facts),
         })
     }
+
+    fn is_wanted(&self, name: &str, facts: &Facts) -> bool {
+        self.queues
+            .iter()
+            .any(|queue| name == queue || facts.protocol == Some(Protocol::Bmq) && is_queue(name, queue))
+    }
+}
+
+fn types(facts: &Facts) -> impl Iterator<Item = &str> {
+    type_names(&facts.kind, facts.name().filter(|_| facts.protocol == Some(Protocol::Bmq)))
+}
+
+fn queues(facts: &Facts) -> impl Iterator<Item = QueueRef> {
+    let of_items =
+        facts.items.chunk_by(|one, next| one.queue == next.queue).filter_map(|items| items[0].queue);
+    facts.queues.iter().copied().chain(of_items)
 }
 
 /// Returns true if the list is empty or one of its values matches.

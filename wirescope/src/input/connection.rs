@@ -4,12 +4,13 @@ use super::Context;
 use super::detect::{Held, MOST};
 use super::stream::{Part, Splitter, splitter};
 use crate::model::Origin;
-use crate::protocol::{Protocol, secrets};
+use crate::protocol::{Protocol, is_tls, secrets};
 use crate::time::Time;
 use crate::{Direction, Note, NoteKind, Options, hex};
 use std::net::SocketAddr;
 
 /// A connection, or one direction of one.
+#[derive(Default)]
 pub(crate) struct Connection {
     /// The addresses of client and server. `None` for a raw stream.
     ends: Option<[SocketAddr; 2]>,
@@ -19,6 +20,11 @@ pub(crate) struct Connection {
     is_other: bool,
     /// The number of captured bytes.
     bytes: u64,
+    is_encrypted: bool,
+    /// True if only the lower port shows which side is the server.
+    pub(super) is_server_guessed: bool,
+    /// The number of a connection with the same packets.
+    pub(super) original: Option<u64>,
 }
 
 /// The bytes that one side sent.
@@ -43,7 +49,7 @@ impl Connection {
         let (protocol, may_be_damaged) = (options.protocol, options.resync);
         let origin = Origin { dir, ..Origin::default() };
         let side = Side { origin, is_seen: true, has_start: true, may_be_damaged, ..Side::default() };
-        let mut this = Self { ends: None, sides: vec![side], is_other: false, bytes: 0 };
+        let mut this = Self { ends: None, sides: vec![side], ..Self::default() };
         protocol.into_iter().for_each(|protocol| this.set_protocol(protocol, options));
         this
     }
@@ -52,7 +58,7 @@ impl Connection {
     pub(crate) fn captured(number: u64, ends: [SocketAddr; 2]) -> Self {
         let origin = |dir| Origin { conn: Some(number), dir: Some(dir), time: None };
         let sides = Direction::ALL.into_iter().map(|dir| Side { origin: origin(dir), ..Side::default() });
-        Self { ends: Some(ends), sides: sides.collect(), is_other: false, bytes: 0 }
+        Self { ends: Some(ends), sides: sides.collect(), ..Self::default() }
     }
 
     /// Returns the side that sends in this direction. A raw stream without a direction is used for both.
@@ -63,6 +69,11 @@ impl Connection {
     /// Returns true if the protocol is unknown, and will remain so.
     pub(crate) const fn is_other(&self) -> bool {
         self.is_other
+    }
+
+    /// Returns true if the connection is skipped because it uses TLS.
+    pub(crate) const fn is_encrypted(&self) -> bool {
+        self.is_encrypted
     }
 
     /// Returns the number of captured bytes.
@@ -134,6 +145,9 @@ impl Connection {
         if is_known || self.sides.iter().all(|side| side.held.is_empty()) {
             return;
         }
+        if self.sides.iter().any(|side| side.has_start && is_tls(side.held.head())) {
+            return self.set_other(cx);
+        }
         let Some((protocol, reason)) = self.find_protocol(now, cx) else {
             let held: usize = self.sides.iter().map(|side| side.held.len()).sum();
             if now || held > MOST || self.sides.iter().all(Side::is_hopeless) {
@@ -147,8 +161,19 @@ impl Connection {
         };
         cx.note(Note::new(NoteKind::Protocol, text).of(self.origin()));
         if self.ends.is_some() && self.sides.iter().any(|side| side.is_seen && !side.has_start) {
-            let note = Note::new(NoteKind::MidStream, "its start was not captured");
+            let guess = "; guessing that the lower port is the server, --port sets it";
+            let note = Note::new(
+                NoteKind::MidStream,
+                format!("its start was not captured{}", if self.is_server_guessed { guess } else { "" }),
+            );
             cx.note(note.of(self.origin()));
+        }
+        if let Some(original) = self.original {
+            let text = format!(
+                "has the same packets as connection {original}, probably after address translation (NAT), \
+                 so its frames appear twice; select one with --conn"
+            );
+            cx.note(Note::new(NoteKind::Duplicate, text).of(self.origin()));
         }
         self.set_protocol(protocol, cx.options);
         for side in &mut self.sides {
@@ -200,12 +225,17 @@ impl Connection {
     fn set_other(&mut self, cx: &mut Context<'_>) {
         self.is_other = true;
         let held: Vec<_> = self.sides.iter_mut().map(|side| std::mem::take(&mut side.held)).collect();
+        self.is_encrypted = held
+            .iter()
+            .any(|held| held.parts().any(|(part, _)| matches!(part, Part::Bytes(bytes) if is_tls(bytes))));
         if self.ends.is_some() {
             return;
         }
         let options = cx.options;
         let len = held.iter().map(Held::len).sum::<usize>();
-        let text = if options.resync {
+        let text = if self.is_encrypted {
+            "the stream is encrypted with TLS".into()
+        } else if options.resync {
             format!("no known frame in {} bytes", len.min(MOST))
         } else {
             let first = held.iter().flat_map(Held::head).copied().take(8).collect::<Vec<_>>();

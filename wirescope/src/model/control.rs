@@ -31,3 +31,14 @@ pub(crate) fn selection(control: &Value) -> Option<&str> {
 pub(crate) fn is_answer(selection: &str) -> bool {
     selection.ends_with("Response") || selection == "status"
 }
+
+/// Returns the names by which filters select a frame: its type, and its control message.
+pub(crate) fn type_names<'n>(kind: &'n str, control: Option<&'n str>) -> impl Iterator<Item = &'n str> {
+    [Some(kind), control].into_iter().flatten()
+}
+
+/// Returns the name of a queue without its domain.
+pub(crate) fn short_queue(uri: &str) -> &str {
+    let uri = without_query(uri);
+    uri.rsplit_once('/').map_or(uri, |(_, name)| name)
+}

@@ -1,7 +1,7 @@
 //! Reads members of lines, which may have been edited.
 
 use crate::hex;
-use serde_json::{Map, Value};
+use serde_json::{Map, Number, Value};
 use std::fmt;
 
 /// The error for a member that cannot be encoded: its path and the reason.
@@ -133,10 +133,13 @@ impl<'j> Fields<'j> {
     }
 }
 
-/// Compares JSON values. A string of digits equals the integer, as in [`number`].
+/// Compares JSON values. A string of digits equals the integer, as in [`number`], and so does its rounded form.
 pub(crate) fn equal(edited: &Value, read: &Value) -> bool {
     match (edited, read) {
         (Value::String(text), Value::Number(number)) => *text == number.to_string(),
+        (Value::Number(edited), Value::Number(read)) if looks_rounded(edited) == Some(true) => {
+            edited.as_f64() == read.as_f64()
+        }
         (Value::Array(edited), Value::Array(read)) => {
             edited.len() == read.len() && edited.iter().zip(read).all(|(edited, read)| equal(edited, read))
         }
@@ -146,6 +149,15 @@ pub(crate) fn equal(edited: &Value, read: &Value) -> bool {
         }
         _ => edited == read,
     }
+}
+
+/// Returns whether a long integer is written as jq 1.6 and JavaScript would round it, or `None` if it is too short for that.
+pub(crate) fn looks_rounded(number: &Number) -> Option<bool> {
+    let float = number.as_f64().filter(|float| (2_f64.powi(53)..=2_f64.powi(64)).contains(&float.abs()))?;
+    let digits = |text: String| {
+        text.split('e').next().unwrap_or_default().replace('.', "").trim_end_matches('0').to_owned()
+    };
+    Some(digits(number.to_string()) == digits(Value::from(float).to_string()))
 }
 
 /// Converts a number or a string of digits to an integer that fits `T`. JavaScript cannot write long integers as numbers.

@@ -85,6 +85,10 @@ pub enum NoteKind {
     NoTimes,
     /// A limit was reached.
     Limit,
+    /// Captures that are not in the order of their times.
+    Order,
+    /// A connection that repeats the packets of another one.
+    Duplicate,
 }
 
 impl NoteKind {
@@ -114,6 +118,8 @@ impl NoteKind {
             Self::Fragments => "fragments",
             Self::NoTimes => "no_times",
             Self::Limit => "limit",
+            Self::Order => "order",
+            Self::Duplicate => "duplicate",
         }
     }
 }

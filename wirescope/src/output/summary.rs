@@ -2,7 +2,7 @@
 
 use super::pairs;
 use crate::Line;
-use crate::model::control::{OUTER, opened, without_query};
+use crate::model::control::{OUTER, opened, short_queue};
 use crate::sink::members::{Group, Head, Member, Members};
 use crate::text::plain::{Plain, count};
 use fila_codec::types::ErrorCode;
@@ -80,7 +80,9 @@ fn bmq<'q>(message: Group<'_>, queue: &dyn Fn(u64) -> Option<&'q str>, parts: &m
         Some(id) => parts.push(queue(id).map_or_else(|| format!("queue {id}"), str::to_owned)),
         None => members(first, parts),
     }
-    parts.extend(first.get("status").map(|status| text(Some(status)).to_owned()));
+    if first.get("status").is_some() {
+        return statuses(messages, |item| text(item.object().and_then(|ack| ack.get("status"))), parts);
+    }
     let properties = first.get("properties").and_then(Member::list).map_or(0, |all| all.values().count());
     if properties > 0 {
         parts.push(count(properties as u64, "property", "properties"));
@@ -126,22 +128,20 @@ fn fila(line: Group<'_>, message: Option<Group<'_>>, parts: &mut Vec<String>) {
     let list = |names: [&str; 3]| names.into_iter().find_map(|name| message.get(name)?.list());
     let Some(items) = list(["messages", "items", "results"]) else { return members(message, parts) };
     match items.values().next() {
-        Some(Member::Object(first)) => {
-            match first.get("error_code") {
-                Some(code) => parts.push(error_code(code)),
-                None => parts.push(text(first.get("queue")).to_owned()),
-            }
+        Some(Member::Object(first)) if first.get("error_code").is_none() => {
+            parts.push(text(first.get("queue")).to_owned());
             parts.extend(payload_of(first));
         }
-        Some(code) => parts.push(error_code(code)),
+        Some(_) => return statuses(items, error_code, parts),
         None => parts.push("empty".into()),
     }
     more(items, parts);
 }
 
-fn error_code(code: Member<'_>) -> String {
+fn error_code(result: Member<'_>) -> &str {
+    let code = result.object().and_then(|result| result.get("error_code")).unwrap_or(result);
     let known = code.number().and_then(|code| ErrorCode(u8::try_from(code).ok()?).name());
-    known.unwrap_or_else(|| text(Some(code))).to_owned()
+    known.unwrap_or_else(|| text(Some(code)))
 }
 
 fn mx(message: Group<'_>, parts: &mut Vec<String>) {
@@ -174,6 +174,7 @@ fn payload_member(name: &str, value: &Value) -> Option<String> {
 fn members(object: Group<'_>, parts: &mut Vec<String>) {
     let shown = object.iter().filter_map(|(name, value)| match value {
         Member::Object(_) | Member::Text("") | Member::Json("null") | Member::Payload(0, _) => None,
+        _ if name == "error_code" => Some(format!("{name} {}", error_code(value))),
         Member::List(items) => Some(format!("{name} ({})", items.values().count())),
         Member::Payload(len, start) => Some(format!("{name} {}", payload(len, start))),
         Member::Text(value) | Member::Json(value) => Some(format!("{name} {value}")),
@@ -200,17 +201,30 @@ fn payload(len: u64, start: &[u8]) -> String {
     }
 }
 
+/// Describes the results in a list. If they differ, each gets its count. Refusals come first, as the row may be truncated.
+fn statuses<'m>(items: Group<'m>, status: impl Fn(Member<'m>) -> &'m str, parts: &mut Vec<String>) {
+    let mut counts: Vec<(&str, usize)> = Vec::new();
+    for status in items.values().map(status) {
+        match counts.iter_mut().find(|(known, _)| *known == status) {
+            Some((_, count)) => *count += 1,
+            None => counts.push((status, 1)),
+        }
+    }
+    if let [(only, _)] = counts[..] {
+        parts.push(only.into());
+        return more(items, parts);
+    }
+    if let Some(success) = counts.iter().position(|(status, _)| matches!(*status, "SUCCESS" | "Ok")) {
+        counts[success..].rotate_left(1);
+    }
+    parts.extend(counts.iter().map(|(status, count)| format!("{count} {status}")));
+}
+
 fn more(messages: Group<'_>, parts: &mut Vec<String>) {
     match messages.values().count() {
         0 | 1 => {}
         many => parts.push(format!("and {} more", many - 1)),
     }
-}
-
-/// Returns the name of a queue without its domain.
-pub(crate) fn short_queue(uri: &str) -> &str {
-    let uri = without_query(uri);
-    uri.rsplit_once('/').map_or(uri, |(_, name)| name)
 }
 
 fn text(value: Option<Member<'_>>) -> &str {

@@ -92,6 +92,18 @@ impl Pairing {
         Self::default()
     }
 
+    /// Sets the maximum number of stored requests.
+    #[cfg(feature = "cli")]
+    pub(crate) fn set_limit(&mut self, limit: Option<usize>) {
+        self.waiting.limit = limit;
+    }
+
+    /// Returns the number of requests that were dropped because of the limit.
+    #[cfg(feature = "cli")]
+    pub(crate) fn evicted(&self) -> u64 {
+        self.waiting.evicted
+    }
+
     /// Adds a line, and returns the counterparts that it completes.
     pub fn line(&mut self, line: &Line) -> Vec<Pair> {
         let mut pairs = Vec::new();

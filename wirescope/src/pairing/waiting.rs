@@ -5,7 +5,7 @@ use crate::Direction;
 use crate::time::Time;
 use std::collections::{HashMap, VecDeque};
 
-/// The maximum number of stored requests and responses.
+/// The default for the maximum number of stored requests and responses.
 const MOST: usize = 65_536;
 
 /// The values that a request and its response have in common.
@@ -35,6 +35,10 @@ pub(super) struct Waiting {
     /// The number of stored requests and responses.
     count: usize,
     next: u64,
+    /// Replaces [`MOST`].
+    pub(super) limit: Option<usize>,
+    /// The number of entries that were dropped because of the limit.
+    pub(super) evicted: u64,
 }
 
 impl Waiting {
@@ -56,14 +60,18 @@ impl Waiting {
                 gone.push((key.conn, party));
             }
         }
-        while self.count >= MOST
+        let most = self.limit.unwrap_or(MOST);
+        while self.count >= most
             && let Some((number, oldest)) = self.order.pop_front()
         {
-            if self.waits(number, &oldest) {
-                gone.extend(self.pop(&oldest).map(|party| (oldest.conn, party)));
+            if self.waits(number, &oldest)
+                && let Some(party) = self.pop(&oldest)
+            {
+                self.evicted += 1;
+                gone.push((oldest.conn, party));
             }
         }
-        if self.order.len() >= 2 * MOST {
+        if self.order.len() / 2 >= most {
             let mut order = std::mem::take(&mut self.order);
             order.retain(|(number, key)| self.waits(*number, key));
             self.order = order;

@@ -107,6 +107,11 @@ impl Protocol {
     }
 }
 
+/// Returns true if the bytes begin with a record of TLS: an alert, a handshake or data, of at most 18 KiB.
+pub(crate) fn is_tls(head: &[u8]) -> bool {
+    matches!(head, [0x15..=0x17, 3, 0..=4, 0..=0x48, ..])
+}
+
 /// The frame format `H`, but splitting a stream only checks the length of a frame. [`FrameReader`] checks the rest, so that its errors can
 /// contain all bytes of the frame.
 pub(crate) struct Unchecked<H>(PhantomData<fn() -> H>);

@@ -28,6 +28,22 @@ impl Time {
         (time.to_string() == text).then_some(time)
     }
 
+    /// Parses a time as people and programs write it: with a space or `T`, any number of digits, and any UTC offset or
+    /// none. Missing parts at the end are the first of their kind.
+    pub(crate) fn parse_any(text: &str) -> Option<Self> {
+        let text = text.trim().trim_end_matches("UTC").trim_end_matches(['Z', 'z']);
+        let zone_at = text.rfind(['+', '-']).filter(|at| *at > 10).unwrap_or(text.len());
+        let (local, zone) = (text[..zone_at].trim_end(), text[zone_at..].replace(':', ""));
+        let (whole, fraction) = local.split_once(['.', ',']).unwrap_or((local, "0"));
+        let missing =
+            "0000-01-01T00:00:00".get(whole.len()..).filter(|rest| !rest.starts_with(char::is_numeric))?;
+        let zone = zone.clone() + "+0000".get(zone.len()..).filter(|rest| matches!(rest.len(), 0 | 2 | 5))?;
+        let (hours, minutes) = zone.split_at_checked(3).filter(|_| missing.is_empty() || whole == local)?;
+        let exact = format!("{}{missing}.{fraction}{hours}:{minutes}", whole.replace(' ', "T"));
+        let seconds = u64::try_from(Timestamp::from_rfc3339(&exact)?.as_millis()).ok()? / 1000;
+        seconds.checked_mul(SECOND)?.checked_add(format!("{fraction:0<9.9}").parse().ok()?).map(Self)
+    }
+
     /// Returns the nanoseconds since an earlier time, or 0 if it is not earlier.
     #[must_use]
     pub const fn since(self, earlier: Self) -> u64 {

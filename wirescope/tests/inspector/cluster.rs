@@ -39,3 +39,40 @@ fn hides_passwords_in_admin_answers() {
         assert_eq!(run(&["encode"], run(&["--json", "--show-secrets", "-"], &event).out).out, event);
     }
 }
+
+#[test]
+fn a_summary_counts_each_status() {
+    let acks = ["SUCCESS", "LIMIT_MESSAGES", "SUCCESS"]
+        .map(|status| json!({ "status": status, "guid": "0".repeat(32), "queueId": 1 }));
+    let event = run(
+        &["encode"],
+        json!({ "protocol": "bmq", "type": "ACK", "message": { "messages": acks } }).to_string(),
+    )
+    .out;
+    assert!(run(&["-"], &event).text().ends_with("queue 1, 1 LIMIT_MESSAGES, 2 SUCCESS\n"));
+}
+
+#[test]
+fn a_limit_that_is_reached_names_its_option() {
+    for option in ["--max-pending", "--max-fields", "--max-frame"] {
+        assert!(
+            run(&["stats", option, "1", "cluster/cluster-fsm.pcap"], "").err.contains(option),
+            "{option}"
+        );
+    }
+}
+
+#[test]
+fn encode_warns_only_about_edits_without_an_effect() {
+    for protocol in ["bmq", "fila", "mx"] {
+        let lines = run(&["gen", "--json", "--count", "300", "--protocol", protocol], "").out;
+        assert_eq!(run(&["encode"], lines).err, "");
+    }
+    let put = run(&["--json", "--type", "put", "bmq/cpp/cpp-produce-one.c2b.bin"], "");
+    let warning = |from: &str, to: &str| run(&["encode"], put.text().replace(from, to)).err;
+    assert!(
+        warning("NONE", "ZLIB").ends_with("message.messages.compression is ignored: the frame has NONE\n")
+    );
+    assert!(warning("offset", "queueId").ends_with(" queueId is ignored: the frame has no such member\n"));
+    assert_eq!(warning("68656c", "00"), "");
+}

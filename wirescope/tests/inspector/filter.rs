@@ -380,3 +380,45 @@ proptest! {
         }
     }
 }
+
+#[test]
+fn understands_values_as_people_write_them() {
+    let run = |filter: &str| crate::program::run(&["pcap/real-produce-one-any.pcap", "--where", filter], "");
+    for (filter, frames) in [
+        ("time >= 12:22:35.36", 4),
+        ("time = 12:22:35.349688", 1),
+        ("time < 13:22:35.36+0100", 6),
+        ("time > 2026-11-30 and time < 2026-12-01", 10),
+        ("latency > 500us", 2),
+        ("latency = 0.195ms", 1),
+        ("length > 0.1kB", 2),
+        ("status != success or status != 0 or status > 0", 0),
+        ("status contains succ", 1),
+        ("dir = C2S", 5),
+        ("flags = ack_requested", 1),
+        ("queueId = \"0\"", 2),
+        ("type != openqueue", 9),
+        ("requests.kind = OPENQUEUE", 1),
+        ("queue starts with test", 5),
+        ("queue != test-queue", 0),
+        ("payload contains \"68:65\"", 0),
+    ] {
+        let run = run(filter);
+        assert_eq!((run.status, run.text().lines().count()), (0, frames), "{filter}: {}", run.err);
+    }
+    for filter in [
+        "time > noon",
+        "time > 5",
+        "latency > 5kB",
+        "status != fine",
+        "length = long",
+        "crc32c = 1",
+        "message.paylod exists",
+    ] {
+        assert_eq!(run(filter).status, 2, "{filter}");
+    }
+    holds(
+        &json!({"message": {"error_code": 0, "command": "AUTH", "requestId": "7"}}),
+        &["error_code = ok", "command = auth", "requestId = 7"],
+    );
+}

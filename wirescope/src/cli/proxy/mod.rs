@@ -40,7 +40,7 @@ pub(super) fn run(args: &ProxyArgs) -> Result<Outcome, Failure> {
     let selection = args.view.filter.selection()?;
     let needed = needed(options.clone(), &selection, Some(&*view));
     let mut viewer = Viewer {
-        frames: Frames::new(args.read.limit, selection, Some(&mut *view)),
+        frames: Frames::new(&args.read, selection, Some(&mut *view)),
         shared: Shared::new(needed),
         connections: HashMap::new(),
         is_quiet: args.read.quiet,
@@ -120,7 +120,8 @@ impl Viewer<'_> {
             Step::Closed => connection.finish(cx),
         }
         if let Some(addresses) = addresses.take_if(|_| connection.is_other() && !*is_quiet) {
-            say!("connection {number}: {addresses}: unknown protocol, not shown");
+            let what = if connection.is_encrypted() { "encrypted with TLS" } else { "unknown protocol" };
+            say!("connection {number}: {addresses}: {what}, not shown");
         }
         if matches!(step, Step::Closed) {
             connections.remove(&number);

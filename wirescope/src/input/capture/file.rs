@@ -30,6 +30,8 @@ pub(super) enum Step<'a> {
     NeedMore,
     /// A packet, with the length of its record or block.
     Packet(usize, Packet<'a>),
+    /// The length of the header of a file or a section, which may not have been read yet.
+    Header(u64),
     /// The length of a part without a packet.
     Other(usize),
     /// The length of a part without a packet, which may not have been read yet.
@@ -65,17 +67,37 @@ impl Reader {
     /// Returns the next part. `bytes` start where the last part ended.
     pub(super) fn step<'a>(&mut self, bytes: &'a [u8]) -> Step<'a> {
         match self {
-            Self::Pcap(Some(header)) => record(header, bytes),
+            // Files that were joined with `cat` have a header each.
+            Self::Pcap(Some(header)) if !is_header(bytes) => record(header, bytes),
             Self::Pcap(header) => match pcap_parser::parse_pcap_header(bytes) {
                 Ok((rest, found)) => {
                     *header = Some(found);
-                    Step::Other(bytes.len() - rest.len())
+                    Step::Header((bytes.len() - rest.len()) as u64)
                 }
                 Err(nom::Err::Incomplete(_)) => Step::NeedMore,
                 Err(_) => Step::Unreadable("not a pcap file: invalid header".into()),
             },
             Self::PcapNg(reader) => reader.step(bytes),
         }
+    }
+}
+
+/// Returns true if the bytes begin with the magic number and the version of a pcap file.
+fn is_header(bytes: &[u8]) -> bool {
+    matches!(bytes, [_, _, 0xB2, 0xA1, 2, 0, 4, 0, ..] | [0xA1, 0xB2, _, _, 0, 2, 0, 4, ..])
+}
+
+/// Returns the time of the first packet in the start of a capture.
+#[cfg(feature = "cli")]
+pub(crate) fn first_time(mut bytes: &[u8]) -> Option<Time> {
+    let mut reader = if is_header(bytes) { Reader::pcap() } else { Reader::pcapng() };
+    loop {
+        bytes = match reader.step(bytes) {
+            Step::Packet(_, packet) => return packet.time,
+            Step::Other(len) => &bytes[len..],
+            Step::Header(len) | Step::Skip(len) => bytes.get(usize::try_from(len).ok()?..)?,
+            Step::NeedMore | Step::Unreadable(_) => return None,
+        };
     }
 }
 
@@ -207,7 +229,7 @@ impl PcapNg {
             return Step::Unreadable(text);
         }
         if !matches!(kind, INTERFACE | SIMPLE_PACKET | ENHANCED_PACKET) {
-            return Step::Skip(u64::from(length));
+            return if kind == SECTION { Step::Header(length.into()) } else { Step::Skip(length.into()) };
         }
         let length = length as usize;
         if length > LONGEST {

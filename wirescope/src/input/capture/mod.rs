@@ -1,5 +1,6 @@
 //! Reads packet captures: files to packets, packets to TCP segments, segments to streams of bytes and gaps.
 
+mod copies;
 mod file;
 mod fragments;
 mod half;
@@ -11,7 +12,10 @@ mod tracker;
 mod write;
 
 use super::Context;
+use crate::time::Time;
 use crate::{Format, Note, NoteKind};
+#[cfg(feature = "cli")]
+pub(crate) use file::first_time;
 use file::{Reader, Step};
 #[cfg(feature = "cli")]
 pub(crate) use packet::Segment;
@@ -29,13 +33,22 @@ pub(crate) struct Capture {
     skip: u64,
     /// True if the rest of the file cannot be read.
     ended: bool,
+    /// The time of the first packet after the previous header, and whether the next packet is such a one.
+    start: (Option<Time>, bool),
 }
 
 impl Capture {
     /// Creates a capture without files.
     pub(crate) fn new() -> Self {
         let tracker = Tracker::default();
-        Self { reader: Reader::pcap(), tracker, buffer: Vec::new(), skip: 0, ended: false }
+        Self {
+            reader: Reader::pcap(),
+            tracker,
+            buffer: Vec::new(),
+            skip: 0,
+            ended: false,
+            start: (None, true),
+        }
     }
 
     /// Starts a file.
@@ -61,10 +74,12 @@ impl Capture {
             match self.reader.step(rest) {
                 Step::NeedMore => break,
                 Step::Packet(len, packet) => {
+                    self.check_order(packet.time, cx);
                     self.tracker.packet(&packet, cx);
                     rest = &rest[len..];
                 }
                 Step::Other(len) => rest = &rest[len..],
+                Step::Header(len) => (self.skip, self.start.1) = (len, true),
                 Step::Skip(len) => self.skip = len,
                 Step::Unreadable(text) => {
                     cx.note(Note::new(NoteKind::Malformed, text));
@@ -75,6 +90,16 @@ impl Capture {
         let read = buffer.len() - rest.len();
         buffer.drain(..read);
         self.buffer = buffer;
+    }
+
+    /// Reports a file that begins before the previous one. Its bytes look like retransmissions.
+    fn check_order(&mut self, time: Option<Time>, cx: &mut Context<'_>) {
+        let (previous, true) = self.start else { return };
+        if time.is_some() && time < previous {
+            let text = "a capture is older than the one before it, so frames may be missing; pass them as separate files, or order them with mergecap";
+            cx.note(Note::new(NoteKind::Order, text));
+        }
+        self.start = (time, false);
     }
 
     /// Ends the file, but not its connections.

@@ -21,16 +21,7 @@ pub(super) struct Tcp {
 }
 
 impl Tcp {
-    /// Creates a connection from its first captured segment. `listens` returns true for known ports of servers.
-    pub(super) fn new(first: &Segment<'_>, listens: impl Fn(u16) -> bool) -> Self {
-        let Segment { from, to, .. } = *first;
-        let is_from_client = match (first.syn, first.ack.is_some()) {
-            (true, is_answer) => !is_answer,
-            // The start was not captured. The server has a known port, or else the lower one.
-            _ if listens(from.port()) != listens(to.port()) => listens(to.port()),
-            _ => from.port() >= to.port(),
-        };
-        let ends = if is_from_client { [from, to] } else { [to, from] };
+    pub(super) fn new(ends: [SocketAddr; 2]) -> Self {
         Self { ends, halves: Default::default(), packets: 0, is_reset: false }
     }
 

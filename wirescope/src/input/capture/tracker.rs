@@ -1,5 +1,6 @@
 //! Keeps track of all connections of a capture.
 
+use super::copies::Copies;
 use super::file::Packet;
 use super::fragments::Fragments;
 use super::packet::{self, Content, Segment};
@@ -7,6 +8,7 @@ use super::tcp::Tcp;
 use crate::input::Context;
 use crate::input::connection::Connection;
 use crate::model::Origin;
+use crate::text::plain::count;
 use crate::time::Time;
 use crate::{Direction, Note, NoteKind, Options};
 use std::cmp::Reverse;
@@ -18,6 +20,12 @@ const LINGER: u64 = 256;
 
 /// The number of outdated entries that `by_age` may have in addition to one for each connection.
 const SLACK: usize = 1_000;
+
+/// The default ports of BlazingMQ, Fila and MessageX.
+const BROKER_PORTS: [u16; 3] = [30114, 5555, 5678];
+
+/// The maximum number of ports in a note.
+const NAMED_PORTS: usize = 16;
 
 /// Both ends of a connection, the lower address first.
 type Ends = (SocketAddr, SocketAddr);
@@ -32,6 +40,7 @@ pub(super) struct Tracker {
     /// Closed connections: the number of the last packet, the number of the connection, and its ends.
     ended: VecDeque<(u64, u64, Ends)>,
     fragments: Fragments,
+    copies: Copies,
     /// The memory used for data that is out of order, for all connections.
     cost: usize,
     counts: Counts,
@@ -63,6 +72,9 @@ struct Counts {
     /// Connections of other protocols, and their bytes.
     other_connections: u64,
     other_bytes: u64,
+    /// Connections with TLS, and the first of their ports.
+    encrypted: u64,
+    encrypted_ports: Vec<String>,
     /// Connections that were ended early because there were too many.
     evicted: u64,
 }
@@ -98,7 +110,7 @@ impl Tracker {
         while let Some(Reverse((_, ends))) = ends.pop() {
             let Some(mut followed) = self.open.remove(&ends) else { continue };
             followed.finish(cx);
-            self.counts.ended(&followed.connection);
+            self.counts.ended(&followed);
         }
         self.by_age.clear();
         self.ended.clear();
@@ -127,6 +139,9 @@ impl Tracker {
         self.aged(packet, ends);
         let Some(followed) = self.open.get_mut(&ends) else { return };
         followed.last_packet = packet;
+        if followed.connection.bytes() == 0 && !segment.payload.is_empty() {
+            followed.connection.original = self.copies.original(followed.number, segment);
+        }
         let before = followed.cost();
         followed.segment(segment, time, cx);
         if self.cost - before + followed.cost() > cx.options.max_unordered {
@@ -164,15 +179,22 @@ impl Tracker {
         let Some(mut followed) = self.open.remove(&ends) else { return };
         self.cost -= followed.cost();
         followed.finish(cx);
-        self.counts.ended(&followed.connection);
+        self.counts.ended(&followed);
     }
 }
 
 impl Followed {
     fn new(number: u64, first: &Segment<'_>, options: &Options) -> Self {
-        let listens = |port| options.ports.iter().any(|(known, _)| *known == port);
-        let tcp = Tcp::new(first, listens);
-        let connection = Connection::captured(number, tcp.ends);
+        // Without a SYN, the server has a port that the user named, or a default one, or else the lower one.
+        let rank = |end: SocketAddr| {
+            (options.ports.iter().any(|(port, _)| *port == end.port()), BROKER_PORTS.contains(&end.port()))
+        };
+        let Segment { from, to, syn, ack, .. } = *first;
+        let is_from_client =
+            if syn { ack.is_none() } else { (rank(to), from.port()) >= (rank(from), to.port()) };
+        let tcp = Tcp::new(if is_from_client { [from, to] } else { [to, from] });
+        let mut connection = Connection::captured(number, tcp.ends);
+        connection.is_server_guessed = !syn && rank(from) == rank(to);
         Self { tcp, connection, number, last_packet: 0, is_ended: false, is_limited: false }
     }
 
@@ -220,8 +242,14 @@ fn is_last(open: &HashMap<Ends, Followed>, packet: u64, ends: &Ends) -> bool {
 }
 
 impl Counts {
-    fn ended(&mut self, connection: &Connection) {
-        if connection.is_other() && connection.bytes() > 0 {
+    fn ended(&mut self, Followed { connection, tcp, .. }: &Followed) {
+        if connection.is_encrypted() {
+            self.encrypted += 1;
+            let port = tcp.ends[1].port().to_string();
+            if self.encrypted_ports.len() < NAMED_PORTS && !self.encrypted_ports.contains(&port) {
+                self.encrypted_ports.push(port);
+            }
+        } else if connection.is_other() && connection.bytes() > 0 {
             self.other_connections += 1;
             self.other_bytes += connection.bytes();
         }
@@ -246,6 +274,11 @@ impl Counts {
                 "skipped {other_connections} TCP {connections} of other protocols, with {other_bytes} bytes"
             );
             note(NoteKind::Other, text);
+        }
+        if self.encrypted > 0 {
+            let (connections, ports) =
+                (count(self.encrypted, "connection", "connections"), self.encrypted_ports.join(", "));
+            note(NoteKind::Other, format!("skipped {connections} encrypted with TLS, on port {ports}"));
         }
         if *other > 0 {
             note(NoteKind::Other, format!("{other} of {packets} packets are not TCP"));

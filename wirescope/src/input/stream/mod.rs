@@ -35,11 +35,11 @@ impl Stream {
 
     /// Reads the next bytes, and passes a line to `give` for each frame that ends in them.
     pub fn feed(&mut self, chunk: &[u8], give: &mut dyn FnMut(Line)) {
-        self.splitter.feed(
-            Part::Bytes(chunk),
-            None,
-            &mut self.shared.context(&mut |event| give_line(event, give)),
-        );
+        self.read(chunk, &mut |event| give_line(event, give));
+    }
+
+    pub(crate) fn read(&mut self, chunk: &[u8], receive: &mut dyn FnMut(Event<'_>)) {
+        self.splitter.feed(Part::Bytes(chunk), None, &mut self.shared.context(receive));
     }
 
     /// Ends the stream. If bytes are left, `give` gets a line for them.

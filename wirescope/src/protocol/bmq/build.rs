@@ -219,7 +219,7 @@ impl Draft {
             Some(id) => item::correlation_id(id)?.map_or(MessageGuid::UNSET, MessageGuid::from),
             None => item::guid(fields, "guid")?,
         };
-        let dialect = match fields.optional("dialect").and_then(Value::as_str) {
+        let dialect = match fields.optional("dialect").map(|value| value.as_str().unwrap_or_default()) {
             Some("node-sdk") => Dialect::NodeSdk,
             None | Some("official" | "either") => Dialect::Official,
             Some(_) => return Err(FieldError::new("dialect", "must be official, node-sdk or either")),

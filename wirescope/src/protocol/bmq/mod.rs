@@ -36,6 +36,7 @@ impl Framing for Bmq {
         let plausible = header.protocol_version == EventHeader::PROTOCOL_VERSION
             && (2..=3).contains(&header.header_words)
             && header.length >= 8
+            && !super::is_tls(head)
             && head[0] & 0x80 == 0
             && (header.type_specific & 0x1F) == 0;
         plausible.then(|| {

@@ -1,13 +1,18 @@
 //! `wirescope encode`.
 
+mod audit;
+
 use super::args::EncodeArgs;
 use super::input::open;
 use super::output::{plain, refuse_terminal};
 use super::{Failure, Outcome, invalid_json};
+use crate::fields::{FieldError, Fields};
 use crate::input::capture::{CaptureWriter, Conversation, Segment};
+use crate::model::Origin;
 use crate::text::plain::Plain;
 use crate::time::Time;
 use crate::{Direction, Encoder};
+use audit::Audit;
 use serde_json::{Map, Value};
 use std::collections::HashMap;
 use std::io::{self, BufRead, BufReader, Write};
@@ -21,7 +26,7 @@ pub(super) fn run(args: &EncodeArgs) -> Result<Outcome, Failure> {
     let (reader, _) = open(&args.file)?;
     let unreadable = |error| Failure::Usage(format!("cannot read {}: {error}", Plain(args.file.display())));
     let mut reader = BufReader::with_capacity(256 * 1024, reader);
-    let mut encoder = Encoder::new();
+    let (mut encoder, mut audit) = (Encoder::new(), Audit::default());
     let mut output = None;
     let mut outcome = Outcome::Clean;
     let mut text = String::new();
@@ -35,14 +40,19 @@ pub(super) fn run(args: &EncodeArgs) -> Result<Outcome, Failure> {
         }
         let encoded = serde_json::from_str::<Line>(text.trim_end())
             .map_err(|error| invalid_json(&error))
-            .and_then(|line| Ok((encoder.encode(&line).map_err(|error| error.to_string())?, line)));
+            .and_then(|line| {
+                line.get("message").into_iter().for_each(|message| audit.numbers(number, message));
+                let origin = origin(&line).map_err(|error| error.to_string())?;
+                Ok((encoder.encode(&line).map_err(|error| error.to_string())?, origin, line))
+            });
         match encoded {
-            Ok((bytes, line)) => {
+            Ok((bytes, origin, line)) => {
+                audit.compare(number, &line, &bytes);
                 let output = match &mut output {
                     Some(output) => output,
                     None => output.insert(Output::of(&line, args.raw)?),
                 };
-                output.write(&line, &bytes).map_err(|error| match error {
+                output.write(&line, origin, &bytes).map_err(|error| match error {
                     Failure::Usage(text) => Failure::Usage(format!("line {number}: {text}")),
                     error => error,
                 })?;
@@ -53,10 +63,30 @@ pub(super) fn run(args: &EncodeArgs) -> Result<Outcome, Failure> {
             }
         }
     }
+    audit.finish();
     if let Some(output) = output {
         output.finish()?;
     }
     Ok(outcome)
+}
+
+/// Reads the connection, the direction and the time of a line.
+fn origin(line: &Line) -> Result<Origin, FieldError> {
+    fn text<T>(
+        line: Fields<'_>,
+        name: &str,
+        parse: impl Fn(&str) -> Option<T>,
+        rule: &str,
+    ) -> Result<Option<T>, FieldError> {
+        let read = |value: &Value| value.as_str().and_then(parse).ok_or_else(|| FieldError::new(name, rule));
+        line.optional(name).map(read).transpose()
+    }
+    let line = Fields(line);
+    Ok(Origin {
+        conn: line.optional("conn").map(|_| line.number("conn")).transpose()?,
+        dir: text(line, "dir", |dir| Direction::from_name(&dir.to_ascii_lowercase()), "must be c2s or s2c")?,
+        time: text(line, "time", Time::parse_any, "must be a time such as 2026-01-31T12:00:00.5Z")?,
+    })
 }
 
 /// The output format, which the first line decides.
@@ -85,9 +115,9 @@ impl Output<io::BufWriter<io::StdoutLock<'static>>> {
 }
 
 impl<W: Write> Output<W> {
-    fn write(&mut self, line: &Line, bytes: &[u8]) -> Result<(), Failure> {
+    fn write(&mut self, line: &Line, origin: Origin, bytes: &[u8]) -> Result<(), Failure> {
         let text = match self {
-            Self::Capture(capture) if is_captured(line) => return Ok(capture.write(line, bytes)?),
+            Self::Capture(capture) if is_captured(line) => return Ok(capture.write(origin, bytes)?),
             Self::Stream(out, known) if *known == source(line) => return Ok(out.write_all(bytes)?),
             Self::Capture(_) => "the frame is not from a capture, unlike those before it",
             Self::Stream(..) => {
@@ -123,11 +153,8 @@ struct Capture<W> {
 }
 
 impl<W: Write> Capture<W> {
-    fn write(&mut self, line: &Line, bytes: &[u8]) -> io::Result<()> {
-        let text = |name: &str| line.get(name).and_then(Value::as_str);
-        let number = line.get("conn").and_then(Value::as_u64).unwrap_or(0);
-        let direction = text("dir").and_then(Direction::from_name).unwrap_or(Direction::ClientToServer);
-        let time = text("time").and_then(Time::parse);
+    fn write(&mut self, Origin { conn, dir, time }: Origin, bytes: &[u8]) -> io::Result<()> {
+        let (number, direction) = (conn.unwrap_or(0), dir.unwrap_or(Direction::ClientToServer));
         let Self { writer, connections, opened } = self;
         let mut result = Ok(());
         let mut send = |segment: &Segment<'_>| {

@@ -1,0 +1,207 @@
+//! Finds edits of a line that its frame does not contain, by reading the frame again.
+
+use crate::Options;
+use crate::fields::{equal, looks_rounded};
+use crate::input::Event;
+use crate::input::stream::Stream;
+use crate::protocol::{Protocol, fila};
+use crate::sink::Sink;
+use crate::text::plain::Plain;
+use serde_json::{Map, Value};
+use std::collections::HashSet;
+
+/// Members of a line that describe its frame.
+const DESCRIPTIONS: [&str; 13] = [
+    "offset", "length", "conn", "dir", "time", "protocol", "file", "findings", "raw", "requests", "answers",
+    "header", "layout",
+];
+
+/// Members that follow from others, or that a line has only for some values.
+const DERIVED: [&str; 10] = [
+    "crc32c",
+    "flags",
+    "guid",
+    "style",
+    "schemaId",
+    "dialect",
+    "correlationId",
+    "reserved",
+    "payloadText",
+    "valueText",
+];
+
+/// The maximum number of different warnings.
+const MAX_WARNINGS: usize = 100;
+
+/// Warns about members that have no effect, and about rounded numbers.
+#[derive(Default)]
+pub(super) struct Audit {
+    warned: HashSet<String>,
+    /// The first line with a number that looks rounded, and the number.
+    rounded: Option<(u64, String)>,
+    /// True after a long integer with all its digits. Then the others are round by chance.
+    has_exact: bool,
+}
+
+impl Audit {
+    /// Compares a line with the frame that it was encoded to. Each warning appears once.
+    pub(super) fn compare(&mut self, number: u64, line: &Map<String, Value>, frame: &[u8]) {
+        let protocol = line.get("protocol").and_then(Value::as_str).and_then(Protocol::from_name);
+        // Such lines are encoded from their bytes.
+        let Some(protocol) = protocol.filter(|_| !line.contains_key("bytes") && !line.contains_key("body"))
+        else {
+            return;
+        };
+        let options = Options { show_secrets: true, layout: fila::named(line).ok(), ..Options::default() };
+        let mut comparison = Comparison {
+            open: vec![("", Given::Object(line, 0))],
+            seen: DESCRIPTIONS.into(),
+            warnings: Vec::new(),
+        };
+        Stream::new(protocol, &options).read(frame, &mut |event| {
+            if let Event::Frame(frame) = event
+                && let Some(decoded) = frame.decoded.filter(|_| frame.facts.has_message)
+            {
+                decoded.write(&mut comparison);
+                comparison.end();
+            }
+        });
+        for warning in comparison.warnings {
+            if self.warned.len() < MAX_WARNINGS && self.warned.insert(warning.clone()) {
+                say!("line {number}: warning: {}", Plain(warning));
+            }
+        }
+    }
+
+    /// Looks for long integers.
+    pub(super) fn numbers(&mut self, line: u64, value: &Value) {
+        match value {
+            _ if self.has_exact => {}
+            Value::Object(members) => members.values().for_each(|value| self.numbers(line, value)),
+            Value::Array(items) => items.iter().for_each(|value| self.numbers(line, value)),
+            Value::Number(number) => match looks_rounded(number) {
+                Some(true) => _ = self.rounded.get_or_insert_with(|| (line, number.to_string())),
+                Some(false) => self.has_exact = true,
+                None => {}
+            },
+            _ => {}
+        }
+    }
+
+    pub(super) fn finish(self) {
+        if let Some((line, number)) = self.rounded.filter(|_| !self.has_exact) {
+            say!(
+                "line {line}: warning: {number} looks rounded; jq 1.6 and JavaScript round integers above 2^53, \
+                 so use jq 1.7 or write them as strings"
+            );
+        }
+    }
+}
+
+/// Follows the members of the frame in the given line.
+struct Comparison<'l> {
+    open: Vec<(&'l str, Given<'l>)>,
+    /// The members of the open objects that the frame has too.
+    seen: Vec<&'l str>,
+    warnings: Vec<String>,
+}
+
+/// The part of the given line that corresponds to an open object or list.
+enum Given<'l> {
+    /// The members, and the start of their names in `seen`.
+    Object(&'l Map<String, Value>, usize),
+    List(std::slice::Iter<'l, Value>),
+    Missing,
+}
+
+impl<'l> Comparison<'l> {
+    /// Returns the given name and value of the next member.
+    fn next(&mut self, name: &str) -> Option<(&'l str, &'l Value)> {
+        match &mut self.open.last_mut()?.1 {
+            Given::Object(members, _) => {
+                let (name, value) = (*members).get_key_value(name)?;
+                self.seen.push(name);
+                Some((name, value))
+            }
+            Given::List(items) => Some(("", items.next()?)),
+            Given::Missing => None,
+        }
+    }
+
+    fn enter(&mut self, name: &str) {
+        let given = match self.next(name) {
+            Some((name @ "crc32c", Value::String(_) | Value::Bool(_))) => {
+                self.warn(name, "it must be a number");
+                (name, Given::Missing)
+            }
+            _ if DERIVED.contains(&name) => ("", Given::Missing),
+            Some((name, Value::Object(members))) => (name, Given::Object(members, self.seen.len())),
+            Some((name, Value::Array(items))) => (name, Given::List(items.iter())),
+            _ => ("", Given::Missing),
+        };
+        self.open.push(given);
+    }
+
+    fn check(&mut self, name: &str, read: impl std::fmt::Display, differs: impl FnOnce(&Value) -> bool) {
+        if self.next(name).is_some_and(|(_, given)| differs(given)) && !DERIVED.contains(&name) {
+            self.warn(name, &format!("the frame has {read}"));
+        }
+    }
+
+    fn warn(&mut self, name: &str, why: &str) {
+        let path: Vec<_> =
+            self.open.iter().map(|(name, _)| *name).chain([name]).filter(|name| !name.is_empty()).collect();
+        self.warnings.push(format!("{} is ignored: {why}", path.join(".")));
+    }
+}
+
+// A name can be given as its number and the other way round, so only values of the same type are compared.
+impl Sink for Comparison<'_> {
+    fn object(&mut self, name: &str) {
+        self.enter(name);
+    }
+
+    fn list(&mut self, name: &str) {
+        self.enter(name);
+    }
+
+    fn end(&mut self) {
+        if let Some(&(_, Given::Object(members, start))) = self.open.last() {
+            for (name, value) in members {
+                let is_empty = value.is_null() || value.as_array().is_some_and(Vec::is_empty);
+                if !is_empty
+                    && !self.seen[start..].contains(&&**name)
+                    && (start == 0 || !DERIVED.contains(&&**name))
+                {
+                    self.warn(name, "the frame has no such member");
+                }
+            }
+            self.seen.truncate(start);
+        }
+        self.open.pop();
+    }
+
+    fn text(&mut self, name: &str, text: &str) {
+        // Other text may be a credential.
+        let shown = if matches!(name, "type" | "compression") { text } else { "another value" };
+        self.check(name, shown, |given| {
+            given.as_str().is_some_and(|given| !given.eq_ignore_ascii_case(text))
+        });
+    }
+
+    fn number(&mut self, name: &str, number: u64) {
+        self.check(name, number, |given| given.is_number() && !equal(given, &number.into()));
+    }
+
+    fn bytes(&mut self, name: &str, _: &[u8]) {
+        self.next(name);
+    }
+
+    fn raw(&mut self, name: &str, _: &str) {
+        self.next(name);
+    }
+
+    fn value(&mut self, name: &str, value: Value) {
+        self.check(name, &value, |given| value.is_boolean() && *given != value);
+    }
+}

@@ -1,0 +1,166 @@
+//! The names that members of lines can have, and their values.
+
+use bmq_codec::interbroker::{
+    ClusterStateRecordType, RecoveryFileChunkType, StorageFlags, StorageMessageType,
+};
+use bmq_codec::schema::{
+    self, AuthenticationMessage, ControlMessage, ElectorMessage, NegotiationMessage, Part as _,
+};
+use bmq_codec::{
+    AckStatus, CompressionAlgorithmType, EncodingType, EventType, OptionType, PropertyType, PushFlags,
+    PutFlags,
+};
+use fila_codec::Layout;
+use fila_codec::shape::Shape;
+use std::collections::HashMap;
+use std::sync::LazyLock;
+
+/// All members by name, except those in MessageX payloads. Members with the same name share an entry.
+pub(crate) static FIELDS: LazyLock<HashMap<&str, Field>> = LazyLock::new(|| Fields::all().0);
+
+/// The members that are not in the tables of the codecs, by their values.
+const NUMBERS: &str = "offset length conn omitted item latency protocolVersion headerWords typeSpecific reserved queueId \
+    correlationId subQueueId schemaId id ids rda counter flags request_id frames version redacted value partitionId \
+    journalOffsetWords chunkSequenceNumber sequenceNumber primaryLeaseId electorTerm timestamp";
+const TEXTS: &str = "time file raw bytes body trailing payload payloadText chunk md5 hex guid opcode text message field \
+    reason kind name id value valueText command event requestId code";
+const BOOLEANS: &str = "fatal success packed potentiallyPoisonous isFinalChunk value";
+const GROUPS: &str =
+    "header findings error requests answers messages control crc32c options infos properties members";
+const WORDS: [(&str, &str); 9] = [
+    ("dir", "c2s s2c"),
+    ("protocol", "bmq fila mx"),
+    ("type", "COMMAND RESPONSE EVENT"),
+    ("layer", "frame message reassembly capture"),
+    ("scope", "unpadded padded mismatch record"),
+    ("style", "old new"),
+    ("dialect", "official node-sdk either"),
+    ("layout", "deployed"),
+    ("rda", "unlimited"),
+];
+
+/// The values of a member. A group of other members has none.
+#[derive(Debug, Default)]
+pub(crate) struct Field {
+    pub(super) has_numbers: bool,
+    pub(super) has_text: bool,
+    pub(super) has_booleans: bool,
+    pub(crate) names: Vec<Name>,
+}
+
+/// A value with a name.
+#[derive(Clone, Copy, Debug, PartialEq)]
+pub(crate) struct Name {
+    pub(crate) text: &'static str,
+    pub(super) number: Option<i128>,
+    /// True if lines may show the number instead.
+    pub(super) is_shown_as_number: bool,
+}
+
+#[derive(Default)]
+struct Fields(HashMap<&'static str, Field>);
+
+impl Fields {
+    fn all() -> Self {
+        let mut all = Self::default();
+        NUMBERS.split(' ').for_each(|member| all.field(member).has_numbers = true);
+        TEXTS.split(' ').for_each(|member| all.field(member).has_text = true);
+        BOOLEANS.split(' ').for_each(|member| all.field(member).has_booleans = true);
+        GROUPS.split(' ').for_each(|member| _ = all.field(member));
+        for (member, words) in WORDS {
+            words.split(' ').for_each(|word| all.name(member, word, None, false));
+        }
+        macro_rules! enums {
+            ($($member:literal $values:ty),*) => {$(
+                for value in <$values>::ALL {
+                    all.name($member, value.name().unwrap_or_default(), Some(value.0.into()), false);
+                }
+            )*};
+        }
+        enums! {
+            "type" EventType, "type" OptionType, "type" PropertyType, "status" AckStatus, "encoding" EncodingType,
+            "compression" CompressionAlgorithmType, "messageType" StorageMessageType, "chunkType" RecoveryFileChunkType,
+            "recordType" ClusterStateRecordType
+        }
+        let flags = PutFlags(!0).names().chain(PushFlags(!0).names()).chain(StorageFlags(!0).names());
+        flags.for_each(|flag| all.name("flags", flag, None, false));
+        for shape in [
+            NegotiationMessage::SHAPE,
+            ControlMessage::SHAPE,
+            AuthenticationMessage::SHAPE,
+            ElectorMessage::SHAPE,
+        ] {
+            all.control("control", shape);
+        }
+        for row in Layout::ALL.iter().flat_map(|layout| layout.opcodes()) {
+            all.message_type(row.name);
+            all.fila("message", row.shape);
+        }
+        all
+    }
+
+    fn field(&mut self, member: &'static str) -> &mut Field {
+        self.0.entry(member).or_default()
+    }
+
+    fn name(
+        &mut self,
+        member: &'static str,
+        text: &'static str,
+        number: Option<i128>,
+        is_shown_as_number: bool,
+    ) {
+        let (field, name) = (self.field(member), Name { text, number, is_shown_as_number });
+        field.has_numbers |= number.is_some();
+        if !field.names.contains(&name) {
+            field.names.push(name);
+        }
+    }
+
+    /// Adds a type of message, which is also a kind of request.
+    fn message_type(&mut self, name: &'static str) {
+        ["type", "kind"].into_iter().for_each(|member| self.name(member, name, None, false));
+    }
+
+    fn control(&mut self, member: &'static str, shape: &schema::Shape) {
+        use schema::Shape;
+        let field = self.field(member);
+        match shape {
+            Shape::Integer { .. } => field.has_numbers = true,
+            Shape::Bool => field.has_booleans = true,
+            Shape::Text | Shape::Binary | Shape::Secret => field.has_text = true,
+            Shape::Enumeration { values, .. } => values
+                .iter()
+                .for_each(|(name, number)| self.name(member, name, Some((*number).into()), false)),
+            Shape::Optional(of) | Shape::Array(of) => self.control(member, of),
+            Shape::Sequence { members, .. } => {
+                members.iter().for_each(|inner| self.control(inner.name(), inner.shape))
+            }
+            Shape::Choice { selections, .. } => {
+                for selection in *selections {
+                    self.message_type(selection.name());
+                    self.control(selection.name(), selection.shape);
+                }
+            }
+        }
+    }
+
+    fn fila(&mut self, member: &'static str, shape: &Shape) {
+        let field = self.field(member);
+        match shape {
+            Shape::Unsigned { .. } | Shape::Signed | Shape::Float | Shape::Flags { .. } => {
+                field.has_numbers = true
+            }
+            Shape::Bool => field.has_booleans = true,
+            Shape::Enum { values, .. } => {
+                values.iter().for_each(|(name, number)| self.name(member, name, Some((*number).into()), true))
+            }
+            Shape::Optional(of) | Shape::List { item: of, .. } => self.fila(member, of),
+            Shape::Pair(key, value) => [key, value].into_iter().for_each(|part| self.fila(member, part)),
+            Shape::Record { fields, .. } => {
+                fields.iter().for_each(|inner| self.fila(inner.at.field, inner.shape))
+            }
+            _ => field.has_text = true,
+        }
+    }
+}

@@ -1,0 +1,167 @@
+//! Converts the values of a filter to the forms that lines have: times, units, and names in any letter case.
+
+use super::compare;
+use super::expr::{Check, Comparison, Expr, Path, Value};
+use super::fields::{FIELDS, Field};
+use super::parse::whole_number;
+use crate::time::Time;
+
+/// Members whose text is a name, although not all names are known.
+const OPEN_NAMES: [&str; 5] = ["command", "event", "code", "reason", "kind"];
+
+/// Units of time, in nanoseconds.
+const DURATIONS: [(&str, f64); 7] =
+    [("ns", 1.0), ("us", 1e3), ("µs", 1e3), ("ms", 1e6), ("s", 1e9), ("min", 6e10), ("h", 3.6e12)];
+
+/// Units of size, in bytes.
+const SIZES: [(&str, f64); 7] = [
+    ("B", 1.0),
+    ("kB", 1e3),
+    ("MB", 1e6),
+    ("GB", 1e9),
+    ("KiB", 1024.0),
+    ("MiB", 1_048_576.0),
+    ("GiB", 1_073_741_824.0),
+];
+
+impl Expr {
+    /// Returns the expression to evaluate. `mistake` describes the first value that can never match.
+    pub(super) fn resolve(&self, mistake: &mut Option<String>) -> Self {
+        match self {
+            Self::Or(parts) => Self::Or(parts.iter().map(|part| part.resolve(mistake)).collect()),
+            Self::And(parts) => Self::And(parts.iter().map(|part| part.resolve(mistake)).collect()),
+            Self::Not(part) => Self::Not(Box::new(part.resolve(mistake))),
+            Self::Test(path, Check::Compare(how, value))
+                if *value != Value::Null && !path.is_in_payload() =>
+            {
+                let Some(field) = FIELDS.get(path.last()) else { return self.clone() };
+                let forms = forms(path, field, *how, value);
+                if forms.is_empty() {
+                    let expected = expected(path.last(), field);
+                    mistake.get_or_insert(format!(
+                        "`{path}` cannot be compared with {value}: expected {expected}"
+                    ));
+                    return self.clone();
+                }
+                Self::any_form(path, *how, forms)
+            }
+            Self::Test(..) => self.clone(),
+        }
+    }
+
+    /// Compares with several forms of one value. It differs only if it differs from all of them.
+    pub(super) fn any_form(path: &Path, how: Comparison, forms: Vec<(Comparison, Value)>) -> Self {
+        let tests =
+            forms.into_iter().map(|(how, value)| Self::Test(path.clone(), Check::Compare(how, value)));
+        if how == Comparison::Differs { Self::And(tests.collect()) } else { Self::Or(tests.collect()) }
+    }
+}
+
+/// Returns the comparisons that together mean what the user wrote.
+fn forms(path: &Path, field: &Field, how: Comparison, value: &Value) -> Vec<(Comparison, Value)> {
+    let member = path.last();
+    if member == "time" && !how.is_part() {
+        return time(value).map(|time| (how, Value::Text(time))).into_iter().collect();
+    }
+    let mut values = Vec::new();
+    match value {
+        _ if matches!(member, "payload" | "value") && !path.names().any(|name| name == "crc32c") => {
+            values.push(value.clone())
+        }
+        Value::Text(text) => {
+            values.extend(field.has_text.then(|| value.clone()));
+            if OPEN_NAMES.contains(&member) {
+                values.extend([text.to_ascii_uppercase(), text.to_ascii_lowercase()].map(Value::Text));
+            }
+            if !how.is_part() {
+                values.extend(quantity(member, text).filter(|_| field.has_numbers));
+                values.extend(
+                    text.to_ascii_lowercase().parse().ok().filter(|_| field.has_booleans).map(Value::Bool),
+                );
+            }
+        }
+        Value::Integer(number) if member == "opcode" => {
+            values.extend(u8::try_from(*number).map(|opcode| Value::Bytes(vec![opcode])))
+        }
+        Value::Integer(number) if field.has_text && !field.has_numbers && how.is_equality() => {
+            values.push(Value::Text(number.to_string()))
+        }
+        Value::Bool(_) => values.extend(field.has_booleans.then(|| value.clone())),
+        Value::Bytes(_) if field.has_text => values.push(value.clone()),
+        _ => values.extend((field.has_numbers && !how.is_part()).then(|| value.clone())),
+    }
+    let (positive, exact) =
+        if how == Comparison::Differs { (Comparison::Equal, how) } else { (how, Comparison::Equal) };
+    let mut forms: Vec<_> = values.iter().map(|value| (how, value.clone())).collect();
+    for name in &field.names {
+        let holds = |known: serde_json::Value, value: Value| {
+            compare::any(&known, false, &Check::Compare(positive, value))
+        };
+        let by_name = matches!(value, Value::Text(text) if holds(name.text.to_ascii_lowercase().into(), Value::Text(text.to_ascii_lowercase())));
+        let by_number = |number| values.iter().any(|value| holds((number as i64).into(), value.clone()));
+        if by_name || name.number.is_some_and(by_number) {
+            forms.push((exact, Value::Text(name.text.into())));
+            forms.extend(
+                name.number.filter(|_| name.is_shown_as_number).map(|number| (exact, Value::Integer(number))),
+            );
+        }
+    }
+    forms
+}
+
+/// Returns a time or a time of day as [`compare::time`] needs it.
+fn time(value: &Value) -> Option<String> {
+    let Value::Text(text) = value else { return None };
+    let (time, start) = match Time::parse_any(text) {
+        Some(time) => (time, 0),
+        None => (Time::parse_any(&format!("2000-01-02T{text}"))?, "2000-01-02T".len()),
+    };
+    // The list shows microseconds, so a time that is copied from it is compared in microseconds.
+    let digits = text.split_once('.').map(|(_, rest)| rest.bytes().take_while(u8::is_ascii_digit).count());
+    Some(time.to_string()[start..if digits == Some(6) { 26 } else { 29 }].into())
+}
+
+/// Returns the units that a member accepts, and the size of its own unit.
+fn units(member: &str) -> (&'static [(&'static str, f64)], f64) {
+    let ends = |ends: &[&str]| ends.iter().any(|end| member.ends_with(end));
+    match member {
+        "latency" => (&DURATIONS, 1e9),
+        _ if ends(&["Ms", "_ms"]) => (&DURATIONS, 1e6),
+        _ if ends(&["length", "offset", "omitted", "Bytes", "_bytes", "_size"]) => (&SIZES, 1.0),
+        _ => (&[], 1.0),
+    }
+}
+
+/// Reads a number with an optional unit.
+fn quantity(member: &str, text: &str) -> Option<Value> {
+    let (digits, unit) =
+        text.split_at(text.trim_end_matches(|c: char| c.is_ascii_alphabetic() || c == 'µ').len());
+    let number = match whole_number(digits.trim())? {
+        number if unit.is_empty() => return Some(number),
+        Value::Integer(number) => number as f64,
+        Value::Float(number) => number,
+        _ => return None,
+    };
+    let (units, own) = units(member);
+    let (_, size) = units.iter().find(|(name, _)| name.eq_ignore_ascii_case(unit))?;
+    Some(Value::Float((number * size).round() / own))
+}
+
+/// Describes the values of a member.
+fn expected(member: &str, field: &Field) -> String {
+    if member == "time" {
+        return "a time such as 2026-01-31T12:00:00.5Z, or a time of day in UTC such as 12:00:00.5".into();
+    }
+    let kinds = [
+        (field.has_numbers, "a number"),
+        (field.has_text, "text in quotes"),
+        (field.has_booleans, "true, false"),
+    ];
+    let kinds = kinds.into_iter().filter_map(|(has, kind)| has.then_some(kind));
+    let all: Vec<_> = kinds.chain(field.names.iter().map(|name| name.text)).collect();
+    match units(member).0.iter().map(|(unit, _)| *unit).collect::<Vec<_>>().join(", ") {
+        _ if all.is_empty() => "`exists`, or a path to one of its members".into(),
+        units if units.is_empty() => all.join(", "),
+        units => format!("a number, optionally with a unit: {units}"),
+    }
+}
