@@ -204,7 +204,7 @@ fn mx() -> Vec<Seed> {
 
 /// Returns captures and hex dumps, each after the bytes that choose how it is read.
 fn inputs() -> Vec<Seed> {
-    let folders = ["pcap", "hexdump"].map(|name| testdata().join(name));
+    let folders = ["pcap", "hexdump", "everyday"].map(|name| testdata().join(name));
     let files = folders.iter().filter_map(|folder| fs::read_dir(folder).ok()).flatten().flatten();
     let mut seeds: Vec<_> = files
         .filter(|file| file.metadata().is_ok_and(|meta| meta.is_file() && meta.len() <= MAX_SEED))

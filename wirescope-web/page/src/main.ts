@@ -411,7 +411,7 @@ function cycle(step: 1 | -1): void {
 }
 
 const picker = byId<HTMLInputElement>("picker");
-const paste = new PasteDialog((blob) => void open(blob, "pasted hex", "hexdump"));
+const paste = new PasteDialog((blob) => void open(blob, "pasted hex", "auto"));
 const samples = byId<HTMLDialogElement>("samples-dialog");
 
 /** The keys that work outside of text fields. */

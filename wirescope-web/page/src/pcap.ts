@@ -15,9 +15,8 @@ export interface Segment {
 /** The maximum payload of a packet. The length field has 16 bits. */
 const LONGEST = 65_000;
 
-/** Link types: `LINKTYPE_ETHERNET`, `LINKTYPE_RAW`. */
+/** The link type `LINKTYPE_ETHERNET`. */
 const ETHERNET = 1;
-const RAW_IP = 101;
 
 const SYN = 0x02;
 const PUSH_ACK = 0x18;
@@ -28,7 +27,7 @@ const RECORD = 16;
 
 /** Returns the parts of a pcap file with these segments. Each connection starts with a handshake. */
 export function* pcap(segments: Iterable<Segment>): Generator<Uint8Array<ArrayBuffer>> {
-  yield file(ETHERNET);
+  yield file();
   const known = new Set<number>();
   for (const { conn, toClient, offset, bytes, time } of segments) {
     if (!known.has(conn)) {
@@ -42,25 +41,14 @@ export function* pcap(segments: Iterable<Segment>): Generator<Uint8Array<ArrayBu
   }
 }
 
-/** Returns the parts of a pcap file with complete IP packets. */
-export function* packets(all: Iterable<Uint8Array>): Generator<Uint8Array<ArrayBuffer>> {
-  yield file(RAW_IP);
-  for (const packet of all) {
-    const part = new Uint8Array(RECORD + packet.length);
-    record(new DataView(part.buffer), packet.length, 0n);
-    part.set(packet, RECORD);
-    yield part;
-  }
-}
-
 /** Returns the file header. Times are in nanoseconds. */
-function file(linkType: number): Uint8Array<ArrayBuffer> {
+function file(): Uint8Array<ArrayBuffer> {
   const view = new DataView(new ArrayBuffer(24));
   view.setUint32(0, 0xa1b23c4d);
   view.setUint16(4, 2);
   view.setUint16(6, 4);
   view.setUint32(16, 262_144);
-  view.setUint32(20, linkType);
+  view.setUint32(20, ETHERNET);
   return new Uint8Array(view.buffer);
 }
 

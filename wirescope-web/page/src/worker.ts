@@ -1,7 +1,6 @@
 /** The worker, which reads captures outside of the main thread. */
 
 import { Capture, load, locate, Mark, parse, type CaptureOptions, type Path, type Range } from "broker-codecs";
-import { undump } from "./dump";
 import type { Answer, Detail, Found, Request, RowText, Search } from "./messages";
 import { pcap, type Segment } from "./pcap";
 import { lowerBound } from "./sorted";
@@ -76,16 +75,14 @@ function opened(): Capture {
   return capture;
 }
 
-async function open(file: Blob, options: CaptureOptions, number: number): Promise<void> {
+async function open(input: Blob, options: CaptureOptions, number: number): Promise<void> {
   const turn = ++reading;
   filtering++;
   searching++;
   start = undefined;
   capture?.free();
   capture = undefined;
-  const input = await undump(file);
-  if (turn !== reading) return;
-  const mine = new Capture(input === file ? options : { ...options, format: "auto" });
+  const mine = new Capture(options);
   capture = mine;
   let sent = 0;
   let read = 0;

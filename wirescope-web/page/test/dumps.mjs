@@ -38,6 +38,11 @@ Node 1: 192.0.2.128:5555
 00000030  ff ff ff                                          ...
 	00000000  00 00 00 09 13 00 00 00  00 02 00 01 63           ........ ....c`,
   },
+  // A log of BlazingMQ.
+  {
+    types: ["HEARTBEAT_RSP"],
+    dump: "ERROR bad event:\n     0:   00000008 4C020000     |....L...|\nINFO done",
+  },
   // The payload of a packet.
   {
     types: ["HEARTBEAT_REQ"],

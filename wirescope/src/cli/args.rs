@@ -75,7 +75,7 @@ pub(super) enum Command {
     /// a message does not arrive or is invalid.
     #[command(
         after_help = r#"Example: echo '{"topic": "t", "payload": "68656c6c6f"}' | wirescope map --from mqtt --to sqs
-         aws sqs receive-message --queue-url URL | wirescope map --from sqs --to mqtt"#
+         aws sqs receive-message --queue-url URL | wirescope map --from sqs --to mqtt --options '{"default_topic":"t"}'"#
     )]
     Map(MapArgs),
     /// Write valid frames of any type, for tests
@@ -259,10 +259,10 @@ impl From<SideArg> for Side {
 
 #[derive(Debug, Args)]
 pub(super) struct InputArgs {
-    /// Packet captures, raw streams or hex dumps, also compressed with gzip or zstd; - for standard input
+    /// Packet captures, raw streams or hex dumps, also compressed with gzip or zstd; - or none for a pipe
     ///
     /// Several captures are read as one, in the order of their times: connections continue from file to file.
-    #[arg(value_name = "FILE", required_unless_present_any = ["c2s", "s2c"], conflicts_with_all = ["c2s", "s2c"])]
+    #[arg(value_name = "FILE", conflicts_with_all = ["c2s", "s2c"])]
     pub(super) files: Vec<PathBuf>,
     /// Keep reading while the file grows. Not for `stats`
     #[arg(short, long, conflicts_with_all = ["c2s", "s2c"])]
@@ -432,7 +432,7 @@ enum FormatArg {
     Pcap,
     /// A pcapng capture
     Pcapng,
-    /// The output of xxd or hexdump
+    /// Bytes as text, such as the output of xxd or a log of BlazingMQ
     Hexdump,
 }
 

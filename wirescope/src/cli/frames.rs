@@ -10,7 +10,7 @@ use crate::model::{Facts, Fault};
 use crate::stats::Stats;
 use crate::text::plain::count;
 use crate::{Direction, Note, Options};
-use std::io;
+use std::io::{self, BufRead, IsTerminal};
 use std::path::Path;
 
 /// Shows the selected frames.
@@ -38,8 +38,12 @@ fn run<'s>(
 ) -> Result<Frames<'s>, Failure> {
     let options = needed(args.options(), &selection, show.as_deref());
     let mut frames = Frames::new(&args.read, selection, show);
-    if !args.files.is_empty() {
-        let mut input = Input::open(&args.files, None, args, &options)?;
+    if args.c2s.is_none() && args.s2c.is_none() {
+        if args.files.is_empty() && (io::stdin().is_terminal() || io::stdin().lock().fill_buf()?.is_empty()) {
+            return Err(Failure::Usage("no input: name a FILE, or pipe one in".into()));
+        }
+        let files = if args.files.is_empty() { &["-".into()] } else { &args.files[..] };
+        let mut input = Input::open(files, None, args, &options)?;
         frames.has_files = args.files.len() > 1;
         while !frames.is_full() && input.read_on(&mut |file, event| frames.take(file, event))? {
             // The next read may wait for a pipe.

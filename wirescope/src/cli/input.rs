@@ -44,7 +44,7 @@ pub(super) fn open(path: &Path) -> Result<(Box<dyn Read>, Option<u64>), Failure>
     Ok((Box::new(file), Some(meta.len())))
 }
 
-fn unreadable(path: &Path, error: &io::Error) -> Failure {
+pub(super) fn unreadable(path: &Path, error: &io::Error) -> Failure {
     let advice = match path.to_str().and_then(super::names::command) {
         Some(command) if error.kind() == ErrorKind::NotFound => {
             format!("; did you mean the command `{command}`?")

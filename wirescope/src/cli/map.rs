@@ -1,12 +1,12 @@
 //! `wirescope map`.
 
 use super::args::MapArgs;
-use super::input::open;
+use super::json_input::JsonInput;
 use super::{Failure, Outcome, invalid_json};
 use crate::map::{Settings, Side, case, expand, from_aws, map};
 use crate::text::plain::{Plain, write_json};
-use serde_json::{Deserializer, Value, json};
-use std::io::{self, BufRead, BufReader, BufWriter, Write};
+use serde_json::{Value, json};
+use std::io::{self, BufWriter, Write};
 use std::path::Path;
 use std::time::SystemTime;
 
@@ -24,24 +24,14 @@ fn run_messages(from: Side, to: Side, args: &MapArgs) -> Result<Outcome, Failure
         .map_err(|error| Failure::Usage(format!("--options: {}", invalid_json(&error))))?;
     let settings = Settings::read(&options, SystemTime::now().into())
         .map_err(|error| Failure::Usage(format!("--options: {error}")))?;
-    let (reader, _) = open(&args.file)?;
     let mut out = Out::new(args);
     let mut outcome = Outcome::Clean;
-    let messages = Deserializer::from_reader(BufReader::new(reader)).into_iter::<Value>();
-    for (number, message) in (1..).zip(messages) {
-        let message = match message {
-            Err(error) if error.is_io() => {
-                return Err(Failure::Usage(format!("cannot read {}: {error}", Plain(args.file.display()))));
-            }
-            // The next message cannot be found, as the end of a malformed one is unknown.
-            Err(error) => {
-                return Err(Failure::Usage(format!(
-                    "message {number} of {}: invalid JSON: {error}; the rest of the input was not read",
-                    Plain(args.file.display())
-                )));
-            }
-            Ok(message) => message,
-        };
+    for (number, message) in (1..).zip(JsonInput::open(&args.file, false)?) {
+        // Results are matched with messages by their order, so none may be left out.
+        let message = message?.1.map_err(|error| {
+            let file = Plain(args.file.display());
+            Failure::Usage(format!("message {number} of {file}: {error}; the rest of the input was not read"))
+        })?;
         let aws = if from == Side::Sqs { from_aws(&message) } else { None };
         for message in aws.unwrap_or_else(|| vec![Ok(message)]) {
             match message.and_then(|message| map(from, to, &message, &settings)) {
@@ -49,7 +39,11 @@ fn run_messages(from: Side, to: Side, args: &MapArgs) -> Result<Outcome, Failure
                     if !mapping.arrives() {
                         outcome = Outcome::Malformed;
                     }
-                    out.write(&mapping.to_json())?;
+                    let result = mapping.to_json();
+                    if to == Side::Mqtt && result["error"].to_string().contains("topic is missing") {
+                        say!(r#"message {number}: has no topic; add --options '{{"default_topic":"NAME"}}'"#);
+                    }
+                    out.write(&result)?;
                 }
                 Err(error) => {
                     say!("message {number}: {}", Plain(&error));
@@ -63,20 +57,14 @@ fn run_messages(from: Side, to: Side, args: &MapArgs) -> Result<Outcome, Failure
     Ok(outcome)
 }
 
-/// Runs test cases, one on each line. Writes their results, and reports those that differ from the expectation.
+/// Runs test cases. Writes their results, and reports those that differ from the expectation.
 fn run_cases(path: &Path, args: &MapArgs) -> Result<Outcome, Failure> {
-    let (reader, _) = open(path)?;
     let mut out = Out::new(args);
     let (mut run, mut failed) = (0_u64, 0_u64);
-    for (number, line) in (1_u64..).zip(BufReader::new(reader).lines()) {
-        let line =
-            line.map_err(|error| Failure::Usage(format!("cannot read {}: {error}", Plain(path.display()))))?;
-        if line.trim().is_empty() {
-            continue;
-        }
+    for case in JsonInput::open(path, true)? {
+        let (number, case) = case?;
         run += 1;
-        let case = serde_json::from_str::<Value>(&line)
-            .map_err(|error| (format!("line {number}"), invalid_json(&error)));
+        let case = case.map_err(|error| (format!("line {number}"), error));
         let differences = match case.and_then(|case| check(&case, number)) {
             Ok((result, differences)) => {
                 out.write(&result)?;

@@ -12,6 +12,7 @@ mod frames;
 mod generate;
 mod input;
 mod interrupt;
+mod json_input;
 mod man;
 mod map;
 mod names;

@@ -26,7 +26,7 @@ const TEXTS: &str = "time file raw bytes body trailing payload payloadText chunk
     reason kind name id value valueText command event requestId code";
 const BOOLEANS: &str = "fatal success packed potentiallyPoisonous isFinalChunk value";
 const GROUPS: &str =
-    "header findings error requests answers messages control crc32c options infos properties members";
+    "header partial findings error requests answers messages control crc32c options infos properties members";
 const WORDS: [(&str, &str); 9] = [
     ("dir", "c2s s2c"),
     ("protocol", "bmq fila mx"),

@@ -54,6 +54,21 @@ impl Connection {
         this
     }
 
+    /// Creates a connection from a dump of both directions, which has no addresses.
+    pub(super) fn followed(options: &Options) -> Self {
+        let origin = |dir| Origin { conn: Some(0), dir: Some(dir), time: None };
+        let side = |dir| Side {
+            origin: origin(dir),
+            is_seen: true,
+            has_start: true,
+            may_be_damaged: true,
+            ..Side::default()
+        };
+        let mut this = Self { sides: Direction::ALL.map(side).into(), ..Self::default() };
+        options.protocol.into_iter().for_each(|protocol| this.set_protocol(protocol, options));
+        this
+    }
+
     /// Creates a connection of a capture.
     pub(crate) fn captured(number: u64, ends: [SocketAddr; 2]) -> Self {
         let origin = |dir| Origin { conn: Some(number), dir: Some(dir), time: None };
@@ -251,12 +266,12 @@ impl Connection {
     /// Returns the origin for notes about the whole connection.
     fn origin(&self) -> Origin {
         let origin = self.sides.first().map_or(Origin::default(), |side| side.origin);
-        Origin { dir: origin.dir.filter(|_| self.ends.is_none()), ..origin }
+        Origin { dir: origin.dir.filter(|_| self.sides.len() == 1), ..origin }
     }
 
     /// Returns the offset of the first byte that is read.
     fn start(&self, options: &Options) -> u64 {
-        if self.ends.is_none() { options.from_offset } else { 0 }
+        if self.sides.len() == 1 { options.from_offset } else { 0 }
     }
 }
 

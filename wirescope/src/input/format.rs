@@ -1,18 +1,11 @@
 //! Detects the format of an input by its first bytes.
 
-use super::hexdump;
-use crate::{Direction, Format};
+use super::dump;
+use crate::text::encoding::{self, Normalizer};
+use crate::{Format, Options};
 
-/// A format, and the text of the note about it.
-pub(super) struct Detected {
-    pub(super) format: Format,
-    pub(super) why: Option<&'static str>,
-}
-
-impl Detected {
-    /// A raw stream, which needs no note.
-    pub(super) const RAW: Self = Self { format: Format::Raw, why: None };
-}
+/// The number of bytes that show whether an input is text.
+const ENOUGH: usize = 1024;
 
 const PCAPNG: [u8; 4] = [0x0A, 0x0D, 0x0D, 0x0A];
 
@@ -20,36 +13,69 @@ const PCAPNG: [u8; 4] = [0x0A, 0x0D, 0x0D, 0x0A];
 /// with longer records.
 const PCAP: [u32; 3] = [0xA1B2_C3D4, 0xA1B2_3C4D, 0xA1B2_CD34];
 
-/// Detects the format of an input that starts with `head`. Returns `None` if more bytes are needed. With
-/// `end`, there are no more.
-pub(super) fn detect(
-    head: &[u8],
-    chosen: Option<Format>,
-    direction: Option<Direction>,
-    end: bool,
-) -> Option<Detected> {
-    if let Some(format) = chosen {
-        return Some(Detected { format, why: None });
-    }
-    let found = |format, why| Some(Detected { format, why: Some(why) });
-    if direction.is_none() {
-        let Some(magic) = head.first_chunk::<4>() else {
-            return end.then(|| dump_or_raw(hexdump::recognise(head, true)));
-        };
-        if *magic == PCAPNG {
-            return found(Format::PcapNg, "a capture of packets (pcapng)");
-        }
-        if PCAP.contains(&u32::from_be_bytes(*magic)) || PCAP.contains(&u32::from_le_bytes(*magic)) {
-            return found(Format::Pcap, "a capture of packets (pcap)");
-        }
-    }
-    let dump = hexdump::recognise(head, end)?;
-    Some(dump_or_raw(Some(dump)))
+/// Files that must be unpacked first: the offset of their magic bytes, these bytes, and their name.
+const PACKED: [(usize, &[u8], &str); 8] = [
+    (0, b"PK\x03\x04", "a zip archive"),
+    (0, b"7z\xBC\xAF", "a 7z archive"),
+    (257, b"ustar", "a tar archive"),
+    (0, b"\xFD7zXZ", "compressed with xz"),
+    (4, b"1AY&SY", "compressed with bzip2"),
+    (0, b"\x04\x22\x4D\x18", "compressed with lz4"),
+    (0, b"\x1F\x8B\x08", "compressed with gzip"),
+    (0, b"\x28\xB5\x2F\xFD", "compressed with zstd"),
+];
+
+/// Returns the format of a capture that begins with these bytes.
+pub(super) fn capture(head: &[u8]) -> Option<Format> {
+    let magic = *head.first_chunk()?;
+    let is_pcap = PCAP.contains(&u32::from_be_bytes(magic)) || PCAP.contains(&u32::from_le_bytes(magic));
+    if magic == PCAPNG { Some(Format::PcapNg) } else { is_pcap.then_some(Format::Pcap) }
 }
 
-fn dump_or_raw(dump: Option<bool>) -> Detected {
-    match dump {
-        Some(true) => Detected { format: Format::HexDump, why: Some("a hex dump") },
-        _ => Detected::RAW,
+/// Returns the format of an input that starts with `head`, or why it cannot be read. Returns `None` if more bytes are
+/// needed. With `end`, there are no more.
+pub(super) fn detect(head: &[u8], options: &Options, end: bool) -> Option<Result<Format, String>> {
+    if head.len() < encoding::HEAD && !end {
+        return None;
     }
+    if let Some(format) = capture(head) {
+        return Some(Ok(format));
+    }
+    let (head, is_enough) = (&head[..head.len().min(ENOUGH)], end || head.len() >= ENOUGH);
+    let text = Normalizer::default().feed(head, false);
+    let text = if head.len() < encoding::HEAD { head } else { &text };
+    // Frames and the rows of a dump may come slowly, so they do not wait for more.
+    let first_line = text.iter().position(|byte| *byte == b'\n').map(|end| &text[..end]);
+    if text.first().is_some_and(|first| *first < 4) {
+        return Some(Ok(Format::Raw));
+    } else if first_line.is_some_and(|line| is_text(line) && dump::has_bytes(line)) {
+        return Some(Ok(Format::HexDump));
+    } else if !is_enough {
+        return None;
+    }
+    if let Some((.., name)) =
+        PACKED.iter().find(|(at, magic, _)| head.get(*at..).is_some_and(|rest| rest.starts_with(magic)))
+    {
+        return Some(Err(format!("the input is {name}; unpack it first")));
+    }
+    // A terminal turns `\n` into `\r\n`, also in the magic number of pcapng.
+    let is_capture = |at: usize| capture(&head[at..]).is_some() || head[at..].starts_with(b"\r\n\r\r\r\n");
+    if (0..head.len()).find(|at| is_capture(*at)).is_some_and(|at| is_text(&head[..at])) && !is_text(text) {
+        return Some(Err("a capture with text before it or changed line ends, as a terminal leaves it; \
+            capture again without a terminal (no -t for docker, kubectl or ssh) and without 2>&1"
+            .into()));
+    }
+    // With these options, a stream may begin inside a payload of text.
+    let may_be_payload = options.resync || options.from_offset > 0;
+    Some(Ok(if is_text(text) && (!may_be_payload || dump::has_bytes(text)) {
+        Format::HexDump
+    } else {
+        Format::Raw
+    }))
+}
+
+/// Returns true for text. A few bytes may be in an old encoding.
+fn is_text(bytes: &[u8]) -> bool {
+    let invalid: usize = bytes.utf8_chunks().map(|chunk| chunk.invalid().len()).sum();
+    invalid * 4 <= bytes.len() && bytes.iter().all(|byte| matches!(byte, b'\t'..=b'\r' | 0x1B | b' '..))
 }

@@ -1,4 +1,4 @@
-//! Reads any input, from its bytes to frames: a `session` detects the format, `capture` and `hexdump` unpack it, a
+//! Reads any input, from its bytes to frames: `files` detects the format, `capture` and `dump` unpack it, a
 //! `connection` detects the protocol, and a `stream` splits one direction into frames.
 
 pub(crate) mod capture;
@@ -6,8 +6,9 @@ pub(crate) mod connection;
 mod context;
 mod detect;
 mod dissect;
+mod dump;
+mod files;
 mod format;
-mod hexdump;
 mod session;
 pub(crate) mod stream;
 

@@ -1,12 +1,8 @@
-//! Detects the format of an input, and passes its bytes to the reader of that format.
+//! The public way to read an input.
 
-use super::capture::Capture;
-use super::connection::Connection;
-use super::format::{self, Detected};
-use super::hexdump::HexDump;
-use super::stream::Part;
-use super::{Context, Event, Shared};
-use crate::{Direction, Format, Line, Note, NoteKind, Options};
+use super::files::Files;
+use super::{Event, Shared};
+use crate::{Direction, Line, Note, Options};
 
 /// An item that a session yields.
 #[derive(Clone, Debug, PartialEq)]
@@ -47,49 +43,24 @@ pub struct Session {
     files: Files,
 }
 
-/// Reads one file after the other.
-struct Files {
-    /// The format that the user chose.
-    format: Option<Format>,
-    direction: Option<Direction>,
-    input: Input,
-    /// The captures so far, whose connections may continue in the next file.
-    captures: Option<Box<Capture>>,
-}
-
 impl std::fmt::Debug for Session {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        let format = match self.files.input {
-            Input::Unknown(_) => "unknown",
-            Input::Raw(..) => "raw",
-            Input::Capture(_) => "capture",
-            Input::HexDump(..) => "hex dump",
-        };
-        f.debug_struct("Session").field("input", &format).finish_non_exhaustive()
+        f.debug_struct("Session").finish_non_exhaustive()
     }
-}
-
-enum Input {
-    /// The first bytes, while the format is unknown.
-    Unknown(Vec<u8>),
-    /// A raw stream, and the number of bytes that must still be skipped.
-    Raw(Box<Connection>, u64),
-    Capture(Box<Capture>),
-    HexDump(HexDump, Box<Files>),
 }
 
 impl Session {
     /// Creates a session.
     #[must_use]
     pub fn new(options: &Options) -> Self {
-        Self { shared: Shared::new(options.clone()), files: Files::new(options.format, None) }
+        Self { shared: Shared::new(options.clone()), files: Files::new(None) }
     }
 
     /// Creates a session for one direction of a connection, which is a raw stream or a hex dump. All lines
     /// and notes contain the direction.
     #[must_use]
     pub fn one_direction(options: &Options, direction: Direction) -> Self {
-        Self { files: Files::new(options.format, Some(direction)), ..Self::new(options) }
+        Self { files: Files::new(Some(direction)), ..Self::new(options) }
     }
 
     /// Reads the next bytes of the input.
@@ -109,97 +80,10 @@ impl Session {
     /// Ends one of several files. Connections of a capture may continue in the next file.
     #[cfg(feature = "cli")]
     pub(crate) fn end_file(&mut self, receive: &mut dyn FnMut(Event<'_>)) {
-        let (files, cx) = (&mut self.files, &mut self.shared.context(receive));
-        if !matches!(files.input, Input::Capture(_)) {
-            files.end_input(cx);
-        }
-        if let Input::Capture(mut capture) = std::mem::replace(&mut files.input, Input::Unknown(Vec::new())) {
-            capture.end_file(cx);
-            files.captures = Some(capture);
-        }
+        self.files.end_file(&mut self.shared.context(receive));
     }
 
     pub(crate) fn end(&mut self, receive: &mut dyn FnMut(Event<'_>)) {
-        let cx = &mut self.shared.context(receive);
-        self.files.end_input(cx);
-        if let Some(mut captures) = self.files.captures.take() {
-            captures.finish(cx);
-        }
-    }
-}
-
-impl Files {
-    fn new(format: Option<Format>, direction: Option<Direction>) -> Self {
-        Self { format, direction, input: Input::Unknown(Vec::new()), captures: None }
-    }
-
-    fn read(&mut self, chunk: &[u8], cx: &mut Context<'_>) {
-        if chunk.is_empty() {
-            return;
-        }
-        match &mut self.input {
-            Input::Unknown(head) => {
-                head.extend_from_slice(chunk);
-                if let Some(detected) = format::detect(head, self.format, self.direction, false) {
-                    let head = std::mem::take(head);
-                    self.begin(detected, &head, cx);
-                }
-            }
-            Input::Raw(connection, skip) => {
-                let skipped = chunk.len().min(usize::try_from(*skip).unwrap_or(usize::MAX));
-                *skip -= skipped as u64;
-                let direction = self.direction.unwrap_or(Direction::ClientToServer);
-                connection.feed(direction, Part::Bytes(&chunk[skipped..]), None, cx);
-            }
-            Input::Capture(capture) => capture.feed(chunk, cx),
-            Input::HexDump(dump, inner) => dump.feed(chunk, &mut |bytes| inner.read(bytes, cx)),
-        }
-    }
-
-    fn end_input(&mut self, cx: &mut Context<'_>) {
-        if let Input::Unknown(head) = &mut self.input {
-            let head = std::mem::take(head);
-            if head.is_empty() {
-                let note = Note::new(NoteKind::Format, "the input is empty");
-                return cx.note(Note { dir: self.direction, ..note });
-            }
-            let detected = format::detect(&head, self.format, self.direction, true);
-            self.begin(detected.unwrap_or(Detected::RAW), &head, cx);
-        }
-        match &mut self.input {
-            Input::Unknown(_) => {}
-            Input::Raw(connection, _) => connection.finish(cx),
-            Input::Capture(capture) => capture.finish(cx),
-            Input::HexDump(dump, inner) => {
-                let note = dump.finish(&mut |bytes| inner.read(bytes, cx));
-                let has_bytes = !matches!(&inner.input, Input::Unknown(head) if head.is_empty());
-                // An invalid dump is not an empty input.
-                let has_end = note.is_none() || has_bytes;
-                note.into_iter().for_each(|note| cx.note(note));
-                if has_end {
-                    inner.end_input(cx);
-                }
-            }
-        }
-    }
-
-    /// Starts to read the detected format.
-    fn begin(&mut self, detected: Detected, head: &[u8], cx: &mut Context<'_>) {
-        if let Some(text) = detected.why {
-            cx.note(Note { dir: self.direction, ..Note::new(NoteKind::Format, text) });
-        }
-        self.input = match detected.format {
-            Format::Raw => {
-                let connection = Connection::raw(self.direction, cx.options);
-                Input::Raw(Box::new(connection), cx.options.from_offset)
-            }
-            Format::Pcap | Format::PcapNg => {
-                let mut capture = self.captures.take().unwrap_or_else(|| Box::new(Capture::new()));
-                capture.begin_file(detected.format);
-                Input::Capture(capture)
-            }
-            Format::HexDump => Input::HexDump(HexDump::new(), Box::new(Self::new(None, self.direction))),
-        };
-        self.read(head, cx);
+        self.files.finish(&mut self.shared.context(receive));
     }
 }

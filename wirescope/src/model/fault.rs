@@ -24,6 +24,11 @@ impl Fault {
         Self { layer: layer.into(), reason: reason.into(), offset, message: "frame", text, ..Self::default() }
     }
 
+    /// Returns true if the end of the frame is missing.
+    pub(crate) fn is_truncation(&self) -> bool {
+        self.reason == "gap" || self.reason == "eof_in_frame" && self.is_fatal
+    }
+
     pub(crate) fn json(&self) -> Value {
         json!({
             "layer": self.layer,

@@ -10,7 +10,7 @@ pub enum Format {
     Pcap,
     /// A packet capture in the format pcapng.
     PcapNg,
-    /// A hex dump of a raw stream or a capture, as `xxd` and `hexdump` write it.
+    /// Bytes as text: a hex dump, or what a program or a log prints.
     HexDump,
 }
 

@@ -52,7 +52,11 @@ pub(crate) fn describe<'q>(
 ) -> String {
     let mut parts = Vec::new();
     match (head.error, head.protocol, head.message) {
-        (Some(error), ..) => return Plain(text(error.get("text"))).to_string(),
+        (Some(error), ..) => {
+            let kind = line.get("partial").and_then(|start| start.object()?.get("type")?.text());
+            let kind = kind.map(|kind| format!(" (truncated {kind})")).unwrap_or_default();
+            return format!("{}{kind}", Plain(text(error.get("text"))));
+        }
         (None, Some("bmq"), Some(message)) => bmq(message, queue, &mut parts),
         (None, Some("fila"), message) => fila(line, message, &mut parts),
         (None, Some("mx"), Some(message)) => mx(message, &mut parts),

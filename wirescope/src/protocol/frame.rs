@@ -3,7 +3,7 @@
 use super::secrets::{Secrets, redacted};
 use super::spans::Structure;
 use super::{Buffers, FrameReader, Protocol};
-use crate::model::{Facts, Origin};
+use crate::model::{Facts, Fault, Origin};
 use crate::sink::{Sink, Values};
 use crate::{Layout, Line, Options};
 use serde_json::{Map, Value};
@@ -56,6 +56,11 @@ impl ReadFrame<'_> {
         time.iter().for_each(|time| sink.text("time", &time.to_string()));
         sink.text("protocol", self.protocol.name());
         self.decoded.iter().for_each(|decoded| decoded.write(sink));
+        if self.protocol == Protocol::Bmq && error.as_ref().is_some_and(Fault::is_truncation) {
+            super::bmq::partial(self.bytes, self.options)
+                .into_iter()
+                .for_each(|start| sink.value("partial", start));
+        }
         if !findings.is_empty() {
             sink.list("findings");
             findings.iter().for_each(|finding| sink.value("", finding.json()));

@@ -1,5 +1,6 @@
-//! Text that does not depend on a protocol: hexadecimal digits, times, and escapes for terminals.
+//! Text that does not depend on a protocol: encodings, hexadecimal digits, times, and escapes for terminals.
 
+pub(crate) mod encoding;
 pub mod hex;
 pub(crate) mod names;
 pub(crate) mod plain;

@@ -184,3 +184,79 @@ proptest! {
         }
     }
 }
+
+/// Returns the bytes of the valid frames.
+fn frames(given: &[Given]) -> Vec<u8> {
+    let lines = given.iter().filter_map(|what| if let Given::Line(line) = what { Some(line) } else { None });
+    lines.filter(|line| !line.is_error).flat_map(|line| line.bytes.clone()).collect()
+}
+
+/// Returns an event in all the forms that programs print.
+fn printed(event: &[u8]) -> Vec<String> {
+    let join = |bytes: &[u8], width, gap: &str| {
+        bytes.chunks(width).map(wirescope::hex::encode).collect::<Vec<_>>().join(gap)
+    };
+    let table = |row: &dyn Fn(usize, &[u8], String) -> String| -> String {
+        let text = |bytes: &[u8]| bytes.iter().copied().map(wirescope::hex::printable).collect();
+        event
+            .chunks(16)
+            .enumerate()
+            .map(|(index, bytes)| row(index * 16, bytes, text(bytes)) + "\n")
+            .collect()
+    };
+    let signed: Vec<_> = event.iter().map(|byte| byte.cast_signed()).collect();
+    vec![
+        table(&|at, bytes, text| format!("{at:6}:   {:40}|{text:16}|", join(bytes, 4, " "))),
+        table(&|at, bytes, text| format!("bmq-1  | {at:6}:   {:40}|{text:16}|", join(bytes, 4, " "))),
+        table(&|at, bytes, text| format!("> {at:08x}: \x1b[1;32m{:41}\x1b[0m{text}", join(bytes, 2, " "))),
+        table(&|at, bytes, text| format!("    {at:08X}  {:50}{text}", join(bytes, 1, " "))),
+        table(&|at, bytes, _| format!("{at:07} {}", join(bytes, 1, " "))),
+        format!("[12] got {event:?} from 1"),
+        format!("{event:#?}"),
+        format!("{event:x?}"),
+        format!("{event:#04x?}"),
+        format!("{signed:?}"),
+        format!("bytearray(b'{}')", event.escape_ascii()),
+        format!("{}", event.escape_ascii()),
+        format!("data <Buffer {}>", join(event, 1, " ")),
+        format!("sent {}", join(event, 1, "")),
+        join(event, 1, "-"),
+    ]
+}
+
+proptest! {
+    #![proptest_config(ProptestConfig::with_cases(32))]
+
+    #[test]
+    fn reads_every_form_between_the_lines_of_a_log(body in proptest::collection::vec(any::<u8>(), 0..70), size in 20_usize..300) {
+        let event = [&[0, 0, 0, 9 + body.len() as u8, 0x4B, 2, 0, 0], &body[..], &[1]].concat();
+        for form in printed(&event) {
+            let log = format!("2026-01-01 12:00:00 [1400] queue 0: 10 bad events [1, 2] in a.cpp:10\n{form}\n```\n");
+            let given = read(log.repeat(2).as_bytes(), size, &Options::default());
+            prop_assert_eq!(frames(&given), event.repeat(2), "{}{:?}", log, given);
+        }
+    }
+}
+
+#[test]
+fn a_truncated_dump_shows_its_start_and_does_not_affect_the_next_one() {
+    let dumps =
+        ["everyday/blazingmq-shortened.txt", "everyday/blazingmq.txt"].map(read_testdata).join(&b'\n');
+    let given = read(&dumps, usize::MAX, &Options::default());
+    assert_eq!(frames(&given), read_testdata("everyday/stream.bin"));
+    let line = crate::program::run(&["--json"], dumps).lines().remove(0);
+    assert_eq!((line["partial"]["type"].as_str(), line["omitted"].as_u64()), (Some("PUT"), Some(192)));
+    assert_eq!(line["partial"]["messages"].as_array().unwrap().len(), 1);
+}
+
+#[test]
+fn ambiguous_and_unknown_text_get_a_message() {
+    for (text, status, message) in [
+        ("[10, 20, 30, 40]", 1, "ambiguous"),
+        ("[0, 0, 300]", 1, "not a byte"),
+        ("hello", 2, "These forms work"),
+    ] {
+        let run = crate::program::run(&["--protocol", "bmq"], text);
+        assert!(run.status == status && run.err.contains(message), "{text}: {}", run.err);
+    }
+}

@@ -13,7 +13,7 @@ use crate::toolchain::{self, WASM};
 use crate::workspace::Workspace;
 
 /// The maximum size of the module after gzip, in bytes.
-const MAX_GZIPPED: usize = 350 * 1024;
+const MAX_GZIPPED: usize = 400 * 1024;
 
 /// The WebAssembly features of browsers since 2022, which rustc uses.
 const FEATURES: [&str; 6] = [

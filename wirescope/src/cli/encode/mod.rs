@@ -3,9 +3,9 @@
 mod audit;
 
 use super::args::EncodeArgs;
-use super::input::open;
+use super::json_input::JsonInput;
 use super::output::{plain, refuse_terminal};
-use super::{Failure, Outcome, invalid_json};
+use super::{Failure, Outcome};
 use crate::fields::{FieldError, Fields};
 use crate::input::capture::{CaptureWriter, Conversation, Segment};
 use crate::model::Origin;
@@ -15,7 +15,7 @@ use crate::{Direction, Encoder};
 use audit::Audit;
 use serde_json::{Map, Value};
 use std::collections::HashMap;
-use std::io::{self, BufRead, BufReader, Write};
+use std::io::{self, Write};
 use std::net::SocketAddr;
 
 /// The JSON object of a frame.
@@ -23,28 +23,17 @@ type Line = Map<String, Value>;
 
 pub(super) fn run(args: &EncodeArgs) -> Result<Outcome, Failure> {
     refuse_terminal()?;
-    let (reader, _) = open(&args.file)?;
-    let unreadable = |error| Failure::Usage(format!("cannot read {}: {error}", Plain(args.file.display())));
-    let mut reader = BufReader::with_capacity(256 * 1024, reader);
     let (mut encoder, mut audit) = (Encoder::new(), Audit::default());
     let mut output = None;
     let mut outcome = Outcome::Clean;
-    let mut text = String::new();
-    for number in 1.. {
-        text.clear();
-        if reader.read_line(&mut text).map_err(unreadable)? == 0 {
-            break;
-        }
-        if text.trim().is_empty() {
-            continue;
-        }
-        let encoded = serde_json::from_str::<Line>(text.trim_end())
-            .map_err(|error| invalid_json(&error))
-            .and_then(|line| {
-                line.get("message").into_iter().for_each(|message| audit.numbers(number, message));
-                let origin = origin(&line).map_err(|error| error.to_string())?;
-                Ok((encoder.encode(&line).map_err(|error| error.to_string())?, origin, line))
-            });
+    for value in JsonInput::open(&args.file, true)? {
+        let (number, value) = value?;
+        let encoded = value.and_then(|value| {
+            let Value::Object(line) = value else { return Err("must be a JSON object".into()) };
+            line.get("message").into_iter().for_each(|message| audit.numbers(number, message));
+            let origin = origin(&line).map_err(|error| error.to_string())?;
+            Ok((encoder.encode(&line).map_err(|error| error.to_string())?, origin, line))
+        });
         match encoded {
             Ok((bytes, origin, line)) => {
                 audit.compare(number, &line, &bytes);

@@ -23,6 +23,9 @@ use tracker::Tracker;
 #[cfg(feature = "cli")]
 pub(crate) use write::{CaptureWriter, Conversation};
 
+/// The link type of packets that start with their IP header.
+const RAW_IP: u16 = 101;
+
 /// A packet capture that is read in chunks.
 pub(crate) struct Capture {
     reader: Reader,
@@ -90,6 +93,11 @@ impl Capture {
         let read = buffer.len() - rest.len();
         buffer.drain(..read);
         self.buffer = buffer;
+    }
+
+    /// Reads a packet that is not from a file.
+    pub(super) fn ip_packet(&mut self, data: &[u8], cx: &mut Context<'_>) {
+        self.tracker.packet(&file::Packet { time: None, link: RAW_IP.into(), data, is_cut: false }, cx);
     }
 
     /// Reports a file that begins before the previous one. Its bytes look like retransmissions.

@@ -1,13 +1,11 @@
 //! Writes TCP connections as a pcapng capture.
 
+use super::RAW_IP;
 use super::packet::Segment;
 use crate::Direction;
 use crate::time::Time;
 use std::io::{self, Write};
 use std::net::{IpAddr, SocketAddr};
-
-/// The link type of packets that start with their IP header.
-const RAW_IP: u16 = 101;
 
 /// The maximum payload of a segment. With its headers it must fit the length field of IP.
 const LONGEST: usize = 65_000;

@@ -13,12 +13,14 @@ mod write;
 
 pub(crate) use build::build;
 
-use super::{Framing, frame};
+use super::{Buffers, Decoded, FrameReader, Framing, frame};
 use crate::Options;
 use crate::fields::equal;
+use crate::model::Facts;
+use crate::sink::Values;
 use bmq_codec::{DecodeError, Dialect, Event, EventHeader, Limits, Strictness, limits};
 use codec_common::inspect::Visitor;
-use serde_json::{Map, Value};
+use serde_json::{Map, Value, json};
 
 /// Reads events.
 pub(crate) struct Bmq;
@@ -62,6 +64,21 @@ pub(crate) fn inspect(
         Strictness::Official => event.inspect(strictness, visitor),
         Strictness::Lenient => event.inspect_with(strictness, dialect::split, visitor),
     }
+}
+
+/// Returns the type and the complete messages of an event whose end is missing.
+pub(super) fn partial(start: &[u8], options: &Options) -> Option<Value> {
+    Bmq::recognise(start)?;
+    let event = [&u32::try_from(start.len()).ok()?.to_be_bytes(), &start[4..]].concat();
+    let (mut reader, mut buffers, mut facts) = (Bmq, Buffers::default(), Facts::default());
+    let decoded = reader.read(&event, options, &mut buffers, &mut facts)?;
+    let mut partial = json!({ "type": facts.kind });
+    let mut members = Value::from(Values::collect(|sink| decoded.write(sink)));
+    if let Value::Array(mut messages) = members["message"]["messages"].take() {
+        messages.truncate(facts.items.iter().take_while(|item| !item.is_broken).count());
+        partial["messages"] = messages.into();
+    }
+    Some(partial)
 }
 
 /// The members that describe an event, which are compared to find out whether its original bytes can be used.

@@ -1,0 +1,154 @@
+//! Finds out what the bytes of a dump are: a stream or a file, both directions of a connection, or packets.
+
+use super::{Piece, begins_input};
+use crate::input::Context;
+use crate::input::capture::Capture;
+use crate::input::connection::Connection;
+use crate::input::files::Files;
+use crate::input::stream::Part;
+use crate::{Direction, Note, NoteKind};
+
+/// The maximum size of the rows that wait for one of the other direction.
+const MAX_HELD: usize = 16 << 20;
+
+/// The number of bytes that show whether a table is a packet, and the maximum length of a packet.
+const PACKET_HEAD: usize = 64;
+const LONGEST_PACKET: usize = 1 << 20;
+
+/// The lengths of headers before an IP packet: none, Ethernet, Linux cooked in two versions, Ethernet with a VLAN, loopback.
+const LINK_HEADERS: [usize; 6] = [0, 14, 16, 20, 18, 4];
+
+/// Passes the bytes of a dump to their reader.
+pub(super) struct Contents {
+    direction: Option<Direction>,
+    /// True if a note must still name the format.
+    needs_note: bool,
+    /// The pieces before the reader is known, and their size.
+    held: Vec<Block>,
+    size: usize,
+    reader: Option<Reader>,
+}
+
+/// Consecutive bytes of a table with the same indentation.
+#[derive(Default)]
+struct Block {
+    bytes: Vec<u8>,
+    indent: Option<usize>,
+    missing: u64,
+}
+
+enum Reader {
+    Single(Files),
+    /// A connection, and the indentation of its client.
+    Both(Connection, Option<usize>),
+    /// A capture, and the current packet.
+    Packets(Box<Capture>, Vec<u8>),
+}
+
+impl Contents {
+    pub(super) fn new(direction: Option<Direction>, needs_note: bool) -> Self {
+        Self { direction, needs_note, held: Vec::new(), size: 0, reader: None }
+    }
+
+    pub(super) fn is_empty(&self) -> bool {
+        self.size == 0
+    }
+
+    pub(super) fn take(&mut self, piece: Piece<'_>, cx: &mut Context<'_>) {
+        if std::mem::take(&mut self.needs_note) {
+            cx.note(Note { dir: self.direction, ..Note::new(NoteKind::Format, "a hex dump") });
+        }
+        if let Some(reader) = &mut self.reader {
+            return reader.take(piece, cx);
+        }
+        match (piece, self.held.last_mut()) {
+            (Piece::Missing(len), Some(last)) => last.missing += len,
+            (Piece::Bytes(bytes, indent), Some(last))
+                if last.missing == 0
+                    && (last.bytes.is_empty() || indent.is_none() || indent == last.indent) =>
+            {
+                last.bytes.extend_from_slice(bytes);
+                last.indent = indent.or(last.indent);
+            }
+            (Piece::Bytes(bytes, indent), _) => {
+                self.held.push(Block { bytes: bytes.into(), indent, missing: 0 })
+            }
+            _ => self.held.push(Block::default()),
+        }
+        self.size += if let Piece::Bytes(bytes, _) = piece { bytes.len() } else { size_of::<Block>() };
+        self.decide(false, cx);
+    }
+
+    pub(super) fn finish(&mut self, cx: &mut Context<'_>) {
+        self.decide(true, cx);
+        let Some(reader) = &mut self.reader else { return };
+        reader.take(Piece::Start, cx);
+        match reader {
+            Reader::Single(files) => files.finish(cx),
+            Reader::Both(connection, _) => connection.finish(cx),
+            Reader::Packets(capture, _) => capture.finish(cx),
+        }
+    }
+
+    /// Chooses the reader if enough is known, and passes it the bytes so far.
+    fn decide(&mut self, end: bool, cx: &mut Context<'_>) {
+        let (Some(first), Some(last)) = (self.held.first(), self.held.last()) else { return };
+        let has_both = last.indent.is_some() && last.indent != first.indent || self.size > MAX_HELD;
+        if first.indent.is_some() && !has_both && !end {
+            return;
+        }
+        let reader = self.reader.insert(match (begins_input(&first.bytes), ip_packet(&first.bytes)) {
+            _ if first.indent.is_some() && has_both => {
+                let connection = Connection::followed(cx.options);
+                Reader::Both(connection, first.indent.min(last.indent.or(first.indent)))
+            }
+            (false, Some(_)) if self.direction.is_none() => {
+                Reader::Packets(Box::new(Capture::new()), Vec::new())
+            }
+            (false, None) if !end && self.held.len() == 1 && first.bytes.len() < PACKET_HEAD => return,
+            _ => Reader::Single(Files::in_dump(self.direction)),
+        });
+        for Block { bytes, indent, missing } in std::mem::take(&mut self.held) {
+            [Piece::Start, Piece::Bytes(&bytes, indent), Piece::Missing(missing)]
+                .into_iter()
+                .for_each(|piece| reader.take(piece, cx));
+        }
+    }
+}
+
+impl Reader {
+    fn take(&mut self, piece: Piece<'_>, cx: &mut Context<'_>) {
+        match (self, piece) {
+            (Self::Single(files), Piece::Bytes(bytes, _)) => files.read(bytes, cx),
+            (Self::Single(files), Piece::Missing(len @ 1..)) => files.gap(len, cx),
+            (Self::Both(connection, client), Piece::Bytes(bytes, indent)) => {
+                connection.feed(
+                    Direction::ALL[usize::from(indent.is_some() && indent != *client)],
+                    Part::Bytes(bytes),
+                    None,
+                    cx,
+                );
+            }
+            (Self::Packets(_, packet), Piece::Bytes(bytes, _)) if packet.len() < LONGEST_PACKET => {
+                packet.extend_from_slice(bytes)
+            }
+            (Self::Packets(capture, packet), Piece::Start) if !packet.is_empty() => {
+                capture.ip_packet(ip_packet(packet).unwrap_or_default(), cx);
+                packet.clear();
+            }
+            _ => {}
+        }
+    }
+}
+
+/// Returns the IP packet with TCP, UDP or ICMP in a captured packet. A dump does not name its link layer.
+fn ip_packet(bytes: &[u8]) -> Option<&[u8]> {
+    let is_ip = |packet: &&[u8]| match **packet {
+        [0x45, _, _, _, _, _, 0 | 0x20 | 0x40, 0, _, 1 | 4 | 6 | 17 | 47, ..] => true,
+        [0x60..=0x6F, _, _, _, high, low, 6 | 17 | 58, 32..=255, ..] => {
+            [high, low] >= [0, 8] && !packet[..8].iter().all(u8::is_ascii_graphic)
+        }
+        _ => false,
+    };
+    LINK_HEADERS.iter().filter_map(|len| bytes.get(*len..)).find(is_ip)
+}

@@ -1,0 +1,174 @@
+//! Reads bytes as programs print them: `b'\x00K'`, `<Buffer 00 4b>`, `[0, 75]`, `{0x00, 0x4b}`, `sent 004b`.
+//!
+//! Logs contain other lists and strings too. So the first literal must be alone on its line, or begin with a frame.
+
+use super::{Output, Piece, Verdict, begins_input, missing};
+use crate::hex;
+
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Kind {
+    String,
+    Buffer,
+    /// A list of numbers, and their base if it is known.
+    List(Option<u32>),
+    Digits,
+}
+
+/// The literals so far.
+#[derive(Default)]
+pub(super) struct Literals {
+    kind: Option<Kind>,
+    /// The items of a list that has not ended, and whether it began its line.
+    open: Option<(String, bool)>,
+    /// The sender, which Wireshark's *C Arrays* have in their names.
+    peer: Option<usize>,
+}
+
+impl Literals {
+    pub(super) fn has_begun(&self) -> bool {
+        self.kind.is_some() || self.open.as_ref().is_some_and(|(items, _)| !items.trim().is_empty())
+    }
+
+    pub(super) fn read(&mut self, line: &str, out: Output<'_>) -> Verdict {
+        let line = line.trim_start();
+        self.peer =
+            line.strip_prefix("char peer").map(|name| usize::from(name.starts_with('1'))).or(self.peer);
+        if self.open.is_none() && (line.contains(',') || line.starts_with("0x")) && items(line).1.is_empty() {
+            self.open = Some((String::new(), true));
+        }
+        let (mut rest, mut is_read) = (line, false);
+        loop {
+            if let Some((all, _)) = &mut self.open {
+                let (more, after) = items(rest);
+                let continues = after.is_empty() || after.starts_with("/*");
+                if continues || after.starts_with([']', '}', '.']) {
+                    all.extend([" ", more]);
+                    rest = after;
+                }
+                if continues {
+                    return if all.len() > super::LONGEST_LINE {
+                        Err("the list is too long")
+                    } else {
+                        Ok(true)
+                    };
+                }
+                is_read |= self.end_list(rest, out)?;
+            }
+            let is_first = rest.len() == line.len();
+            let (quote, skipped) = match rest.as_bytes() {
+                [] => return Ok(is_read || self.last_word(line, out)),
+                [b'b', quote @ (b'\'' | b'"'), ..] => (*quote, 2),
+                [quote @ (b'\'' | b'"'), b'\\', b'x', ..] if is_first => (*quote, 1),
+                [b'\\', b'x', ..] if is_first => (b'\n', 0),
+                [first, ..] => {
+                    if let Some((digits, after)) = rest.strip_prefix("<Buffer ").map(items) {
+                        let bytes = numbers(digits, 16).ok_or("not a hexadecimal digit")?;
+                        is_read |= self.accept(Kind::Buffer, &bytes, true, after, out);
+                    }
+                    self.open = matches!(first, b'[' | b'{').then(|| (String::new(), is_first));
+                    rest = &rest[rest.bytes().take_while(u8::is_ascii_alphanumeric).count().max(1)..];
+                    continue;
+                }
+            };
+            let (bytes, after) = string(&rest[skipped..], quote);
+            let is_taken = self.accept(Kind::String, &bytes, is_first, "", out);
+            match after {
+                Some(after) => (rest, is_read) = (after, is_read || is_taken),
+                None if is_taken => return Err("the string is invalid or does not end"),
+                None => return Ok(is_read),
+            }
+        }
+    }
+
+    /// Ends the open list. `after` is the rest of its last line.
+    pub(super) fn end_list(&mut self, after: &str, out: Output<'_>) -> Verdict {
+        let Some((items, is_first)) = self.open.take().filter(|(items, _)| !items.trim().is_empty()) else {
+            return Ok(false);
+        };
+        let is_alone = is_first && after.len() <= "];".len();
+        let known = if let Some(Kind::List(base)) = self.kind { base } else { None };
+        let read = |base| numbers(&items, base).filter(|_| known.is_none_or(|known| known == base));
+        // Rust's `{:x?}` has no prefix, so only the meaning can show the base.
+        let (base, bytes) = match (read(10), read(16)) {
+            (Some(decimal), Some(other)) if decimal == other => (None, decimal),
+            (Some(decimal), other) if Some(sense(&decimal)) > other.as_deref().map(sense) => {
+                (Some(10), decimal)
+            }
+            (other, Some(hex)) if Some(sense(&hex)) > other.as_deref().map(sense) => (Some(16), hex),
+            _ if !is_alone => return Ok(false),
+            (None, None) => return Err("a number of the list is not a byte"),
+            _ => {
+                return Err(
+                    "ambiguous numbers, which may be decimal or hexadecimal; print them with 0x or as a hex dump",
+                );
+            }
+        };
+        let continues =
+            matches!(self.kind, Some(Kind::List(_))) && (bytes.len() >= 4 || after.len() <= "];".len());
+        Ok(self.accept(Kind::List(base), &bytes, is_alone || continues, after, out))
+    }
+
+    /// Reads digits at the end of a line.
+    fn last_word(&mut self, line: &str, out: Output<'_>) -> bool {
+        let word = line.rsplit([' ', '=']).next().unwrap_or(line).trim_start_matches("0x");
+        let bytes = hex::decode(&word.replace([':', '-'], ""))
+            .filter(|_| self.kind.is_none_or(|kind| kind == Kind::Digits));
+        // The GUIDs in a log can begin like a long frame.
+        bytes
+            .is_some_and(|bytes| bytes.starts_with(&[0]) && self.accept(Kind::Digits, &bytes, false, "", out))
+    }
+
+    /// Passes on the bytes of a literal, unless it seems to be something else.
+    fn accept(&mut self, kind: Kind, bytes: &[u8], is_certain: bool, after: &str, out: Output<'_>) -> bool {
+        let is_taken = is_certain || begins_input(bytes) || kind == Kind::String && self.kind == Some(kind);
+        if is_taken {
+            self.kind = Some(kind);
+            out(Piece::Bytes(bytes, self.peer));
+            after.strip_prefix("...").and_then(missing).into_iter().for_each(out);
+        }
+        is_taken
+    }
+}
+
+/// Rates bytes as a frame: its header is plausible, and its length is theirs.
+fn sense(bytes: &[u8]) -> (bool, bool) {
+    let rest = bytes.first_chunk().and_then(|len| bytes.len().checked_sub(u32::from_be_bytes(*len) as usize));
+    (begins_input(bytes), matches!(rest, Some(0 | 4)))
+}
+
+/// Returns the characters that can belong to a list of numbers, and the rest.
+fn items(text: &str) -> (&str, &str) {
+    text.split_at(
+        text.bytes().take_while(|byte| byte.is_ascii_hexdigit() || b"xX-, \t".contains(byte)).count(),
+    )
+}
+
+fn numbers(items: &str, base: u32) -> Option<Vec<u8>> {
+    let byte = |item: &str| match (item.as_bytes(), base) {
+        ([b'0', b'x' | b'X', ..], _) => u8::from_str_radix(&item[2..], 16).ok(),
+        // Java's bytes are signed.
+        ([b'-', ..], 10) => item.parse().ok().map(i8::cast_unsigned),
+        ([b'0', _, ..], 10) => None,
+        _ => u8::from_str_radix(item, base).ok(),
+    };
+    items.split([',', ' ', '\t']).filter(|item| !item.is_empty()).map(byte).collect()
+}
+
+/// Returns the bytes of a string, and the text after it if it is valid. The `quote` `\n` means that it has no quotes.
+fn string(mut text: &str, quote: u8) -> (Vec<u8>, Option<&str>) {
+    let mut bytes = Vec::new();
+    loop {
+        let (byte, len) = match *text.as_bytes() {
+            [] => return (bytes, (quote == b'\n').then_some("")),
+            [end, ..] if end == quote => return (bytes, Some(&text[1..])),
+            [b'\\', b'x', _, _, ..] => (u8::from_str_radix(&text[2..4], 16).ok(), 4),
+            [b'\\', escape, ..] => {
+                (br#"0nrt\'""#.iter().position(|known| *known == escape).map(|at| b"\0\n\r\t\\'\""[at]), 2)
+            }
+            [byte, ..] => (Some(byte).filter(|byte| *byte < 0x7F), 1),
+        };
+        let Some(byte) = byte else { return (bytes, None) };
+        bytes.push(byte);
+        text = &text[len..];
+    }
+}
