@@ -38,6 +38,8 @@ struct Side {
     /// True if the start may be damaged. Then the first frame must be searched for.
     may_be_damaged: bool,
     has_ended: bool,
+    /// The length of a header of the PROXY protocol before the first frame.
+    proxy_header: u64,
     /// The parts so far, until the protocol is detected.
     held: Held,
     splitter: Option<Box<dyn Splitter>>,
@@ -157,7 +159,7 @@ impl Connection {
     /// Detects the protocol if it is not known yet and there is enough data. `now` means not to wait for more.
     pub(crate) fn detect(&mut self, now: bool, cx: &mut Context<'_>) {
         let is_known = self.is_other || self.sides.iter().any(|side| side.splitter.is_some());
-        if is_known || self.sides.iter().all(|side| side.held.is_empty()) {
+        if is_known || !self.skip_proxy_header(now) || self.sides.iter().all(|side| side.held.is_empty()) {
             return;
         }
         if self.sides.iter().any(|side| side.has_start && is_tls(side.held.head())) {
@@ -183,6 +185,12 @@ impl Connection {
             );
             cx.note(note.of(self.origin()));
         }
+        if let Some(Side { proxy_header: len @ 1.., .. }) = self.sides.first() {
+            cx.note(
+                Note::new(NoteKind::Format, format!("skipped a PROXY protocol header of {len} bytes"))
+                    .of(self.origin()),
+            );
+        }
         if let Some(original) = self.original {
             let text = format!(
                 "has the same packets as connection {original}, probably after address translation (NAT), \
@@ -195,6 +203,17 @@ impl Connection {
             let held = std::mem::take(&mut side.held);
             held.parts().for_each(|(part, time)| side.read(part, time, cx));
         }
+    }
+
+    /// Skips a header of the PROXY protocol. Returns false to wait for the rest of it.
+    fn skip_proxy_header(&mut self, now: bool) -> bool {
+        let held: usize = self.sides.iter().map(|side| side.held.len()).sum();
+        let Some(client) = self.sides.first_mut().filter(|client| client.proxy_header == 0) else {
+            return true;
+        };
+        let len = client.held.strip_proxy_header();
+        client.proxy_header = len.unwrap_or(0) as u64;
+        len.is_some() || now || held > MOST
     }
 
     /// Returns the protocol and how it was detected: by port, by the first bytes, or by a frame in the middle.
@@ -229,7 +248,8 @@ impl Connection {
     fn set_protocol(&mut self, protocol: Protocol, options: &Options) {
         let offset = self.start(options);
         for side in &mut self.sides {
-            let splitter = side.splitter.insert(splitter(protocol, offset, side.origin, options));
+            let splitter =
+                side.splitter.insert(splitter(protocol, offset + side.proxy_header, side.origin, options));
             if side.is_seen && !side.has_start {
                 splitter.search();
             }

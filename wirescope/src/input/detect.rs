@@ -19,6 +19,8 @@ pub(super) struct Held {
     parts: Vec<(usize, Option<Time>, Option<u64>)>,
     /// The number of searches so far. Each looks at twice as many bytes as the one before.
     looks: u32,
+    /// The number of bytes before the first gap.
+    first_gap: Option<usize>,
 }
 
 impl Held {
@@ -29,7 +31,10 @@ impl Held {
                 self.bytes.extend_from_slice(bytes);
                 None
             }
-            Part::Gap(len) => Some(len),
+            Part::Gap(len) => {
+                self.first_gap.get_or_insert(self.bytes.len());
+                Some(len)
+            }
         };
         match self.parts.last_mut() {
             Some((end, last, None)) if *last == time && gap.is_none() => *end = self.bytes.len(),
@@ -67,9 +72,31 @@ impl Held {
 
     /// Returns the bytes before the first gap.
     pub(super) fn head(&self) -> &[u8] {
-        let end =
-            self.parts.iter().find(|(_, _, gap)| gap.is_some()).map_or(self.bytes.len(), |(end, ..)| *end);
+        let end = self.first_gap.unwrap_or(self.bytes.len());
         self.bytes.get(..end).unwrap_or_default()
+    }
+
+    /// Removes the header of the PROXY protocol, which a load balancer sends first. Returns its length, which is 0 if
+    /// there is none, or `None` if it is incomplete.
+    pub(super) fn strip_proxy_header(&mut self) -> Option<usize> {
+        const LONGEST_LINE: usize = 107;
+        let head = self.head();
+        let begins =
+            |magic: &[u8]| !head.is_empty() && head.iter().zip(magic).all(|(one, other)| one == other);
+        let len = if begins(b"PROXY ") {
+            let end = head.iter().take(LONGEST_LINE).position(|byte| *byte == b'\n');
+            end.map(|end| end + 1).or((head.len() >= LONGEST_LINE).then_some(0))?
+        } else if begins(b"\r\n\r\n\0\r\nQUIT\n") {
+            let len = 16 + usize::from(u16::from_be_bytes(*head.get(14..)?.first_chunk()?));
+            head.get(..len)?.len()
+        } else {
+            return Some(0);
+        };
+        self.bytes.drain(..len);
+        self.first_gap = self.first_gap.map(|at| at - len);
+        self.parts.retain(|(end, _, gap)| *end > len || gap.is_some());
+        self.parts.iter_mut().for_each(|(end, ..)| *end -= len);
+        Some(len)
     }
 
     /// Detects the protocol by the first bytes, and returns the reason. Returns `None` if the protocol is unknown, or

@@ -5,6 +5,7 @@ codec_testkit::count_allocations!();
 mod bombs;
 mod cluster;
 mod direct;
+mod everyday;
 mod fila_layouts;
 mod fila_lines;
 mod filter;

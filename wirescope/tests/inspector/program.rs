@@ -11,9 +11,13 @@ pub struct Run {
 
 /// Runs the program in `testdata`.
 pub fn run(args: &[&str], input: impl AsRef<[u8]>) -> Run {
+    run_in(&codec_testkit::fixtures::testdata(), args, input.as_ref())
+}
+
+pub fn run_in(folder: &std::path::Path, args: &[&str], input: &[u8]) -> Run {
     let mut command = Command::cargo_bin("wirescope").unwrap();
-    command.current_dir(codec_testkit::fixtures::testdata()).env("COLUMNS", "1000").args(args);
-    let output = command.write_stdin(input.as_ref()).output().unwrap();
+    command.current_dir(folder).env("COLUMNS", "1000").args(args);
+    let output = command.write_stdin(input).output().unwrap();
     Run {
         status: output.status.code().unwrap(),
         out: output.stdout,

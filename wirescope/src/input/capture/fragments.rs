@@ -70,7 +70,7 @@ mod tests {
 
     fn fragment(id: u32, offset: usize, more: bool, payload: &[u8]) -> Fragment<'_> {
         let address = IpAddr::V6(Ipv6Addr::LOCALHOST);
-        Fragment { id: (address, address, id), offset, more, payload }
+        Fragment { id: (address, address, id, 6), offset, more, payload }
     }
 
     #[test]

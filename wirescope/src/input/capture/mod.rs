@@ -4,10 +4,12 @@ mod copies;
 mod file;
 mod fragments;
 mod half;
+mod link;
 mod packet;
 mod pieces;
 mod tcp;
 mod tracker;
+mod tunnel;
 #[cfg(feature = "cli")]
 mod write;
 

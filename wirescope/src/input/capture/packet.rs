@@ -1,6 +1,8 @@
-//! Finds TCP segments in packets: link layer, IP, TCP.
+//! Finds TCP segments in packets: link layer, IP, tunnels, TCP.
 
 use super::file::Packet;
+use super::link::{self, Layer};
+use super::tunnel;
 use std::net::{IpAddr, SocketAddr};
 
 /// A TCP segment.
@@ -30,8 +32,8 @@ pub(super) struct Fragment<'a> {
     pub(super) payload: &'a [u8],
 }
 
-/// Source address, destination address and identification.
-pub(super) type FragmentId = (IpAddr, IpAddr, u32);
+/// Source address, destination address, identification and protocol.
+pub(super) type FragmentId = (IpAddr, IpAddr, u32, u8);
 
 /// The contents of a packet.
 #[derive(Debug)]
@@ -44,25 +46,12 @@ pub(super) enum Content<'a> {
     Unreadable,
     /// An unknown link layer type.
     UnknownLink,
+    /// More than [`MAX_TUNNELS`] tunnels inside each other.
+    TooDeep,
 }
 
-/// The supported link layer types.
-mod link {
-    pub(super) const NULL: i32 = 0;
-    pub(super) const ETHERNET: i32 = 1;
-    /// Raw IP has several numbers.
-    pub(super) const RAW: [i32; 5] = [12, 14, 101, 228, 229];
-    pub(super) const LOOP: i32 = 108;
-    pub(super) const LINUX_SLL: i32 = 113;
-    pub(super) const LINUX_SLL2: i32 = 276;
-}
-
-/// Values of the type field of Ethernet.
-mod ether {
-    pub(super) const IP: [u16; 2] = [0x0800, 0x86DD];
-    /// VLAN tags, which precede the type field.
-    pub(super) const TAGS: [u16; 3] = [0x8100, 0x88A8, 0x9100];
-}
+/// The maximum number of tunnels around a segment.
+pub(super) const MAX_TUNNELS: usize = 8;
 
 /// Values of the protocol field of IP.
 mod protocol {
@@ -76,31 +65,26 @@ mod protocol {
 
 /// Finds the TCP segment in a packet.
 pub(super) fn parse<'a>(packet: &Packet<'a>) -> Content<'a> {
-    let data = packet.data;
-    let content = match packet.link {
-        link::ETHERNET => ethernet(data.get(12..14), data.get(14..)),
-        // IP follows the address family, which can have either byte order.
-        link::NULL | link::LOOP => data.get(4..).and_then(internet),
-        kind if link::RAW.contains(&kind) => internet(data),
-        link::LINUX_SLL => ethernet(data.get(14..16), data.get(16..)),
-        link::LINUX_SLL2 => ethernet(data.get(..2), data.get(20..)),
-        _ => return Content::UnknownLink,
-    };
-    content.unwrap_or(Content::Unreadable)
+    inside(link::payload(packet.link, packet.data), 0).unwrap_or(Content::Unreadable)
 }
 
-/// Parses the payload of an Ethernet frame. Returns `None` if it is malformed.
-fn ethernet<'a>(kind: Option<&[u8]>, rest: Option<&'a [u8]>) -> Option<Content<'a>> {
-    let (mut kind, mut rest) = (u16_at(kind?, 0), rest?);
-    while ether::TAGS.contains(&kind) {
-        kind = u16_at(rest.get(..4)?, 2);
-        rest = &rest[4..];
+/// Finds the TCP segment in the payload of a reassembled packet.
+pub(super) fn reassembled((from, to, _, protocol): FragmentId, payload: &[u8]) -> Content<'_> {
+    transport([from, to], protocol, payload, 0, 0).unwrap_or(Content::Unreadable)
+}
+
+/// Parses the payload of a link layer or a tunnel. `depth` is the number of tunnels around it.
+fn inside(layer: Option<Layer<'_>>, depth: usize) -> Option<Content<'_>> {
+    match layer? {
+        Layer::Ip(_) if depth > MAX_TUNNELS => Some(Content::TooDeep),
+        Layer::Ip(packet) => internet(packet, depth),
+        Layer::Other => Some(Content::Other),
+        Layer::UnknownLink => Some(Content::UnknownLink),
     }
-    if ether::IP.contains(&kind) { internet(rest) } else { Some(Content::Other) }
 }
 
 /// Parses an IP packet. Returns `None` if it is malformed.
-fn internet(bytes: &[u8]) -> Option<Content<'_>> {
+fn internet(bytes: &[u8], depth: usize) -> Option<Content<'_>> {
     let (from, to, mut next, header_len, len, mut part) = match bytes.first()? >> 4 {
         4 => {
             let header = bytes.first_chunk::<20>()?;
@@ -140,20 +124,28 @@ fn internet(bytes: &[u8]) -> Option<Content<'_>> {
         next = word(0)?;
         payload = payload.get(header_len..)?;
     }
-    if next != protocol::TCP {
+    if next != protocol::TCP && !tunnel::PROTOCOLS.contains(&next) {
         return Some(Content::Other);
     }
     if is_fragment(part) {
         let (id, offset, more) = part;
-        let fragment = Fragment { id: (from, to, id), offset, more, payload };
+        let fragment = Fragment { id: (from, to, id, next), offset, more, payload };
         return (cut == 0).then_some(Content::Fragment(fragment));
     }
-    segment(from, to, payload, cut).map(Content::Segment)
+    transport([from, to], next, payload, cut, depth)
 }
 
-/// Parses the TCP segment in a complete IP payload.
-pub(super) fn in_payload(from: IpAddr, to: IpAddr, payload: &[u8]) -> Option<Segment<'_>> {
-    segment(from, to, payload, 0)
+fn transport(
+    [from, to]: [IpAddr; 2],
+    protocol: u8,
+    payload: &[u8],
+    cut: usize,
+    depth: usize,
+) -> Option<Content<'_>> {
+    match protocol {
+        protocol::TCP => segment(from, to, payload, cut).map(Content::Segment),
+        _ => inside(tunnel::payload(protocol, payload), depth + 1),
+    }
 }
 
 /// Parses a TCP segment. `cut` bytes after `bytes` were not captured.
@@ -178,7 +170,7 @@ fn segment(from: IpAddr, to: IpAddr, bytes: &[u8], cut: usize) -> Option<Segment
 
 /// Returns the big-endian number at `at`. Callers have checked the length of the header.
 fn u16_at(header: &[u8], at: usize) -> u16 {
-    header.get(at..).and_then(<[u8]>::first_chunk).map_or(0, |bytes| u16::from_be_bytes(*bytes))
+    link::number(header, at).unwrap_or(0)
 }
 
 #[cfg(test)]
@@ -186,7 +178,7 @@ mod tests {
     use super::*;
 
     fn parse_ip(data: &[u8]) -> Content<'_> {
-        parse(&Packet { link: link::RAW[2], time: None, data, is_cut: false })
+        parse(&Packet { link: 101, time: None, data, is_cut: false })
     }
 
     /// Returns an IPv6 packet with these extension headers, each with its number, and a segment with the payload
@@ -202,6 +194,32 @@ mod tests {
         body.extend(b"data");
         let len = u8::try_from(body.len()).unwrap();
         [&[0x60, 0, 0, 0, 0, len, numbers[0], 64][..], &[0x20; 32], &body].concat()
+    }
+
+    #[test]
+    fn follows_tunnels_up_to_the_limit() {
+        let ethernet = [&[0; 12][..], &[0x86, 0xDD]].concat();
+        let udp = |port: u16| [&[0, 1][..], &port.to_be_bytes(), &[0; 4]].concat();
+        for (protocol, header) in [
+            (41, Vec::new()),
+            // VXLAN, and Geneve with an option.
+            (17, [&udp(8472)[..], &[8, 0, 0, 0, 0, 0, 1, 0], &ethernet].concat()),
+            (17, [&udp(6081)[..], &[2, 0, 0x65, 0x58], &[0; 12], &ethernet].concat()),
+            // GRE with checksum, key and sequence number; ERSPAN I, and III with a subheader.
+            (47, [&[0xB0, 0, 0x86, 0xDD][..], &[0; 12]].concat()),
+            (47, [&[0, 0, 0x88, 0xBE][..], &ethernet].concat()),
+            (47, [&[0x10, 0, 0x22, 0xEB][..], &[0; 15], &[1], &[0; 8], &ethernet].concat()),
+        ] {
+            let mut bytes = packet(&[]);
+            for _ in 0..=MAX_TUNNELS {
+                assert!(
+                    matches!(parse_ip(&bytes), Content::Segment(Segment { payload: b"data", .. })),
+                    "{header:?}"
+                );
+                bytes = [&[0x45, 0, 0, 0, 0, 0, 0, 0, 64, protocol][..], &[0; 10], &header, &bytes].concat();
+            }
+            assert!(matches!(parse_ip(&bytes), Content::TooDeep));
+        }
     }
 
     #[test]

@@ -3,7 +3,7 @@
 use super::copies::Copies;
 use super::file::Packet;
 use super::fragments::Fragments;
-use super::packet::{self, Content, Segment};
+use super::packet::{self, Content, MAX_TUNNELS, Segment};
 use super::tcp::Tcp;
 use crate::input::Context;
 use crate::input::connection::Connection;
@@ -69,6 +69,8 @@ struct Counts {
     other: u64,
     unreadable: u64,
     unknown_link: Option<(i32, u64)>,
+    /// Packets in too many tunnels.
+    too_deep: u64,
     /// Connections of other protocols, and their bytes.
     other_connections: u64,
     other_bytes: u64,
@@ -86,21 +88,24 @@ impl Tracker {
         counts.packets += 1;
         counts.untimed += u64::from(packet.time.is_none());
         counts.cut += u64::from(packet.is_cut);
-        match packet::parse(packet) {
+        self.content(packet::parse(packet), packet, 0, cx);
+        self.forget_ended(cx);
+    }
+
+    /// Handles the contents of a packet. `joined` counts how often they were reassembled, as a tunnel can carry fragments.
+    fn content(&mut self, content: Content<'_>, packet: &Packet<'_>, joined: usize, cx: &mut Context<'_>) {
+        match content {
             Content::Segment(segment) => self.segment(&segment, packet.time, cx),
-            Content::Fragment(fragment) => {
+            Content::Fragment(fragment) if joined <= MAX_TUNNELS => {
                 if let Some(payload) = self.fragments.push(&fragment) {
-                    match packet::in_payload(fragment.id.0, fragment.id.1, &payload) {
-                        Some(segment) => self.segment(&segment, packet.time, cx),
-                        None => self.counts.unreadable += 1,
-                    }
+                    self.content(packet::reassembled(fragment.id, &payload), packet, joined + 1, cx);
                 }
             }
-            Content::Other => counts.other += 1,
-            Content::Unreadable => counts.unreadable += 1,
-            Content::UnknownLink => counts.unknown_link.get_or_insert((packet.link, 0)).1 += 1,
+            Content::Fragment(_) | Content::TooDeep => self.counts.too_deep += 1,
+            Content::Other => self.counts.other += 1,
+            Content::Unreadable => self.counts.unreadable += 1,
+            Content::UnknownLink => self.counts.unknown_link.get_or_insert((packet.link, 0)).1 += 1,
         }
-        self.forget_ended(cx);
     }
 
     /// Ends all connections in the order of their numbers, and reports the counts.
@@ -288,7 +293,14 @@ impl Counts {
         }
         if let Some((link, count)) = self.unknown_link {
             let text = format!("{count} of {packets} packets have an unknown link layer ({link})");
-            note(NoteKind::Unreadable, text);
+            // If nothing could be read, the run must not count as a success.
+            note(if count == *packets { NoteKind::Malformed } else { NoteKind::Unreadable }, text);
+        }
+        if self.too_deep > 0 {
+            note(
+                NoteKind::Limit,
+                format!("skipped {} packets in more than {MAX_TUNNELS} nested tunnels", self.too_deep),
+            );
         }
         if *evicted > 0 {
             let text = format!("limit on connections reached (--max-connections): ended {evicted} early");

@@ -59,8 +59,8 @@ impl Search {
         end: bool,
     ) -> Place {
         let mut paid = from;
-        // A length of at most `LONGEST` begins with a zero, which is rare in text and in encrypted data.
-        for place in memchr::memchr_iter(0, &bytes[from..]).map(|place| from + place).chain([bytes.len()]) {
+        let next = |place: &usize| (*place < bytes.len()).then(|| candidate(bytes, place + 1));
+        for place in std::iter::successors(Some(candidate(bytes, from)), next) {
             self.credit = (place - paid).saturating_mul(SPEND).saturating_add(self.credit).min(ADVANCE);
             paid = place;
             match self.check::<F>(options, &bytes[place..], end) {
@@ -135,6 +135,13 @@ impl Search {
             })
             .min_by_key(|(_, place)| *place)
     }
+}
+
+/// Returns the next place where a frame may begin, or the end. A length of at most [`LONGEST`] begins with a zero, which
+/// is rare in text and in encrypted data, but it does not consist of zeros.
+fn candidate(bytes: &[u8], from: usize) -> usize {
+    let zero = memchr::memchr(0, &bytes[from..]).map_or(bytes.len(), |at| from + at);
+    zero + bytes[zero..].iter().take_while(|byte| **byte == 0).count().saturating_sub(PREFIX - 1)
 }
 
 #[cfg(test)]

@@ -1,0 +1,76 @@
+//! Input as people bring it: the cases of `testdata/everyday`.
+
+use crate::program::{Run, run, run_in};
+use codec_testkit::fixtures::{read_testdata, testdata};
+use regex_lite::Regex;
+use serde_json::{Value, json};
+use std::fs;
+use wirescope::{Given, Options, Session};
+
+/// Returns what matters of an output: its frames or messages. Connections may get other numbers.
+fn result(done: &Run, command: &Value) -> Vec<Value> {
+    let is_encoded = command == "encode";
+    let lines = if is_encoded { run(&["--json", "-"], &done.out).lines() } else { done.lines() };
+    let essence = |line: &Value| {
+        let conn = lines.iter().position(|first| first["conn"] == line["conn"]);
+        let exact = is_encoded.then(|| [&line["time"], &line["raw"]]);
+        json!([line["type"], line["message"], line["dir"], line["error"].is_null(), conn, exact, done.status])
+    };
+    lines.iter().map(essence).collect()
+}
+
+#[test]
+fn gives_the_right_result_or_names_the_cause() {
+    // Some cases try to overwrite a file.
+    let folder = tempfile::tempdir().unwrap();
+    for file in fs::read_dir(testdata().join("everyday")).unwrap().map(Result::unwrap) {
+        fs::copy(file.path(), folder.path().join(file.file_name())).unwrap();
+    }
+    let run = |args: &Value| {
+        let args: Vec<_> = args.as_array().unwrap().iter().map(|arg| arg.as_str().unwrap()).collect();
+        let mut done = run_in(folder.path(), &args, b"");
+        args.iter()
+            .filter(|arg| arg.contains('.'))
+            .for_each(|file| done.err = done.err.replace(file, "FILE"));
+        done
+    };
+    let cases: Vec<Value> = serde_json::from_slice(&read_testdata("everyday/cases.json")).unwrap();
+    assert!(cases.len() >= 77);
+    for case in &cases {
+        let (done, command) = (run(&case["args"]), &case["args"][0]);
+        let about = format!("{}: {}", case["name"], done.err);
+        if let Some(clean) = case.get("same_as").map(|args| result(&run(args), command)) {
+            assert!(!clean.is_empty() && result(&done, command) == clean, "{about}");
+        }
+        if let Some(pattern) = case["stderr_matches"].as_str() {
+            assert!(Regex::new(&format!("(?i){pattern}")).unwrap().is_match(&done.err), "{about}");
+        }
+        if let Some(name) = case["keeps"].as_str() {
+            assert_eq!(
+                fs::read(folder.path().join(name)).unwrap(),
+                read_testdata(&format!("everyday/{name}")),
+                "{about}"
+            );
+        }
+    }
+}
+
+#[test]
+fn skips_a_binary_proxy_header_that_arrives_in_pieces() {
+    let stream =
+        [&b"\r\n\r\n\0\r\nQUIT\n\x21\x11\0\x60"[..], &[7; 96], &[0, 0, 0, 8, 0x4B, 2, 0, 0]].concat();
+    let mut options = Options::default();
+    options.format = Some(wirescope::Format::Raw);
+    let (mut session, mut given) = (Session::new(&options), Vec::new());
+    stream.chunks(1).for_each(|byte| session.feed(byte, &mut |what| given.push(what)));
+    assert!(
+        matches!(given.last(), Some(Given::Line(line)) if line.offset() == 112 && !line.is_error),
+        "{given:?}"
+    );
+}
+
+#[test]
+fn says_if_joined_captures_are_out_of_order() {
+    let joined = ["everyday/wrapped.pcap0", "everyday/wrapped.pcap1"].map(read_testdata).concat();
+    assert!(run(&["-"], joined).err.contains("older than the one before"));
+}
