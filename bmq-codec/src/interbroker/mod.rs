@@ -2,7 +2,7 @@
 //!
 //! | event | body |
 //! |---|---|
-//! | STORAGE, PARTITION_SYNC | one or more of [`StorageMessage`] |
+//! | STORAGE, PARTITION_SYNC | one or more of [`StorageMessage`], each with a [`JournalRecord`] |
 //! | RECOVERY | one or more of [`RecoveryMessage`] |
 //! | REPLICATION_RECEIPT | [`ReplicationReceipt`] |
 //! | CLUSTER_STATE | [`ClusterStateRecord`] |
@@ -10,11 +10,16 @@
 //! [`build`](crate::build) writes them.
 
 mod cluster_state;
+mod journal;
 mod receipt;
 mod recovery;
 mod storage;
 
 pub use cluster_state::{ClusterStateRecord, ClusterStateRecordType, NewClusterStateRecord};
+pub use journal::{
+    ConfirmReason, DeletionReason, JournalEntry, JournalRecord, JournalRecordType, QueueOperation,
+    SyncPointType,
+};
 pub use receipt::ReplicationReceipt;
 pub use recovery::{NewRecovery, RecoveryFileChunkType, RecoveryMessage};
 pub use storage::{NewStorage, StorageFlags, StorageMessage, StorageMessageType};

@@ -256,6 +256,8 @@ export interface BmqStorage {
   partitionId: number;
   journalOffsetWords: number;
   payload: Hex;
+  /** The journal record at the start of `payload`. Encoding ignores it. */
+  record?: { [member: string]: Json };
 }
 
 /** A message of RECOVERY. */

@@ -4,9 +4,9 @@ use super::args::ProtocolArg;
 use super::output::{json, plain, refuse_terminal};
 use super::replace::replace;
 use super::{Failure, Outcome};
-use crate::generate::{GenerateError, Generator, Wanted, types};
+use crate::generate::{GenerateError, Generator, Wanted, types_in};
 use crate::protocol::Protocol;
-use crate::{Options, Stream};
+use crate::{Layout, Options, Stream};
 use bmq_codec::{Dialect, EncodingType};
 use clap::{Args, ValueEnum};
 use std::io::Write;
@@ -56,6 +56,18 @@ pub(super) struct GenerateArgs {
     /// Fila: the maximum length of a frame, without its length prefix. Longer operations are split
     #[arg(long, value_name = "BYTES")]
     max_frame: Option<u32>,
+    /// Fila: the layout of the messages
+    #[arg(long, value_enum, default_value_t)]
+    layout: GenerateLayout,
+}
+
+#[derive(Clone, Copy, Debug, Default, ValueEnum)]
+enum GenerateLayout {
+    /// The published specification, which no server speaks
+    #[default]
+    Specified,
+    /// Today's servers
+    Deployed,
 }
 
 #[derive(Clone, Copy, Debug, ValueEnum)]
@@ -101,6 +113,10 @@ impl GenerateArgs {
                 EncodingArg::Json => EncodingType::JSON,
             },
             max_frame: self.max_frame,
+            layout: match self.layout {
+                GenerateLayout::Specified => Layout::SPECIFIED,
+                GenerateLayout::Deployed => Layout::DEPLOYED,
+            },
         }
     }
 }
@@ -114,7 +130,7 @@ impl From<GenerateError> for Failure {
 pub(super) fn run(args: &GenerateArgs) -> Result<Outcome, Failure> {
     let named = args.protocol.and_then(ProtocolArg::protocol);
     if args.list {
-        return list(named);
+        return list(named, args.wanted().layout);
     }
     let protocol = named.ok_or_else(|| Failure::Usage("gen needs a protocol: bmq, fila or mx".into()))?;
     let mut generator = Generator::new(protocol, &args.name, args.seed, &args.wanted())?;
@@ -136,7 +152,7 @@ fn write(
     generator: &mut Generator,
     mut out: &mut dyn Write,
 ) -> Result<(), Failure> {
-    let options = Options { show_secrets: true, ..Options::default() };
+    let options = Options { show_secrets: true, layout: Some(args.wanted().layout), ..Options::default() };
     let mut stream = Stream::new(protocol, &options);
     for _ in 0..args.count.unwrap_or_else(|| generator.turn()) {
         let frame = generator.frame()?;
@@ -156,10 +172,10 @@ fn write(
 }
 
 /// Writes a line with protocol and name for each type.
-fn list(named: Option<Protocol>) -> Result<Outcome, Failure> {
+fn list(named: Option<Protocol>, layout: &Layout) -> Result<Outcome, Failure> {
     let mut out = plain();
     for protocol in Protocol::ALL.iter().filter(|protocol| named.is_none_or(|named| named == **protocol)) {
-        for name in types(*protocol) {
+        for name in types_in(*protocol, layout) {
             writeln!(out, "{protocol} {name}")?;
         }
     }

@@ -265,18 +265,24 @@ local function register(proto, name, ports, length, plausible, frame)
         return true
     end)
 
-    local tcp = DissectorTable.get("tcp.port")
-    tcp:add(registered, proto)
+    -- Wireshark looks up decrypted connections in `tls.port`.
+    local tables = { DissectorTable.get("tcp.port"), DissectorTable.get("tls.port") }
+    for _, by_port in ipairs(tables) do
+        by_port:add(registered, proto)
+        by_port:add_for_decode_as(proto)
+    end
     function proto.prefs_changed()
-        if registered ~= proto.prefs.ports then
+        if registered == proto.prefs.ports then
+            return
+        end
+        for _, by_port in ipairs(tables) do
             if registered ~= "" then
-                tcp:remove(registered, proto)
+                by_port:remove(registered, proto)
             end
-            registered = proto.prefs.ports
-            if registered ~= "" then
-                tcp:add(registered, proto)
+            if proto.prefs.ports ~= "" then
+                by_port:add(proto.prefs.ports, proto)
             end
         end
+        registered = proto.prefs.ports
     end
-    tcp:add_for_decode_as(proto)
 end

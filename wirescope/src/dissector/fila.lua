@@ -1,4 +1,4 @@
--- Fila's frames. The tables `fila_messages`, `fila_records`, `fila_enums` and `fila_flags` describe them.
+-- Fila's frames. The table `fila_layouts` describes them: the specified layout, then the deployed one.
 
 protocol("fila", "Fila client protocol", function(proto)
     local expert_info = {
@@ -13,14 +13,18 @@ protocol("fila", "Fila client protocol", function(proto)
     local MAX_FRAME, MAX_OPERATION = 16777216, 67108864
     local HEADER = 10
 
+    -- The layout of the current frame.
+    local layout = fila_layouts[1]
+
     local fields = {}
     local function field(key, make, ...)
-        fields[key] = make(...)
+        fields[key] = fields[key] or make(...)
         return fields[key]
     end
 
     field("length", ProtoField.uint32, "fila.length", "Length", base.DEC)
-    field("opcode", ProtoField.uint8, "fila.opcode", "Opcode", base.HEX, fila_messages)
+    field("opcode", ProtoField.uint8, "fila.opcode", "Opcode", base.HEX, layout.messages)
+    field("layout", ProtoField.string, "fila.layout", "Layout")
     field("flags", ProtoField.uint8, "fila.flags", "Flags", base.HEX)
     field("continuation", ProtoField.bool, "fila.flags.continuation", "More frames follow", 8, nil, 1)
     field("request_id", ProtoField.uint32, "fila.request_id", "Request id", base.DEC)
@@ -39,11 +43,13 @@ protocol("fila", "Fila client protocol", function(proto)
             field(key, uints[shape.len], key, label, base.DEC)
         elseif kind == "int" then
             field(key, ints[shape.len], key, label, base.DEC)
+        elseif kind == "float" then
+            field(key, ProtoField.double, key, label)
         elseif kind == "enum" then
-            field(key, uints[shape.len], key, label, base.DEC, fila_enums[shape.name])
+            field(key, uints[shape.len], key, label, base.DEC, layout.enums[shape.name])
         elseif kind == "flags" then
             field(key, uints[shape.len], key, label, base.HEX)
-            for _, flag in ipairs(fila_flags[shape.name]) do
+            for _, flag in ipairs(layout.flags[shape.name]) do
                 local name = key .. "." .. flag[1]
                 field(name, ProtoField.bool, name, flag[1], shape.len * 8, nil, flag[2])
             end
@@ -72,13 +78,25 @@ protocol("fila", "Fila client protocol", function(proto)
         end
     end
 
-    for name, record in pairs(fila_records) do
-        field("fila." .. name, ProtoField.none, "fila." .. name, name)
-        for _, one in ipairs(record) do
-            one.key = "fila." .. name .. "." .. one[1]
-            -- Fields of a record inside another record are named after the inner one.
-            if one[2].kind ~= "record" then
-                declare(one.key, one[1], one[2])
+    -- The layouts share a field if it has the same type in both. Otherwise its name contains the later layout.
+    local function signature(shape)
+        return shape.kind .. (shape.len or shape.kind == "list" and shape.prefix or "") .. (shape.of and signature(shape.of) or "")
+    end
+    local signatures = {}
+    for _, each in ipairs(fila_layouts) do
+        layout = each
+        for name, record in pairs(layout.records) do
+            field("fila." .. name, ProtoField.none, "fila." .. name, name)
+            for _, one in ipairs(record) do
+                one.key = "fila." .. name .. "." .. one[1]
+                signatures[one.key] = signatures[one.key] or signature(one[2])
+                if signatures[one.key] ~= signature(one[2]) then
+                    one.key = one.key .. "." .. layout.name
+                end
+                -- Fields of a record inside another record are named after the inner one.
+                if one[2].kind ~= "record" then
+                    declare(one.key, one[1], one[2])
+                end
             end
         end
     end
@@ -88,6 +106,7 @@ protocol("fila", "Fila client protocol", function(proto)
 
     -- Adds the queue, and the first error or else `Ok`, to the column Info.
     local queue, status
+    local has_unknown_value
 
     local function record(tree, input, name, label)
         local start = input.at
@@ -95,7 +114,7 @@ protocol("fila", "Fila client protocol", function(proto)
         if label then
             item:set_text(label)
         end
-        for _, one in ipairs(fila_records[name]) do
+        for _, one in ipairs(layout.records[name]) do
             local value = dissect(item, input, one.key, one[2])
             if one[1] == "queue" then
                 queue = queue or value
@@ -115,22 +134,23 @@ protocol("fila", "Fila client protocol", function(proto)
         local kind = shape.kind
         if kind == "record" then
             record(tree, input, shape.name)
-        elseif kind == "uint" or kind == "int" then
+        elseif kind == "uint" or kind == "int" or kind == "float" then
             tree:add(fields[key], input:take(shape.len, key))
         elseif kind == "enum" then
             local range = input:take(shape.len, key)
             tree:add(fields[key], range)
-            local value = named(fila_enums[shape.name], range:uint())
+            local value = named(layout.enums[shape.name], range:uint())
+            has_unknown_value = has_unknown_value or not layout.enums[shape.name][range:uint()]
             if shape.name == "ErrorCode" and (status == nil or status == "Ok") then
                 status = value
             end
         elseif kind == "flags" then
             local range = input:take(shape.len, key)
             if is_shown(tree) then
-                local names = flag_names(fila_flags[shape.name], range:uint())
+                local names = flag_names(layout.flags[shape.name], range:uint())
                 local all = tree:add(fields[key], range)
                 all:append_text(names ~= "" and " (" .. names .. ")" or "")
-                for _, flag in ipairs(fila_flags[shape.name]) do
+                for _, flag in ipairs(layout.flags[shape.name]) do
                     all:add(fields[key .. "." .. flag[1]], range)
                 end
             end
@@ -196,8 +216,31 @@ protocol("fila", "Fila client protocol", function(proto)
     -- Operations of several frames. The parts are stored by connection, direction and request id. Complete
     -- operations are stored by packet and offset, because Wireshark dissects packets repeatedly.
     local open, whole = {}, {}
+    -- The layouts that are known, by connection and direction.
+    local layouts = {}
     function proto.init()
-        open, whole = {}, {}
+        open, whole, layouts = {}, {}, {}
+    end
+
+    local function sender(pinfo)
+        return string.format("%s:%d-%s:%d-", tostring(pinfo.src), pinfo.src_port, tostring(pinfo.dst), pinfo.dst_port)
+    end
+
+    -- Chooses the layout of a stream: that of its handshake, or else of the first message that fits only one.
+    local function choose_layout(pinfo, opcode, body)
+        local key, fitting = sender(pinfo), {}
+        if body and (not layouts[key] or opcode <= 2) then
+            for _, candidate in ipairs(fila_layouts) do
+                layout, has_unknown_value = candidate, false
+                local name, input = layout.messages[opcode], reader(body.tvb, body.at, body.stop)
+                if name and pcall(record, setmetatable({}, Unseen), input, name) and input:left() == 0 then
+                    -- Unknown error codes prove nothing: a list of them can be any bytes.
+                    fitting[#fitting + 1] = not has_unknown_value and candidate
+                end
+            end
+            layouts[key] = #fitting == 1 and fitting[1] or layouts[key]
+        end
+        layout = layouts[key] or fila_layouts[1]
     end
 
     -- Adds a part. Returns all parts and their number if this is the last one of several.
@@ -207,8 +250,7 @@ protocol("fila", "Fila client protocol", function(proto)
         end
         local place = string.format("%d:%d", pinfo.number, tvb:offset())
         if not pinfo.visited and whole[place] == nil then
-            local peer = string.format("%s:%d-%s:%d-%d", tostring(pinfo.src), pinfo.src_port,
-                tostring(pinfo.dst), pinfo.dst_port, id)
+            local peer = sender(pinfo) .. id
             local parts = open[peer]
             if parts and parts.opcode ~= opcode then
                 parts = nil
@@ -243,13 +285,21 @@ protocol("fila", "Fila client protocol", function(proto)
             end
             local opcode, flags = input:octets(input:skip(2, "opcode and flags"), 2)
             local id = input:number(4, "request_id")
+            local more = flags % 2 == 1
+            local operation = flags <= 1 and continued(tvb, pinfo, opcode, more, id)
+            local body = input
+            if operation and operation.bytes:len() > 0 then
+                local joined = operation.bytes:tvb("Fila operation")
+                body = reader(joined, 0, joined:len())
+            end
+            choose_layout(pinfo, opcode, flags == 0 and body)
+            local name = named(layout.messages, opcode)
             if is_shown(item) then
-                item:add(fields.opcode, tvb(4, 1))
+                item:add(fields.opcode, tvb(4, 1)):set_text(string.format("Opcode: %s (0x%02x)", name, opcode))
+                item:add(fields.layout, layout.name):set_generated()
                 item:add(fields.flags, tvb(5, 1)):add(fields.continuation, tvb(5, 1))
                 item:add(fields.request_id, tvb(6, 4))
             end
-            local name = named(fila_messages, opcode)
-            local more = flags % 2 == 1
             queue, status = nil, nil
             tell(name)
             if more then
@@ -260,7 +310,6 @@ protocol("fila", "Fila client protocol", function(proto)
             if flags > 1 then
                 fail(string.format("flags 0x%02x: reserved bits are set", flags))
             end
-            local operation = continued(tvb, pinfo, opcode, more, id)
             if (more or operation) and input:left() > 0 then
                 item:add(fields.body, tvb(input.at))
             end
@@ -270,14 +319,10 @@ protocol("fila", "Fila client protocol", function(proto)
                 item:add(fields.frames, operation.count):set_generated()
                 if operation.too_long then
                     fail("the operation is too long to be reassembled")
-                elseif operation.bytes:len() > 0 then
-                    local joined = operation.bytes:tvb("Fila operation")
-                    input = reader(joined, 0, joined:len())
-                else
-                    input = reader(tvb, tvb:len(), tvb:len())
                 end
+                input = body
             end
-            if not fila_messages[opcode] then
+            if not layout.messages[opcode] then
                 if input:left() > 0 then
                     item:add(fields.unknown, input:take(input:left(), "body"))
                 end
@@ -310,7 +355,9 @@ protocol("fila", "Fila client protocol", function(proto)
         end
         local opcode, flags, id = tvb(4, 1):uint(), tvb(5, 1):uint(), tvb(6, 4):uint()
         local handshake = opcode == 1 or opcode == 2
-        return fila_messages[opcode] ~= nil and flags <= 1 and (id == 0) == handshake and id ~= 2147483648
+        -- Clients with the deployed layout use any id in their handshake.
+        local id_fits = (id == 0) == handshake or opcode == 1 and tvb:len() >= HEADER + 2 and tvb(HEADER, 2):uint() == 1
+        return fila_layouts[1].messages[opcode] ~= nil and flags <= 1 and id_fits and id ~= 2147483648
     end
 
     register(proto, "Fila", "5555", length, plausible, frame)

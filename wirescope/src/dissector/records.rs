@@ -2,7 +2,7 @@
 
 use super::names::{by_number, in_order};
 use super::quoted;
-use fila_codec::Opcode;
+use fila_codec::Layout;
 use fila_codec::shape::{FieldShape, Shape};
 use std::collections::BTreeMap;
 
@@ -34,21 +34,27 @@ impl Found {
 }
 
 pub(super) fn write(script: &mut String) {
+    script.push_str("local fila_layouts = {\n");
+    Layout::ALL.iter().for_each(|layout| write_layout(layout, script));
+    script.push_str("}\n\n");
+}
+
+fn write_layout(layout: &Layout, script: &mut String) {
     let mut found = Found::default();
-    Opcode::ALL.iter().for_each(|row| found.look(row.shape));
-    script.push_str("local fila_messages = {\n");
-    for row in Opcode::ALL {
+    layout.opcodes().iter().for_each(|row| found.look(row.shape));
+    script.push_str(&format!("{{ name = {}, messages = {{\n", quoted(layout.name())));
+    for row in layout.opcodes() {
         script.push_str(&format!("    [{:#04x}] = {},\n", row.opcode.0, quoted(row.name)));
     }
-    script.push_str("}\nlocal fila_enums = {\n");
+    script.push_str("}, enums = {\n");
     for (name, values) in &found.enums {
         script.push_str(&format!("    {name} = {},\n", by_number(values)));
     }
-    script.push_str("}\nlocal fila_flags = {\n");
+    script.push_str("}, flags = {\n");
     for (name, values) in &found.flags {
         script.push_str(&format!("    {name} = {},\n", in_order(values.iter().copied())));
     }
-    script.push_str("}\nlocal fila_records = {\n");
+    script.push_str("}, records = {\n");
     for (name, fields) in &found.records {
         script.push_str(&format!("    {name} = {{\n"));
         for field in *fields {
@@ -56,7 +62,7 @@ pub(super) fn write(script: &mut String) {
         }
         script.push_str("    },\n");
     }
-    script.push_str("}\n\n");
+    script.push_str("} },\n");
 }
 
 /// Returns a shape as a Lua table. Records, enums and flags are referred to by name.
@@ -64,6 +70,7 @@ fn lua(shape: &Shape) -> String {
     match shape {
         Shape::Unsigned { len } => format!("{{ kind = \"uint\", len = {len} }}"),
         Shape::Signed => "{ kind = \"int\", len = 8 }".into(),
+        Shape::Float => "{ kind = \"float\", len = 8 }".into(),
         Shape::Bool => "{ kind = \"bool\" }".into(),
         Shape::Uuid => "{ kind = \"uuid\" }".into(),
         Shape::Enum { name, len, .. } => format!("{{ kind = \"enum\", len = {len}, name = \"{name}\" }}"),

@@ -1,7 +1,8 @@
 //! The names that members of lines can have, and their values.
 
 use bmq_codec::interbroker::{
-    ClusterStateRecordType, RecoveryFileChunkType, StorageFlags, StorageMessageType,
+    ClusterStateRecordType, ConfirmReason, DeletionReason, JournalRecordType, QueueOperation,
+    RecoveryFileChunkType, StorageFlags, StorageMessageType, SyncPointType,
 };
 use bmq_codec::schema::{
     self, AuthenticationMessage, ControlMessage, ElectorMessage, NegotiationMessage, Part as _,
@@ -21,12 +22,11 @@ pub(crate) static FIELDS: LazyLock<HashMap<&str, Field>> = LazyLock::new(|| Fiel
 /// The members that are not in the tables of the codecs, by their values.
 const NUMBERS: &str = "offset length conn omitted item latency protocolVersion headerWords typeSpecific reserved queueId \
     correlationId subQueueId schemaId id ids rda counter flags request_id frames version redacted value partitionId \
-    journalOffsetWords chunkSequenceNumber sequenceNumber primaryLeaseId electorTerm timestamp";
+    journalOffsetWords chunkSequenceNumber sequenceNumber primaryLeaseId electorTerm timestamp refCount";
 const TEXTS: &str = "time file raw bytes body trailing payload payloadText chunk md5 hex guid opcode text message field \
     reason kind name id value valueText command event requestId code";
 const BOOLEANS: &str = "fatal success packed potentiallyPoisonous isFinalChunk value";
-const GROUPS: &str =
-    "header partial findings error requests answers messages control crc32c options infos properties members";
+const GROUPS: &str = "header partial record findings error requests answers messages control crc32c options infos properties members";
 const WORDS: [(&str, &str); 9] = [
     ("dir", "c2s s2c"),
     ("protocol", "bmq fila mx"),
@@ -80,7 +80,8 @@ impl Fields {
         enums! {
             "type" EventType, "type" OptionType, "type" PropertyType, "status" AckStatus, "encoding" EncodingType,
             "compression" CompressionAlgorithmType, "messageType" StorageMessageType, "chunkType" RecoveryFileChunkType,
-            "recordType" ClusterStateRecordType
+            "recordType" ClusterStateRecordType, "recordType" JournalRecordType, "reason" ConfirmReason,
+            "reason" DeletionReason, "operation" QueueOperation, "syncPointType" SyncPointType
         }
         let flags = PutFlags(!0).names().chain(PushFlags(!0).names()).chain(StorageFlags(!0).names());
         flags.for_each(|flag| all.name("flags", flag, None, false));

@@ -2,29 +2,27 @@
 
 use super::{GenerateError, drawn};
 use arbitrary::Unstructured;
-use fila_codec::{FrameEncoder, LIMITS, MaxFrame, Message, Opcode, RequestId, Split, split_frame};
+use fila_codec::{FrameEncoder, LIMITS, Layout, MaxFrame, Opcode, Split, split_frame};
 
-pub(super) fn types() -> Vec<String> {
-    Opcode::ALL.iter().map(|row| row.name.to_owned()).collect()
+pub(super) fn types(layout: &Layout) -> Vec<String> {
+    layout.opcodes().iter().map(|row| row.name.to_owned()).collect()
 }
 
-/// Returns a random message with this name, in as many frames as it needs. `number` becomes the request id.
+/// Returns a random message with this name. `number` becomes the request id.
 pub(super) fn frame(
+    layout: &Layout,
     name: &str,
     source: &mut Unstructured<'_>,
     number: u32,
 ) -> Result<Vec<u8>, GenerateError> {
-    let row = Opcode::ALL.iter().find(|row| row.name == name);
+    let row = layout.opcodes().iter().find(|row| row.name == name);
     let row = row.ok_or_else(|| GenerateError::new(format!("no message {name:?}")))?;
-    let (mut body, mut frames) = (Vec::new(), Vec::new());
+    let mut body = Vec::new();
     drawn(row.shape.generate(source, &mut body))?;
     let handshake = matches!(row.opcode, Opcode::HANDSHAKE | Opcode::HANDSHAKE_OK);
-    let id = RequestId(if handshake { 0 } else { number & 0x7FFF_FFFF });
-    let message =
-        Message::decode(row.opcode, &body).map_err(|error| GenerateError::new(error.to_string()))?.0;
-    let written = FrameEncoder::default().with_any_request_id().encode(&message, id, &mut frames);
-    written.map_err(|error| GenerateError::new(error.to_string()))?;
-    Ok(frames)
+    let id = if handshake { 0 } else { number & 0x7FFF_FFFF };
+    let length = u32::try_from(6 + body.len()).map_err(|error| GenerateError::new(error.to_string()))?;
+    Ok([&length.to_be_bytes()[..], &[row.opcode.0, 0], &id.to_be_bytes(), &body].concat())
 }
 
 /// Splits the operation of a frame into frames of at most `max` bytes after their length.

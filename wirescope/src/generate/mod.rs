@@ -27,6 +27,7 @@ pub use wanted::Wanted;
 use crate::protocol::Protocol;
 use arbitrary::Unstructured;
 use bmq_codec::Dialect;
+use fila_codec::Layout;
 use seed::Seed;
 use std::fmt;
 
@@ -51,9 +52,13 @@ impl std::error::Error for GenerateError {}
 /// Returns the names of all types of frames. BlazingMQ's schema has one for each message.
 #[must_use]
 pub fn types(protocol: Protocol) -> Vec<String> {
+    types_in(protocol, Layout::SPECIFIED)
+}
+
+pub(crate) fn types_in(protocol: Protocol, layout: &Layout) -> Vec<String> {
     match protocol {
         Protocol::Bmq => bmq::types(),
-        Protocol::Fila => fila::types(),
+        Protocol::Fila => fila::types(layout),
         Protocol::Mx => mx::types(),
     }
 }
@@ -83,7 +88,7 @@ impl Generator {
     /// If the type is unknown, or if the protocol does not support a requirement.
     pub fn new(protocol: Protocol, name: &str, seed: u64, wanted: &Wanted) -> Result<Self, GenerateError> {
         wanted.check(protocol)?;
-        let known = types(protocol);
+        let known = types_in(protocol, wanted.layout);
         let types = if name == "all" {
             known
         } else {
@@ -115,13 +120,17 @@ impl Generator {
             let name = &self.types[place];
             frame = match self.protocol {
                 Protocol::Bmq => bmq::frame(name, &mut source, &self.wanted),
-                Protocol::Fila => fila::frame(name, &mut source, self.made),
+                Protocol::Fila => fila::frame(self.wanted.layout, name, &mut source, self.made),
                 Protocol::Mx => mx::frame(name, &mut source),
             }?;
             let Some(shaped) = self.wanted.apply(self.protocol, &frame, &mut self.seed)? else { continue };
             // In the other dialect, every message has findings.
             let has_rules = self.wanted.dialect == Dialect::Official;
-            let shaped = if has_rules { valid::valid(self.protocol, shaped)? } else { Some(shaped) };
+            let shaped = if has_rules {
+                valid::valid(self.protocol, self.wanted.layout, shaped)?
+            } else {
+                Some(shaped)
+            };
             if let Some(shaped) = shaped {
                 frame = shaped;
                 break;

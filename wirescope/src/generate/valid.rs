@@ -1,26 +1,30 @@
 //! Makes generated messages follow the rules that decoding does not check, such as the values of enums.
 
 use super::{GenerateError, wanted};
-use crate::Encoder;
 use crate::protocol::Protocol;
+use crate::{Encoder, Layout};
 use serde_json::{Map, Value, json};
 
 /// The maximum length of a message that is corrected. Longer ones consist of payloads, which have no rules.
 const LONGEST: usize = 1 << 20;
 
 /// Returns the frame if it has no findings, or a similar one without them; `None` if there is no such frame.
-pub(super) fn valid(protocol: Protocol, frame: Vec<u8>) -> Result<Option<Vec<u8>>, GenerateError> {
+pub(super) fn valid(
+    protocol: Protocol,
+    layout: &'static Layout,
+    frame: Vec<u8>,
+) -> Result<Option<Vec<u8>>, GenerateError> {
     if protocol == Protocol::Mx || frame.len() > LONGEST {
         return Ok(Some(frame));
     }
-    let mut line = wanted::line(protocol, &frame)?;
+    let mut line = wanted::line(protocol, layout, &frame)?;
     if !line.contains_key("findings") {
         return Ok(Some(frame));
     }
     line.get_mut("message").and_then(Value::as_object_mut).into_iter().for_each(correct);
     line.remove("raw");
     let frame = Encoder::new().encode(&line).map_err(|error| GenerateError::new(error.to_string()))?;
-    Ok((!wanted::line(protocol, &frame)?.contains_key("findings")).then_some(frame))
+    Ok((!wanted::line(protocol, layout, &frame)?.contains_key("findings")).then_some(frame))
 }
 
 /// Replaces values that have rules by valid ones.

@@ -18,7 +18,8 @@ pub(crate) fn without_query(uri: &str) -> &str {
 }
 
 /// Choices that contain another choice.
-pub(crate) const OUTER: [&str; 3] = ["clusterMessage", "choice", "partitionMessage"];
+pub(crate) const OUTER: [&str; 4] = ["clusterMessage", "choice", "partitionMessage", FSM];
+const FSM: &str = "clusterStateFSMMessage";
 
 /// Returns the name of the message in a control message. If choices are nested, this is the innermost one.
 pub(crate) fn selection(control: &Value) -> Option<&str> {
@@ -34,7 +35,8 @@ pub(crate) fn is_answer(selection: &str) -> bool {
 
 /// Returns the names by which filters select a frame: its type, and its control message.
 pub(crate) fn type_names<'n>(kind: &'n str, control: Option<&'n str>) -> impl Iterator<Item = &'n str> {
-    [Some(kind), control].into_iter().flatten()
+    let is_fsm = control.is_some_and(|name| name.starts_with("follower") || name.starts_with("registration"));
+    [Some(kind), control, is_fsm.then_some(FSM)].into_iter().flatten()
 }
 
 /// Returns the name of a queue without its domain.

@@ -29,6 +29,8 @@ pub(crate) struct Facts {
     pub(crate) queues: Vec<QueueRef>,
     /// The id and the URI of the queue that the frame opens. The URI has no query.
     pub(crate) opened: Option<(u64, Label)>,
+    /// True if the messages of that queue need no confirmation.
+    pub(crate) is_broadcast: bool,
     pub(crate) findings: Vec<Finding>,
     /// The first error.
     pub(crate) error: Option<Fault>,
@@ -98,6 +100,7 @@ impl Facts {
         (self.protocol, self.origin, self.offset, self.length) = (Some(protocol), origin, offset, length);
         (self.is_unframed, self.has_message, self.kind) = (false, false, "".into());
         (self.name, self.request, self.opened, self.error) = (None, None, None, None);
+        self.is_broadcast = false;
         self.items.clear();
         self.queues.clear();
         self.findings.clear();

@@ -2,7 +2,7 @@
 
 use super::pairs;
 use crate::Line;
-use crate::model::control::{OUTER, opened, short_queue};
+use crate::model::control::{opened, short_queue};
 use crate::sink::members::{Group, Head, Member, Members};
 use crate::text::plain::{Plain, count};
 use fila_codec::types::ErrorCode;
@@ -57,7 +57,7 @@ pub(crate) fn describe<'q>(
             let kind = kind.map(|kind| format!(" (truncated {kind})")).unwrap_or_default();
             return format!("{}{kind}", Plain(text(error.get("text"))));
         }
-        (None, Some("bmq"), Some(message)) => bmq(message, queue, &mut parts),
+        (None, Some("bmq"), Some(message)) => super::bmq::describe(message, queue, &mut parts),
         (None, Some("fila"), message) => fila(line, message, &mut parts),
         (None, Some("mx"), Some(message)) => mx(message, &mut parts),
         _ => {}
@@ -68,58 +68,6 @@ pub(crate) fn describe<'q>(
     }
     let parts = parts.into_iter().filter(|part| !part.is_empty());
     Plain(parts.reduce(|text, part| text + ", " + &part).unwrap_or_default()).to_string()
-}
-
-fn bmq<'q>(message: Group<'_>, queue: &dyn Fn(u64) -> Option<&'q str>, parts: &mut Vec<String>) {
-    if let Some(control) = message.get("control").and_then(Member::object) {
-        return self::control(control, parts);
-    }
-    let Some(messages) = message.get("messages").and_then(Member::list) else {
-        return members(message, parts);
-    };
-    let Some(first) = messages.values().next().and_then(Member::object) else {
-        return parts.push("no messages".into());
-    };
-    match first.get("queueId").and_then(Member::number) {
-        Some(id) => parts.push(queue(id).map_or_else(|| format!("queue {id}"), str::to_owned)),
-        None => members(first, parts),
-    }
-    if first.get("status").is_some() {
-        return statuses(messages, |item| text(item.object().and_then(|ack| ack.get("status"))), parts);
-    }
-    let properties = first.get("properties").and_then(Member::list).map_or(0, |all| all.values().count());
-    if properties > 0 {
-        parts.push(count(properties as u64, "property", "properties"));
-    }
-    parts.extend(payload_of(first));
-    more(messages, parts);
-}
-
-/// Describes a control message: its name, and its queue or else its first members.
-fn control(control: Group<'_>, parts: &mut Vec<String>) {
-    let (mut name, mut value) = ("", control);
-    while let Some((inner, next)) = value.iter().find_map(|(name, value)| Some((name, value.object()?))) {
-        (name, value) = (inner, next);
-        if !OUTER.contains(&name) {
-            break;
-        }
-    }
-    let text_at = |name: &str| find(value, name).and_then(Member::text).filter(|text| !text.is_empty());
-    let about =
-        text_at("uri").map(short_queue).filter(|name| !name.is_empty()).or_else(|| text_at("processName"));
-    parts.push(about.map_or_else(|| name.to_owned(), |about| format!("{name} {about}")));
-    match text_at("category") {
-        Some("E_SUCCESS") | None => {}
-        Some(category) => parts.push(format!("{category} {}", text_at("message").unwrap_or_default())),
-    }
-    if about.is_none() {
-        members(value, parts);
-    }
-}
-
-/// Returns the first member with this name, at any depth.
-fn find<'m>(group: Group<'m>, name: &str) -> Option<Member<'m>> {
-    group.get(name).or_else(|| group.values().find_map(|value| find(value.object()?, name)))
 }
 
 fn fila(line: Group<'_>, message: Option<Group<'_>>, parts: &mut Vec<String>) {
@@ -175,9 +123,12 @@ fn payload_member(name: &str, value: &Value) -> Option<String> {
 }
 
 /// Describes the first short members, and the lengths of lists.
-fn members(object: Group<'_>, parts: &mut Vec<String>) {
+pub(super) fn members(object: Group<'_>, parts: &mut Vec<String>) {
     let shown = object.iter().filter_map(|(name, value)| match value {
         Member::Object(_) | Member::Text("") | Member::Json("null") | Member::Payload(0, _) => None,
+        Member::List(flags) if name == "flags" => {
+            flags.values().map(|flag| text(Some(flag)).to_owned()).reduce(|all, flag| all + " | " + &flag)
+        }
         _ if name == "error_code" => Some(format!("{name} {}", error_code(value))),
         Member::List(items) => Some(format!("{name} ({})", items.values().count())),
         Member::Payload(len, start) => Some(format!("{name} {}", payload(len, start))),
@@ -187,7 +138,7 @@ fn members(object: Group<'_>, parts: &mut Vec<String>) {
 }
 
 /// Describes the payload of a message, if it has one.
-fn payload_of(message: Group<'_>) -> Option<String> {
+pub(super) fn payload_of(message: Group<'_>) -> Option<String> {
     match message.get("payload")? {
         Member::Payload(len, start) => Some(payload(len, start)),
         _ => None,
@@ -206,7 +157,11 @@ fn payload(len: u64, start: &[u8]) -> String {
 }
 
 /// Describes the results in a list. If they differ, each gets its count. Refusals come first, as the row may be truncated.
-fn statuses<'m>(items: Group<'m>, status: impl Fn(Member<'m>) -> &'m str, parts: &mut Vec<String>) {
+pub(super) fn statuses<'m>(
+    items: Group<'m>,
+    status: impl Fn(Member<'m>) -> &'m str,
+    parts: &mut Vec<String>,
+) {
     let mut counts: Vec<(&str, usize)> = Vec::new();
     for status in items.values().map(status) {
         match counts.iter_mut().find(|(known, _)| *known == status) {
@@ -224,13 +179,13 @@ fn statuses<'m>(items: Group<'m>, status: impl Fn(Member<'m>) -> &'m str, parts:
     parts.extend(counts.iter().map(|(status, count)| format!("{count} {status}")));
 }
 
-fn more(messages: Group<'_>, parts: &mut Vec<String>) {
+pub(super) fn more(messages: Group<'_>, parts: &mut Vec<String>) {
     match messages.values().count() {
         0 | 1 => {}
         many => parts.push(format!("and {} more", many - 1)),
     }
 }
 
-fn text(value: Option<Member<'_>>) -> &str {
+pub(super) fn text(value: Option<Member<'_>>) -> &str {
     value.and_then(Member::scalar).unwrap_or_default()
 }

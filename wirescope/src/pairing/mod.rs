@@ -22,12 +22,13 @@ mod waiting;
 #[cfg(feature = "stats")]
 pub use summary::Summary;
 
+use crate::model::queues::Numbers;
 use crate::model::{Facts, Origin, Protocol};
 #[cfg(feature = "cli")]
 use crate::sink::Sink;
 use crate::time::Time;
 use crate::{Direction, Line};
-use events::Event;
+use events::{Event, Id};
 use serde_json::{Map, Value, json};
 use waiting::{Key, Party, Waiting};
 
@@ -74,6 +75,8 @@ pub struct Pair {
 pub struct Pairing {
     waiting: Waiting,
     kinds: Vec<Kind>,
+    /// The queues whose messages need no confirmation.
+    broadcasts: Numbers<bool>,
     #[cfg(feature = "stats")]
     summing: summary::Summing,
 }
@@ -126,6 +129,9 @@ impl Pairing {
         let at = Place { conn: conn.unwrap_or(0), direction, offset: facts.offset, time };
         #[cfg(feature = "stats")]
         self.summing.seen(at.conn, at.direction);
+        if let Some((queue, _)) = facts.opened.filter(|_| facts.name() == Some("openQueueResponse")) {
+            self.broadcasts.set(Some(at.conn), queue, facts.is_broadcast);
+        }
         let protocol = facts.protocol.map_or("", Protocol::name);
         events::of(facts, |event| self.event(event, protocol, at).into_iter().for_each(&mut *give));
     }
@@ -157,7 +163,9 @@ impl Pairing {
             return None;
         }
         let kind = self.kind(protocol, event.kind);
-        let party = Party { kind, is_answer, offset: at.offset, time: at.time };
+        let is_optional =
+            matches!(key.id, Id::Push(queue, _) if self.broadcasts.get(Some(at.conn), queue) == Some(&true));
+        let party = Party { kind, is_answer, is_optional, offset: at.offset, time: at.time };
         // With times, a later request cannot belong to an earlier response.
         let gone = if is_answer && at.time.is_some() {
             vec![(at.conn, party)]

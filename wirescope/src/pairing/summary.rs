@@ -54,7 +54,7 @@ impl Left {
     fn add(&mut self, party: &Party) {
         if party.is_answer {
             self.unasked += 1;
-        } else {
+        } else if !party.is_optional {
             self.unanswered += 1;
         }
     }

@@ -22,6 +22,8 @@ pub(super) struct Key {
 pub(super) struct Party {
     pub(super) kind: usize,
     pub(super) is_answer: bool,
+    /// True for a request that needs no answer.
+    pub(super) is_optional: bool,
     pub(super) offset: u64,
     pub(super) time: Option<Time>,
 }
@@ -67,7 +69,7 @@ impl Waiting {
             if self.waits(number, &oldest)
                 && let Some(party) = self.pop(&oldest)
             {
-                self.evicted += 1;
+                self.evicted += u64::from(!party.is_optional);
                 gone.push((oldest.conn, party));
             }
         }
@@ -115,7 +117,7 @@ mod tests {
         Key { conn: 1, asker: Direction::ClientToServer, id: Id::Control(number) }
     }
 
-    const PARTY: Party = Party { kind: 0, is_answer: false, offset: 0, time: None };
+    const PARTY: Party = Party { kind: 0, is_answer: false, is_optional: false, offset: 0, time: None };
 
     #[test]
     fn returns_entries_in_order_of_arrival() {

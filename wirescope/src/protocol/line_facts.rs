@@ -7,6 +7,7 @@ use crate::model::control::{opened, selection, without_query};
 use crate::model::{Facts, Fault, Finding, Item, Origin, QueueRef, RequestId};
 use crate::time::Time;
 use crate::{Direction, Line};
+use bmq_codec::schema::RoutingFlags;
 use fila_codec::types::ErrorCode;
 use mx_codec::json::Object;
 use mx_codec::{Envelope, LIMITS};
@@ -55,6 +56,9 @@ impl Line {
 fn binary(message: &Value, facts: &mut Facts) {
     let frame_name = selection(&message["control"]).map(Cow::from).or(error_code(&message["error_code"]));
     facts.name = frame_name.map(|name| facts.label(&name));
+    let routing = message["control"]["openQueueResponse"]["routingConfiguration"]["flags"].as_u64();
+    facts.is_broadcast =
+        routing.is_some_and(|flags| RoutingFlags(flags).contains(RoutingFlags::AT_MOST_ONCE));
     for (member, value) in message.as_object().into_iter().flatten() {
         match member.as_str() {
             "messages" | "items" => list(value).iter().for_each(|value| item(value, facts)),

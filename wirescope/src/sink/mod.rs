@@ -52,7 +52,7 @@ pub(crate) trait Sink {
 
 impl dyn Sink + '_ {
     /// Adds the name of a code, or its number if it has none.
-    pub(crate) fn code(&mut self, member: &str, name: Option<&str>, number: u8) {
+    pub(crate) fn code(&mut self, member: &str, name: Option<&str>, number: impl Into<u64>) {
         match name {
             Some(name) => self.text(member, name),
             None => self.number(member, number.into()),

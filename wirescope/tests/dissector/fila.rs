@@ -1,7 +1,7 @@
 //! Compares Fila frames: rebuilds the message from the dissector's fields and the tables of messages.
 
 use crate::pdml::Node;
-use fila_codec::Opcode;
+use fila_codec::Layout;
 use fila_codec::shape::{FieldShape, Shape};
 use serde_json::{Map, Value, json};
 use wirescope::Line;
@@ -28,7 +28,8 @@ pub fn same(frame: &Node, line: &Line, context: &str) {
 
     let Some(message) = line.json.get("message") else { return };
     let name = line.json["type"].as_str().unwrap();
-    let row = Opcode::ALL.iter().find(|row| row.name == name);
+    let layout = Layout::from_name(&frame.get("fila.layout").show).unwrap();
+    let row = layout.opcodes().iter().find(|row| row.name == name);
     let Some(Shape::Record { fields, .. }) = row.map(|row| row.shape) else { panic!("{context}: no shape") };
     let shown = record(frame.get(&format!("fila.{name}")), fields);
     assert_eq!(shown, *message, "{context}");
@@ -55,6 +56,10 @@ fn value(node: &Node, shape: &'static Shape) -> Value {
     match shape {
         Shape::Unsigned { .. } | Shape::Enum { .. } | Shape::Flags { .. } => node.number().into(),
         Shape::Signed => node.signed().into(),
+        Shape::Float => {
+            let number = f64::from_bits(u64::from_str_radix(&node.hex(), 16).unwrap());
+            if number.is_finite() { number.into() } else { node.hex().into() }
+        }
         Shape::Bool => node.bool().into(),
         Shape::Uuid => node.show.clone().into(),
         Shape::Text { .. } => node.text(),

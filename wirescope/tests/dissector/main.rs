@@ -285,3 +285,34 @@ fn a_script_for_one_protocol_is_complete() {
         assert_eq!(String::from_utf8(output.stdout).unwrap(), wirescope::dissector::lua(&[protocol]));
     }
 }
+
+#[test]
+fn reads_the_deployed_layout_of_fila() {
+    let Some(tshark) = Tshark::find() else { return };
+    let mut wanted = Wanted::default();
+    wanted.layout = wirescope::Layout::DEPLOYED;
+    let mut generator = Generator::new(Protocol::Fila, "all", 1, &wanted).unwrap();
+    let stream: Vec<u8> = (0..200).flat_map(|_| generator.frame().unwrap()).collect();
+    assert!(
+        lines(Protocol::Fila, &stream)
+            .iter()
+            .all(|line| line.json["layout"] == "deployed" && line.findings == 0)
+    );
+    let mut capture = Capture::new();
+    capture.connection(&stream);
+    assert_eq!(compare(&tshark, capture.write().path()), 200);
+}
+
+#[test]
+fn no_field_contains_the_password_of_an_admin_answer() {
+    let Some(tshark) = Tshark::find() else { return };
+    let mut capture = Capture::new();
+    for encoding in ["BER", "JSON"] {
+        let control = serde_json::json!({ "adminCommandResponse": { "text": r#"{"stringVal": "mellon"}"# } });
+        let line = serde_json::json!({ "protocol": "bmq", "type": "CONTROL", "message": { "encoding": encoding, "control": control } });
+        capture.connection(&wirescope::Encoder::new().encode(line.as_object().unwrap()).unwrap());
+    }
+    // tshark refuses a protocol that is not registered for TLS.
+    let fields = tshark.run(capture.write().path(), &["-T", "json", "-d", "tls.port==1,bmq"]);
+    assert!(fields.matches("bmq.secret").count() == 2 && !fields.contains("mellon"), "{fields}");
+}

@@ -76,3 +76,68 @@ fn encode_warns_only_about_edits_without_an_effect() {
     assert!(warning("offset", "queueId").ends_with(" queueId is ignored: the frame has no such member\n"));
     assert_eq!(warning("68656c", "00"), "");
 }
+
+#[test]
+fn journal_records_agree_with_the_messages_of_the_clients() {
+    let lines = run(&["--json", "cluster/cluster-legacy.pcap"], "").lines();
+    let messages: Vec<_> =
+        lines.iter().filter_map(|line| line["message"]["messages"].as_array()).flatten().collect();
+    let records: Vec<_> =
+        messages.iter().filter(|one| one["messageType"].is_string()).map(|one| &one["record"]).collect();
+    assert!(records.len() > 100 && records.iter().all(|record| record["recordType"].is_string()));
+    for record in records.iter().filter(|record| record["guid"].is_string()) {
+        let put =
+            messages.iter().find(|put| put["guid"] == record["guid"] && put["crc32c"].is_object()).unwrap();
+        assert!(record["crc32c"].is_null() || record["crc32c"]["value"] == put["crc32c"]["value"]);
+        assert!(
+            records
+                .iter()
+                .any(|queue| queue["operation"] == "CREATION" && queue["queueKey"] == record["queueKey"])
+        );
+    }
+}
+
+#[test]
+fn a_stored_line_without_its_record_still_uses_its_original_bytes() {
+    let mut event = read_testdata("cluster/storage-sequence-16642.bin");
+    // Reserved bits, which only `raw` keeps.
+    event[12] |= 0x80;
+    let mut line = run(&["--json", "-"], &event).lines().remove(0);
+    let record = line["message"]["messages"][0].as_object_mut().unwrap().remove("record").unwrap();
+    assert_eq!(record["sequenceNumber"], 16642);
+    assert_eq!(run(&["encode"], line.to_string()).out, event);
+}
+
+#[test]
+fn summaries_tell_what_happened_in_a_cluster() {
+    let list = run(&["cluster/cluster-fsm.pcap"], "");
+    for summary in [
+        "clientIdentity node1 (node 1)",
+        "electionProposal, term 1",
+        "status, E_REFUSED Not a follower, code -206, after",
+        "followerLSNRequest",
+        "QUEUE_OP CREATION orders, partition 0, lease 1",
+        "JOURNAL_OP REGULAR sync point",
+        "configureStream orders",
+        "openQueue news, app ",
+    ] {
+        assert!(list.text().contains(summary), "{summary}");
+    }
+    assert!(
+        run(&["cluster/cluster-fsm.pcap", "-t", "clusterStateFSMMessage"], "")
+            .text()
+            .contains("registration")
+    );
+}
+
+#[test]
+fn nested_requests_and_broadcasts_are_not_unanswered() {
+    for (file, kind) in
+        [("cluster/cluster-fsm.pcap", "followerLSNRequest"), ("bmq/broker/broadcast.pcap", "PUSH")]
+    {
+        assert!(!run(&["--type", kind, file], "").out.is_empty());
+        let stats = run(&["stats", "--json", file], "").lines().remove(0);
+        let is_missed = |pair: &&serde_json::Value| pair["kind"] == kind && pair["unanswered"] != 0;
+        assert_eq!(stats["pairs"].as_array().unwrap().iter().find(is_missed), None);
+    }
+}

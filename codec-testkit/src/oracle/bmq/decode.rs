@@ -167,6 +167,7 @@ fn walk_body(event: &Event<'_>, body: &Body<'_>) {
         Body::Storage(messages) | Body::PartitionSync(messages) => records(event, messages, |message| {
             assert_eq!(message.header_len() + message.payload().len(), message.bytes().len());
             show(&(message.flags(), message.message_type(), message.journal_offset_words()));
+            show(&message.journal_record());
             (message.offset(), message.bytes().len())
         }),
         Body::Recovery(messages) => records(event, messages, |message| {

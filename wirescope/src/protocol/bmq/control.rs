@@ -6,7 +6,8 @@ use crate::model::{Facts, QueueRef, RequestId};
 use crate::protocol::secrets::{Secrets, redacted};
 use crate::sink::Sink;
 use bmq_codec::schema::{
-    ClusterMessage, ClusterStateFSMMessage, ControlChoice, QueueHandleParameters, Schema, Style, Text,
+    ClusterMessage, ClusterStateFSMMessage, ControlChoice, QueueHandleParameters, RoutingFlags, Schema,
+    Style, Text,
 };
 use bmq_codec::{Body, DecodeError, EncodingType, Event, EventType, SchemaMessage};
 use codec_common::FieldRef;
@@ -24,6 +25,9 @@ pub(super) fn add_facts(message: &SchemaMessage<'_>, facts: &mut Facts) {
     }));
     let SchemaMessage::Control(message) = message else { return };
     facts.request = message.r_id.map(|id| RequestId::Number(id.into()));
+    if let ControlChoice::OpenQueueResponse(response) = message.choice {
+        facts.is_broadcast = response.routing_configuration.flags.contains(RoutingFlags::AT_MOST_ONCE);
+    }
     let mut handle = |handle: &QueueHandleParameters<'_>, opens: bool| {
         if let Some(uri) = mention(handle.uri, facts).filter(|_| opens) {
             facts.opened = Some((handle.q_id.into(), facts.label(uri)));
@@ -50,6 +54,7 @@ pub(super) fn add_facts(message: &SchemaMessage<'_>, facts: &mut Facts) {
 pub(super) fn add_cluster_facts(message: &ClusterMessage<'_>, facts: &mut Facts) {
     facts.name = Some(facts.label(match message {
         ClusterMessage::PartitionMessage(inner) => inner.name(),
+        ClusterMessage::ClusterStateFSMMessage(inner) => inner.name(),
         _ => message.name(),
     }));
     let queues = match message {

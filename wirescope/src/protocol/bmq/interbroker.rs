@@ -6,9 +6,9 @@ use crate::sink::Sink;
 use bmq_codec::EventBuilder;
 use bmq_codec::build::{Build, RecoveryBuilder, cluster_state_event, replication_receipt_event};
 use bmq_codec::interbroker::{
-    ClusterStateRecord, ClusterStateRecordType, NewClusterStateRecord, NewRecovery, NewStorage,
-    RecoveryFileChunkType, RecoveryMessage, ReplicationReceipt, StorageFlags, StorageMessage,
-    StorageMessageType,
+    ClusterStateRecord, ClusterStateRecordType, JournalEntry, JournalRecord, NewClusterStateRecord,
+    NewRecovery, NewStorage, RecoveryFileChunkType, RecoveryMessage, ReplicationReceipt, StorageFlags,
+    StorageMessage, StorageMessageType,
 };
 use bmq_codec::schema::ClusterMessage;
 use serde_json::Value;
@@ -30,6 +30,58 @@ pub(super) fn storage(message: StorageMessage<'_>, json: &mut dyn Sink) {
     json.number("partitionId", message.partition_id().into());
     json.number("journalOffsetWords", message.journal_offset_words().into());
     json.bytes("payload", message.payload());
+    // The payload is opaque to the wire protocol, so another format is no error.
+    if let Ok(record) = message.journal_record() {
+        json.object("record");
+        journal_record(&record, json);
+        json.end();
+    }
+}
+
+fn journal_record(record: &JournalRecord<'_>, json: &mut dyn Sink) {
+    json.code("recordType", record.record_type.name(), record.record_type.0);
+    json.number("primaryLeaseId", record.primary_lease_id.into());
+    json.number("sequenceNumber", record.sequence_number);
+    json.number("timestamp", record.timestamp);
+    match record.entry {
+        JournalEntry::Message { queue_key, guid, ref_count, compression, crc32c, .. } => {
+            json.bytes("queueKey", &queue_key);
+            json.guid("guid", guid);
+            json.number("refCount", ref_count.into());
+            json.code("compression", compression.name(), compression.0);
+            json.object("crc32c");
+            json.number("value", crc32c.into());
+            json.end();
+        }
+        JournalEntry::Confirm { queue_key, app_key, guid, reason, .. } => {
+            json.bytes("queueKey", &queue_key);
+            json.bytes("appKey", &app_key);
+            json.guid("guid", guid);
+            json.code("reason", reason.name(), reason.0);
+        }
+        JournalEntry::Deletion { queue_key, guid, reason, .. } => {
+            json.bytes("queueKey", &queue_key);
+            json.guid("guid", guid);
+            json.code("reason", reason.name(), reason.0);
+        }
+        JournalEntry::QueueOp { queue_key, app_key, operation, uri, .. } => {
+            json.bytes("queueKey", &queue_key);
+            json.bytes("appKey", &app_key);
+            json.code("operation", operation.name(), operation.0);
+            uri.iter().for_each(|uri| json.text_or_hex("queueUri", uri.as_bytes()));
+        }
+        JournalEntry::SyncPoint { sync_point_type, primary_node_id, point, .. } => {
+            json.code("syncPointType", sync_point_type.name(), sync_point_type.0);
+            json.signed("primaryNodeId", primary_node_id.into());
+            json.object("syncPoint");
+            json.number("primaryLeaseId", point.primary_lease_id.into());
+            json.number("sequenceNum", point.sequence_num);
+            json.number("dataFileOffsetDwords", point.data_file_offset_dwords.into());
+            json.number("qlistFileOffsetWords", point.qlist_file_offset_words.into());
+            json.end();
+        }
+        _ => {}
+    }
 }
 
 pub(super) fn recovery(message: RecoveryMessage<'_>, json: &mut dyn Sink) {

@@ -88,7 +88,15 @@ const SHOWN: [&str; 3] = ["type", "header", "message"];
 pub(crate) fn decodes_to(bytes: &[u8], line: &Map<String, Value>) -> bool {
     let ways = [None, Some(Dialect::Official), Some(Dialect::NodeSdk)];
     let read = |dialect| frame::members_of(Bmq, bytes, Options { dialect, ..Options::default() });
-    ways.into_iter().filter_map(read).any(|read| {
+    ways.into_iter().filter_map(read).any(|mut read| {
+        // `record` only explains the payload, and older lines do not have it.
+        let given = line.get("message").map_or(&Value::Null, |message| &message["messages"]);
+        let messages =
+            read.get_mut("message").and_then(|message| message.get_mut("messages")?.as_array_mut());
+        for (index, message) in messages.into_iter().flatten().filter_map(Value::as_object_mut).enumerate() {
+            message.remove("record");
+            message.extend(given[index].get("record").map(|record| ("record".into(), record.clone())));
+        }
         SHOWN.iter().all(|name| match (line.get(*name), read.get(*name)) {
             (Some(line), Some(read)) => equal(line, read),
             (line, read) => line == read,
