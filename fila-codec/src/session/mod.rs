@@ -27,7 +27,7 @@
 //!
 //! # Layouts
 //!
-//! Use the types of [`message`](crate::message) with all peers. The handshake shows which [`Layout`] a peer
+//! Use the types of [`message`](crate::message) with all peers. The handshake shows which [`Layout`](crate::Layout) a peer
 //! uses. If it is the deployed one, the session converts all messages:
 //!
 //! | difference | conversion |
