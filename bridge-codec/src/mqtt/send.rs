@@ -30,7 +30,7 @@ pub struct MqttSender {
 ///
 /// | envelope | MQTT 5 publish |
 /// |---|---|
-/// | identity | user property `mqtt.message-id`, the first one. A header of that name is ignored |
+/// | identity | user property `mqtt.message-id`, the first one. A header of that name is left out and reported, even if it repeats the identity |
 /// | payload | payload |
 /// | subject | user property `gobridge.subject` |
 /// | address, else the sender's default topic | topic |
@@ -141,7 +141,6 @@ fn user_properties(envelope: &Envelope, report: &mut Report) -> Vec<(MqttText, M
     }
     for (name, value) in envelope.headers.iter() {
         match name {
-            MESSAGE_ID if envelope.is_id(value) => {}
             SUBJECT if envelope.is_subject(value) => {}
             MESSAGE_ID | SUBJECT | TOPIC | RETAINED | QOS => report.leave_out(name, Why::TransportName),
             // These become native properties.

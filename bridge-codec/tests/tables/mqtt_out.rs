@@ -323,7 +323,7 @@ fn leaves_out_texts_for_which_a_broker_closes_the_connection() {
 }
 
 #[test]
-fn a_report_is_one_line_without_headers_that_repeat_the_identity() {
-    let sent = send(&envelope(&[("a\n", text("v")), ("b", bytes(&[0])), ("mqtt.message-id", text("id-1"))]));
+fn a_report_is_one_line() {
+    let sent = send(&envelope(&[("a\n", text("v")), ("b", bytes(&[0]))]));
     assert_eq!(sent.report.to_string(), r#""a\n": characters, "b": not_text"#);
 }
