@@ -141,6 +141,7 @@ fn one_push_reaches_each_application_and_only_the_last_close_is_final() {
     rig.answer().expect("open configure", "Opened");
     for option in 0..2 {
         assert!(rig.push(option).unconfirmed.iter().map(Unconfirmed::handle).eq([a, b]));
+        assert_eq!((rig.unconfirmed[1].queue(), rig.unconfirmed[1].id()), (b, MessageGuid([7; 16])));
         rig.confirm().expect("confirm confirm", "Delivered:1 Delivered:1");
     }
     rig.output.close(a).and(rig.output.close(b)).unwrap();
@@ -293,7 +294,9 @@ fn disconnecting_before_the_handshake_gives_all_results_at_once() {
     let queue = rig.open("bmq://d/q");
     rig.put(queue, "x").output.disconnect();
     assert_eq!(rig.output.deadline(), Some(Duration::ZERO));
+    assert!(!rig.output.has_ended());
     rig.answer().expect("", "Opened:E_CANCELED NeverSent Disconnected");
+    assert!(rig.output.has_ended());
 }
 
 #[test]
@@ -334,10 +337,10 @@ fn closing_cancels_a_configuration_and_nothing_follows_the_request() {
     let (mut rig, queue) = Rig::with("bmq://d/q");
     rig.push(0).output.configure(queue, &subscription(2)).unwrap();
     rig.output.close(queue).unwrap();
-    assert!(rig.output.can_confirm(&rig.unconfirmed[0]));
+    assert!(rig.output.can_settle(&rig.unconfirmed[0]));
     rig.turn().peer.release(1);
     rig.expect("configure stop final", "Delivered:1 Configured:E_CANCELED");
-    assert!(!rig.output.can_confirm(&rig.unconfirmed[0]));
+    assert!(!rig.output.can_settle(&rig.unconfirmed[0]));
     rig.confirm().answer().expect("", "Closed");
 }
 
@@ -387,7 +390,11 @@ fn properties_count_towards_the_limit() {
     let (mut rig, queue) = Rig::with("bmq://d/q");
     let large = [NewProperty::new("large", PropertyValue::Binary(&[7; 6000]))];
     assert_eq!(rig.put(queue, "a").output.put(queue, &large, b"x"), Err(Error::Full));
-    assert_eq!(rig.answer().output.put(queue, &large, b"x"), Ok(1));
+    assert!(rig.output.is_full() && !rig.answer().output.is_full());
+    assert_eq!(rig.output.put(queue, &large, b"x"), Ok(1));
+    assert!(rig.output.is_full());
+    rig.output.set_max_stored_bytes(rig.output.fill().stored_bytes + 1);
+    assert!(!rig.output.is_full());
 }
 
 #[test]

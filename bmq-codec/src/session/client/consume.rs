@@ -44,7 +44,7 @@ impl Delivering {
 impl Output {
     /// Confirms a processed message. The broker then deletes it, and does not answer.
     ///
-    /// This does nothing for a broadcast queue, or unless [`can_confirm`](Self::can_confirm) is true.
+    /// This does nothing for a broadcast queue, or unless [`can_settle`](Self::can_confirm) is true.
     pub fn confirm(&mut self, message: Unconfirmed) {
         if self.listening_queue(message.handle).is_some_and(|queue| !queue.is_broadcast) {
             let Handle { queue_id, sub_queue_id } = message.handle;
@@ -59,7 +59,7 @@ impl Output {
     /// That is not so while the queue opens again, or in the last step of closing or disconnecting. The broker
     /// then delivers the message again, except from a broadcast queue.
     #[must_use]
-    pub fn can_confirm(&self, message: &Unconfirmed) -> bool {
+    pub fn can_settle(&self, message: &Unconfirmed) -> bool {
         self.listening_queue(message.handle).is_some()
     }
 

@@ -113,6 +113,18 @@ impl Unconfirmed {
         self.guid
     }
 
+    /// The queue, under the name that the clients of all protocols use.
+    #[must_use]
+    pub const fn queue(&self) -> Handle {
+        self.handle
+    }
+
+    /// The GUID, under the name that the clients of all protocols use.
+    #[must_use]
+    pub const fn id(&self) -> MessageGuid {
+        self.guid
+    }
+
     /// Your id of the matching subscription.
     #[must_use]
     pub const fn subscription(&self) -> u32 {

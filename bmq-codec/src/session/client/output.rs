@@ -18,7 +18,7 @@ use codec_common::session::{Heartbeat, IdMap, Pending};
 use core::time::Duration;
 
 /// The number of unsent bytes from which the broker counts as not reading.
-pub(super) const CONGESTED: usize = 64 * 1024;
+const CONGESTED: usize = 64 * 1024;
 
 /// The state of a session, and the bytes to send.
 #[derive(Debug)]
@@ -34,6 +34,8 @@ pub struct Output {
     pub(super) unacknowledged: Unacknowledged,
     /// The numbers of the unsent messages that failed in this turn of the loop.
     pub(super) never_sent: BTreeSet<u64>,
+    /// The size of the last message if it did not fit, otherwise 0.
+    pub(super) refused_len: usize,
     pub(super) deflater: Option<Deflater>,
     pub(super) last_request: i32,
     pub(super) last_subscription: u32,
@@ -75,6 +77,7 @@ impl Output {
             forgotten: 0,
             unacknowledged: Unacknowledged::new(guids),
             never_sent: BTreeSet::new(),
+            refused_len: 0,
             deflater: None,
             last_request: 0,
             last_subscription: 0,
@@ -110,6 +113,30 @@ impl Output {
     #[must_use]
     pub fn fill(&self) -> Fill {
         Fill::new(self.unacknowledged.messages.len(), self.unacknowledged.bytes(), self.outgoing.len())
+    }
+
+    /// Returns true if the limit is reached, or if the last message that got [`Error::Full`] still does not fit.
+    #[must_use]
+    pub fn is_full(&self) -> bool {
+        !self.has_room(self.refused_len.max(1))
+    }
+
+    pub(super) fn has_room(&self, len: usize) -> bool {
+        let max_bytes = self.settings.max_unacknowledged_bytes;
+        // Messages without an acknowledgement occupy only the send buffer.
+        self.outgoing.len() <= max_bytes.saturating_add(CONGESTED)
+            && self.unacknowledged.has_room(len, max_bytes)
+    }
+
+    /// Changes [`Settings::max_unacknowledged_bytes`]. Stored messages remain.
+    pub const fn set_max_stored_bytes(&mut self, max: usize) {
+        self.settings.max_unacknowledged_bytes = max;
+    }
+
+    /// Returns true if nothing more happens on this connection, and you have taken all events.
+    #[must_use]
+    pub fn has_ended(&self) -> bool {
+        self.link.is_over() && self.deadline().is_none()
     }
 
     /// Replaces [`Settings::timeout`] for later operations of one kind, and for the current handshake. 0 means

@@ -1,6 +1,6 @@
 //! Sending messages, and reporting their results.
 
-use super::output::{CONGESTED, Output};
+use super::output::Output;
 use super::queue::{Goal, Stage};
 use super::unacknowledged::Message;
 use super::{Ack, ClientEvent, PutError, PutOptions};
@@ -44,11 +44,8 @@ impl Output {
         self.link.check_call()?;
         let queue = self.queues.wanted(handle).ok().filter(|queue| queue.flags.contains(QueueFlags::WRITE));
         let queue = queue.ok_or(Error::Usage("the queue is not open for writing"))?;
-        let (store, max_bytes) = (&mut self.unacknowledged, self.settings.max_unacknowledged_bytes);
-        // Messages without an acknowledgement occupy only the send buffer.
-        if self.outgoing.len() > max_bytes.saturating_add(CONGESTED) {
-            return Err(Error::Full);
-        }
+        let is_ready = queue.remote.stage == Stage::Ready && self.link.is_up();
+        let (deduplication, store) = (queue.deduplication, &mut self.unacknowledged);
         let (id, wants_ack) = (store.next_id(self.now), !options.is_without_ack);
         let has_new_properties = self.broker.reads_new_properties && !properties.is_empty();
         let put = NewPut {
@@ -67,18 +64,19 @@ impl Output {
             event.push(&put)?;
         }
         let event = Secret(event.into_buffer());
-        if !store.has_room(event.0.len(), max_bytes) {
-            store.recycle(event.0);
+        if !self.has_room(event.0.len()) {
+            self.refused_len = event.0.len();
+            self.unacknowledged.recycle(event.0);
             return Err(Error::Full);
         }
-        let number = store.take_number();
-        queue.backlog.push(id, number, store);
+        self.refused_len = 0;
+        let number = self.unacknowledged.take_number();
+        self.queues.wanted(handle)?.backlog.push(id, number, &self.unacknowledged);
         let message = Message { handle, number, event, wants_ack, has_new_properties, transmission: None };
-        if queue.remote.stage == Stage::Ready && self.link.is_up() {
-            let deduplication = queue.deduplication;
+        if is_ready {
             self.send_first_time(id, message, deduplication);
         } else {
-            store.insert(id, message, Duration::ZERO);
+            self.unacknowledged.insert(id, message, Duration::ZERO);
         }
         Ok(number)
     }
