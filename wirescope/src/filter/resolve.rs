@@ -38,6 +38,9 @@ impl Expr {
                 let forms = forms(path, field, *how, value);
                 if forms.is_empty() {
                     let expected = expected(path.last(), field);
+                    // Displaying any value would add the formatting of floats to the WebAssembly module.
+                    let value =
+                        if let Value::Text(text) = value { &format!("\"{text}\"") } else { "this value" };
                     mistake.get_or_insert(format!(
                         "`{path}` cannot be compared with {value}: expected {expected}"
                     ));

@@ -29,11 +29,14 @@ pub(super) fn describe<'q>(
     let Some(first) = messages.values().next().and_then(Member::object) else {
         return parts.push("no messages".into());
     };
-    if let Some(record) = first.get("record").and_then(Member::object) {
+    let queue_id = first.get("queueId").and_then(Member::number);
+    if queue_id.is_none()
+        && let Some(record) = first.get("record").and_then(Member::object)
+    {
         journal_record(first, record, parts);
         return more(messages, parts);
     }
-    match first.get("queueId").and_then(Member::number) {
+    match queue_id {
         Some(id) => parts.push(queue(id)),
         None => members(first, parts),
     }
@@ -44,9 +47,8 @@ pub(super) fn describe<'q>(
     if properties > 0 {
         parts.push(count(properties as u64, "property", "properties"));
     }
-    parts
-        .extend(first.get("chunk").map(|digits| count(text(Some(digits)).len() as u64 / 2, "byte", "bytes")));
-    parts.extend(payload_of(first));
+    let chunk = || Some(count(first.get("chunk")?.text()?.len() as u64 / 2, "byte", "bytes"));
+    parts.extend(payload_of(first).or_else(chunk));
     more(messages, parts);
 }
 

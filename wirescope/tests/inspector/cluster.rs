@@ -69,7 +69,8 @@ fn encode_warns_only_about_edits_without_an_effect() {
         assert_eq!(run(&["encode"], lines).err, "");
     }
     let put = run(&["--json", "--type", "put", "bmq/cpp/cpp-produce-one.c2b.bin"], "");
-    let warning = |from: &str, to: &str| run(&["encode"], put.text().replace(from, to)).err;
+    let warning =
+        |from: &str, to: &str| run(&["encode"], put.text().to_owned() + &put.text().replace(from, to)).err;
     assert!(
         warning("NONE", "ZLIB").ends_with("message.messages.compression is ignored: the frame has NONE\n")
     );

@@ -33,10 +33,16 @@ const DERIVED: [&str; 10] = [
 /// The maximum number of different warnings.
 const MAX_WARNINGS: usize = 100;
 
+/// The maximum size of all remembered forms in bytes.
+const MAX_FORMS: usize = 4 << 20;
+
 /// Warns about members that have no effect, and about rounded numbers.
 #[derive(Default)]
 pub(super) struct Audit {
     warned: HashSet<String>,
+    /// The forms of lines that were compared. Others of the same form would only repeat their warnings.
+    forms: HashSet<Vec<u8>>,
+    forms_len: usize,
     /// The first line with a number that looks rounded, and the number.
     rounded: Option<(u64, String)>,
     /// True after a long integer with all its digits. Then the others are round by chance.
@@ -52,6 +58,15 @@ impl Audit {
         else {
             return;
         };
+        let mut form = Vec::with_capacity(512);
+        if line.iter().all(|(name, value)| add_form(name, value, &mut form)) {
+            if self.forms.contains(&form) {
+                return;
+            } else if self.forms_len + form.capacity() <= MAX_FORMS {
+                self.forms_len += form.capacity();
+                self.forms.insert(form);
+            }
+        }
         let options = Options { show_secrets: true, layout: fila::named(line).ok(), ..Options::default() };
         let mut comparison = Comparison {
             open: vec![("", Given::Object(line, 0))],
@@ -96,6 +111,29 @@ impl Audit {
             );
         }
     }
+}
+
+/// Appends the names and types in a member, and the values that decide which members a frame has. Returns false if
+/// other values decide whether it has an effect.
+fn add_form(name: &str, value: &Value, form: &mut Vec<u8>) -> bool {
+    form.extend(name.as_bytes());
+    let (is_enough, mark) = match (name, value) {
+        (_, Value::Null) => (true, 0),
+        ("payload" | "value", _) => (true, 1),
+        ("type" | "opcode" | "layout" | "compression", Value::String(text)) => {
+            form.extend(text.as_bytes());
+            (text != "ZLIB", 2)
+        }
+        (_, Value::String(_)) => (true, 2),
+        (_, Value::Number(_)) => (name != "type", 3),
+        (_, Value::Bool(value)) => (true, 4 + u8::from(*value)),
+        (_, Value::Array(items)) => (items.iter().all(|item| add_form("", item, form)), 6),
+        (_, Value::Object(members)) => {
+            (name != "record" && members.iter().all(|(name, value)| add_form(name, value, form)), 7)
+        }
+    };
+    form.push(mark);
+    is_enough
 }
 
 /// Follows the members of the frame in the given line.
