@@ -70,7 +70,12 @@ impl Files {
             Reader::Unknown(_) => self.note(NoteKind::Format, "the input is empty", cx),
             Reader::Raw(mut connection, _) => connection.finish(cx),
             Reader::Capture(capture) => self.captures.insert(capture).end_file(cx),
-            Reader::Dump(mut dump) => dump.finish(cx),
+            Reader::Dump(mut dump) => {
+                let Some(stream) = dump.finish(cx) else { return };
+                self.reader = self.raw(cx);
+                self.read(&stream, cx);
+                self.end_file(cx);
+            }
             Reader::None => {}
         }
     }
@@ -103,8 +108,11 @@ impl Files {
             Ok(Format::HexDump) if !self.is_in_dump => {
                 Reader::Dump(Box::new(Dump::new(self.direction, chosen.is_some())))
             }
-            Ok(_) => {
-                Reader::Raw(Box::new(Connection::raw(self.direction, cx.options)), cx.options.from_offset)
+            Ok(_) => self.raw(cx),
+            // The user expects a stream, which may begin with any bytes.
+            Err(why) if cx.options.protocol.is_some() || cx.options.resync || cx.options.from_offset > 0 => {
+                self.note(NoteKind::Format, &why, cx);
+                self.raw(cx)
             }
             Err(why) => {
                 self.note(NoteKind::Unrecognised, &why, cx);
@@ -112,6 +120,10 @@ impl Files {
             }
         };
         self.read(&head, cx);
+    }
+
+    fn raw(&self, cx: &Context<'_>) -> Reader {
+        Reader::Raw(Box::new(Connection::raw(self.direction, cx.options)), cx.options.from_offset)
     }
 
     fn note(&self, kind: NoteKind, text: &str, cx: &mut Context<'_>) {

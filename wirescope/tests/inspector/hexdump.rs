@@ -221,6 +221,11 @@ fn printed(event: &[u8]) -> Vec<String> {
         format!("data <Buffer {}>", join(event, 1, " ")),
         format!("sent {}", join(event, 1, "")),
         join(event, 1, "-"),
+        format!("b'{}'", join(event, 1, "")),
+        format!("0x{}", join(event, 1, "")),
+        format!("app | {}", join(event, 30, "\napp | ")),
+        serde_json::json!({ "log": table(&|at, bytes, _| format!("{at:6}:   {}", join(bytes, 4, " "))) })
+            .to_string(),
     ]
 }
 
@@ -254,7 +259,8 @@ fn ambiguous_and_unknown_text_get_a_message() {
     for (text, status, message) in [
         ("[10, 20, 30, 40]", 1, "ambiguous"),
         ("[0, 0, 300]", 1, "not a byte"),
-        ("hello", 2, "These forms work"),
+        ("0000000 000000 004000", 1, "octal"),
+        ("hello", 1, "These forms work"),
     ] {
         let run = crate::program::run(&["--protocol", "bmq"], text);
         assert!(run.status == status && run.err.contains(message), "{text}: {}", run.err);

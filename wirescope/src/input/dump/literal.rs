@@ -22,11 +22,13 @@ pub(super) struct Literals {
     open: Option<(String, bool)>,
     /// The sender, which Wireshark's *C Arrays* have in their names.
     peer: Option<usize>,
+    /// The column at which the previous line had digits.
+    column: Option<usize>,
 }
 
 impl Literals {
     pub(super) fn has_begun(&self) -> bool {
-        self.kind.is_some() || self.open.as_ref().is_some_and(|(items, _)| !items.trim().is_empty())
+        self.kind.is_some() || self.open.as_ref().is_some_and(|(items, _)| !items.is_empty())
     }
 
     pub(super) fn read(&mut self, line: &str, out: Output<'_>) -> Verdict {
@@ -42,7 +44,7 @@ impl Literals {
                 let (more, after) = items(rest);
                 let continues = after.is_empty() || after.starts_with("/*");
                 if continues || after.starts_with([']', '}', '.']) {
-                    all.extend([" ", more]);
+                    all.extend(more.split_ascii_whitespace().flat_map(|item| [item, " "]));
                     rest = after;
                 }
                 if continues {
@@ -82,7 +84,7 @@ impl Literals {
 
     /// Ends the open list. `after` is the rest of its last line.
     pub(super) fn end_list(&mut self, after: &str, out: Output<'_>) -> Verdict {
-        let Some((items, is_first)) = self.open.take().filter(|(items, _)| !items.trim().is_empty()) else {
+        let Some((items, is_first)) = self.open.take().filter(|(items, _)| !items.is_empty()) else {
             return Ok(false);
         };
         let is_alone = is_first && after.len() <= "];".len();
@@ -113,9 +115,13 @@ impl Literals {
         let word = line.rsplit([' ', '=']).next().unwrap_or(line).trim_start_matches("0x");
         let bytes = hex::decode(&word.replace([':', '-'], ""))
             .filter(|_| self.kind.is_none_or(|kind| kind == Kind::Digits));
+        let column = Some(line.len() - word.len());
+        let continues = self.column == column;
         // The GUIDs in a log can begin like a long frame.
-        bytes
-            .is_some_and(|bytes| bytes.starts_with(&[0]) && self.accept(Kind::Digits, &bytes, false, "", out))
+        let bytes = bytes.filter(|bytes| continues || bytes.starts_with(&[0]));
+        let is_taken = bytes.is_some_and(|bytes| self.accept(Kind::Digits, &bytes, continues, "", out));
+        self.column = column.filter(|_| is_taken);
+        is_taken
     }
 
     /// Passes on the bytes of a literal, unless it seems to be something else.

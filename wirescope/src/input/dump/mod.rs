@@ -14,12 +14,19 @@ use crate::text::plain::count;
 use crate::{Direction, Note, NoteKind, hex};
 use contents::Contents;
 use literal::Literals;
+use serde_json::Value;
 use std::borrow::Cow;
 use table::Table;
 
 /// The maximum length of a line in bytes. Lines of digits can be longer, because they are read in pieces.
 const LONGEST_LINE: usize = 64 << 20;
 const PIECE: usize = 1 << 16;
+
+/// The maximum length of a record of a log in JSON.
+const LONGEST_RECORD: usize = 1 << 20;
+
+/// The maximum length of unknown text that is still read as a raw stream if the user has chosen a protocol.
+const MAX_UNKNOWN: usize = 4 << 20;
 
 /// The heading of PowerShell's `Format-Hex`.
 const COLUMNS: &str = "00 01 02 03 04 05 06 07 08 09 0A 0B 0C 0D 0E 0F";
@@ -49,21 +56,31 @@ pub(super) struct Dump {
     normalizer: Normalizer,
     lines: Lines,
     contents: Contents,
+    /// The input while it shows no bytes, up to [`MAX_UNKNOWN`].
+    unknown: Option<Vec<u8>>,
 }
 
 impl Dump {
     /// Creates a dump. `is_chosen` means that the user named the format.
     pub(super) fn new(direction: Option<Direction>, is_chosen: bool) -> Self {
         let lines = Lines { is_chosen, ..Lines::default() };
-        Self { normalizer: Normalizer::default(), lines, contents: Contents::new(direction, !is_chosen) }
+        Self {
+            normalizer: Normalizer::default(),
+            lines,
+            contents: Contents::new(direction, !is_chosen),
+            unknown: Some(Vec::new()),
+        }
     }
 
     pub(super) fn feed(&mut self, chunk: &[u8], cx: &mut Context<'_>) {
         self.lines.feed(&self.normalizer.feed(chunk, false), &mut |piece| self.contents.take(piece, cx));
+        self.unknown.take_if(|input| !self.contents.is_empty() || input.len() + chunk.len() > MAX_UNKNOWN);
+        self.unknown.iter_mut().for_each(|input| input.extend_from_slice(chunk));
     }
 
-    pub(super) fn finish(&mut self, cx: &mut Context<'_>) {
-        let Self { normalizer, lines, contents } = self;
+    /// Ends the dump. Returns the input if it is none, and should be read as a stream of the chosen protocol.
+    pub(super) fn finish(&mut self, cx: &mut Context<'_>) -> Option<Vec<u8>> {
+        let Self { normalizer, lines, contents, unknown } = self;
         lines.feed(&normalizer.feed(&[], true), &mut |piece| contents.take(piece, cx));
         lines.finish(&mut |piece| contents.take(piece, cx));
         if let Some(what) =
@@ -75,7 +92,12 @@ impl Dump {
                 format!("invalid hex dump at line {line}: {what}; the rest is skipped"),
             ));
         } else if contents.is_empty() {
-            cx.note(Note::new(NoteKind::Unrecognised, UNKNOWN_TEXT));
+            let stream = unknown.take().filter(|_| cx.options.protocol.is_some());
+            cx.note(Note::new(
+                if stream.is_some() { NoteKind::Format } else { NoteKind::Unrecognised },
+                UNKNOWN_TEXT,
+            ));
+            return stream;
         } else if lines.skipped > 0 {
             cx.note(Note::new(
                 NoteKind::Format,
@@ -83,6 +105,7 @@ impl Dump {
             ));
         }
         contents.finish(cx);
+        None
     }
 }
 
@@ -146,10 +169,20 @@ impl Lines {
 
     fn end_line(&mut self, out: Output<'_>) {
         let mut line = std::mem::take(&mut self.line);
-        match self.read(clean(&line).trim_end(), out) {
-            Ok(is_read) => self.skipped += u64::from(!is_read),
-            Err(error) => self.failed = Some(error),
-        }
+        // A log in JSON has the rows of a dump in a string.
+        let is_json = line.starts_with(b"{\"") && memchr::memmem::find(&line, b"\\n").is_some();
+        let record = (is_json && line.len() < LONGEST_RECORD)
+            .then(|| serde_json::from_slice::<Value>(&line).ok())
+            .flatten();
+        let rows = record.as_ref().and_then(|record| {
+            record.as_object()?.values().filter_map(Value::as_str).find(|text| text.contains('\n'))
+        });
+        let mut rows = rows.map_or(&line[..], str::as_bytes).split(|byte| *byte == b'\n');
+        self.failed = rows
+            .try_for_each(|row| {
+                self.read(clean(row).trim_end(), out).map(|is_read| self.skipped += u64::from(!is_read))
+            })
+            .err();
         line.clear();
         self.line = line;
     }
@@ -184,12 +217,17 @@ impl Lines {
         Ok(true)
     }
 
-    /// Reads a line of digits, with white space anywhere, or with `:` or `-` between all bytes.
+    /// Reads a line of digits, with white space anywhere, or with `:` or `-` between all bytes. They may have quotes or `0x`.
     fn read_digits(&mut self, line: &str, out: Output<'_>) -> bool {
-        let is_separated = line.trim_start().split_terminator([':', '-']).all(|pair| pair.len() == 2);
+        let text = line.trim_start();
+        let quoted = text
+            .strip_suffix(['\'', '"'])
+            .and_then(|text| text.trim_start_matches('b').strip_prefix(['\'', '"']));
+        let text = quoted.or(text.strip_prefix("0x")).filter(|digits| digits.len() >= 16).unwrap_or(text);
+        let is_separated = text.split_terminator([':', '-']).all(|pair| pair.len() == 2);
         let mut digits = self.digits.clone().unwrap_or_default();
         digits
-            .extend(line.chars().filter(|c| !(c.is_whitespace() || is_separated && matches!(c, ':' | '-'))));
+            .extend(text.chars().filter(|c| !(c.is_whitespace() || is_separated && matches!(c, ':' | '-'))));
         // After other text, a few digits are more likely a number or a word.
         let least = if self.skipped > 0 || line.contains(':') { 16 } else { 2 };
         if !is_hex(&digits) || self.digits.is_none() && digits.len() < least {

@@ -69,6 +69,9 @@ impl Table {
                 Ok(false)
             };
         }
+        if matches!(text.strip_prefix("0000000 ").map(|rest| word(rest).0.len()), Some(3 | 6)) {
+            return Err("od has printed octal numbers, which need the option -t x1");
+        }
         let starts = std::iter::successors(Some(text), |rest| Some(word(rest).1.trim_start()));
         for rest in starts.take_while(|rest| !rest.is_empty()).take(MAX_PREFIX) {
             let is_first = rest.len() == text.len();
