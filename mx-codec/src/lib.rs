@@ -37,7 +37,7 @@
 //! # Ok::<(), Box<dyn std::error::Error>>(())
 //! ```
 //!
-//! `examples/client.rs` is a complete client.
+//! `examples/mx_client.rs` is a complete client.
 //!
 //! # What a client must know
 //!

@@ -1,7 +1,7 @@
-//! The example client sends the same bytes as the official JavaScript SDK for the same calls, apart from request ids.
+//! The example mx_client sends the same bytes as the official JavaScript SDK for the same calls, apart from request ids.
 
 #[allow(dead_code, reason = "the example has a main function")]
-#[path = "../../examples/client.rs"]
+#[path = "../../examples/mx_client.rs"]
 mod example;
 
 use std::collections::VecDeque;

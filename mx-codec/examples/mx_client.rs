@@ -1,7 +1,7 @@
 //! A blocking client that publishes a message and consumes it.
 //!
 //! ```sh
-//! cargo run -p mx-codec --features serde --example client -- 127.0.0.1:5678 USER PASSWORD
+//! cargo run -p mx-codec --features serde --example mx_client -- 127.0.0.1:5678 USER PASSWORD
 //! ```
 
 use std::collections::VecDeque;
