@@ -44,7 +44,7 @@ impl Delivering {
 impl Output {
     /// Confirms a processed message. The broker then deletes it, and does not answer.
     ///
-    /// This does nothing for a broadcast queue, or unless [`can_settle`](Self::can_confirm) is true.
+    /// This does nothing for a broadcast queue, or unless [`can_settle`](Self::can_settle) is true.
     pub fn confirm(&mut self, message: Unconfirmed) {
         if self.listening_queue(message.handle).is_some_and(|queue| !queue.is_broadcast) {
             let Handle { queue_id, sub_queue_id } = message.handle;
