@@ -62,7 +62,7 @@ impl Node {
     /// Joins two operands.
     ///
     /// The broker cannot compare booleans. It replaces `x == true` with `x` and `x == false` with `!x`,
-    /// whatever the type of `x`.
+    /// for any type of `x`.
     pub(super) fn binary(left: Self, operator: Operator, right: Self) -> Self {
         match (left, operator, right) {
             (Self::Boolean(literal), Operator::Equal | Operator::NotEqual, other)

@@ -198,7 +198,7 @@ impl Guids {
     /// Returns the GUID of the message with this number.
     fn make(&self, number: u64, now: Duration) -> MessageGuid {
         let counter = u32::try_from(number % Self::COUNTERS).unwrap_or_default();
-        // Each round of the counter adds a tick, so that GUIDs differ even if the clock stands still.
+        // Each round of the counter adds a tick, so that GUIDs differ even if the clock does not advance.
         let rounds = u128::from(number / Self::COUNTERS);
         let tick = now.saturating_sub(self.began).as_nanos().wrapping_add(rounds) % Self::TICKS;
         let guid = MessageGuid::from_fields(counter, u64::try_from(tick).unwrap_or_default(), self.client_id);

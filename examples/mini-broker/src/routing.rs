@@ -252,7 +252,7 @@ impl App {
         }
     }
 
-    /// Sends a message once to each chosen consumer that wants it, whatever its window. As in the official
+    /// Sends a message once to each chosen consumer that wants it, even beyond its window. As in the official
     /// broker, priorities count only among subscriptions with the same expression.
     pub fn broadcast(
         &self,

@@ -121,7 +121,7 @@ impl Output {
         let inflater = self.inflater.get_or_insert_default();
         let contents = message.contents(inflater, limits::PAYLOAD_SOFT_MAX)?;
         let properties = new_properties(&contents);
-        // The schema id 0 stands for the old style.
+        // The schema id 0 means the old style.
         let push =
             NewPush { schema_id: SchemaId(0), properties: &properties, payload: contents.payload, ..push };
         self.outgoing.messages::<Push>().push(&push)?;

@@ -20,7 +20,7 @@ use codec_common::Secret;
 use codec_common::session::{Heartbeat, Pending};
 use core::time::Duration;
 
-/// The shortest time between renewals, whatever lifetime the broker announces.
+/// The shortest time between renewals, even if the broker announces a shorter lifetime.
 const MIN_RENEWAL: Duration = Duration::from_millis(10);
 
 /// The state of the connection.
@@ -31,7 +31,7 @@ pub(super) enum Link {
     Open,
     /// `disconnect` waits for acknowledgements, which the broker would drop.
     Draining,
-    /// The request with this id was sent. The broker ignores whatever follows it.
+    /// The request with this id was sent. The broker ignores later requests and messages.
     Disconnecting(i32),
     Disconnected,
     Refused,

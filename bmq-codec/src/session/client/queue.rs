@@ -68,7 +68,7 @@ pub(super) enum Stage {
     Accepted,
     /// The application was told that the queue is open, and messages are sent.
     Ready,
-    /// `closeQueue` was sent. The broker discards whatever follows it.
+    /// `closeQueue` was sent. The broker discards later confirmations.
     Released,
 }
 

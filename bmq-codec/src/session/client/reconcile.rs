@@ -1,7 +1,7 @@
 //! Opening, configuring and closing queues.
 //!
 //! Calls and timeouts change the goal of a queue, and answers change what is known of the broker. After each
-//! change, [`Output::advance`] sends whatever closes the difference.
+//! change, [`Output::advance`] sends the next request towards the goal.
 
 use super::output::{Output, Timer};
 use super::queue::{Goal, Queue, QueueState, Remote, Request, Stage, Step, Stream};

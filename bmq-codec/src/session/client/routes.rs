@@ -1,4 +1,4 @@
-//! The subscription ids that the broker puts into messages, and the consumers that they stand for.
+//! The subscription ids that the broker puts into messages, and their consumers.
 
 use crate::session::Handle;
 use alloc::vec::Vec;

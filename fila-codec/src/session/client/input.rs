@@ -133,7 +133,7 @@ impl Input {
 
     fn read(&mut self, output: &mut Output) -> Result<Step, Error> {
         if output.peer.is_some() {
-            // Servers with the deployed layout send each message in one frame, whatever its length.
+            // Servers with the deployed layout send each message in one frame of any length.
             self.incoming.set_ready(output.max_message.saturating_add(OVERHEAD), output.max_message);
         }
         let Some(result) = self.incoming.next()? else { return Ok(Step::NeedsBytes) };

@@ -1,6 +1,6 @@
 //! Writes the capture of the proxy, and passes copies to the display.
 //!
-//! Bytes are in the file before they are forwarded, so the capture is complete however far the display is behind.
+//! Bytes are in the file before they are forwarded, so the capture is complete even if the display is slow.
 
 use crate::Direction;
 use crate::cli::Failure;
