@@ -44,6 +44,8 @@ fn every_fuzz_target_has_a_tested_oracle() {
     let targets: BTreeSet<String> = fs::read_dir(folder)
         .unwrap()
         .map(|entry| entry.unwrap().path().file_stem().unwrap().to_string_lossy().into_owned())
+        // The tests of each codec replay these.
+        .filter(|target| !target.starts_with("session_"))
         .filter(|target| cfg!(feature = "inspector") || !target.starts_with("wirescope_"))
         .collect();
     let oracles: BTreeSet<String> = oracle::ALL.iter().map(|(name, _)| (*name).to_owned()).collect();

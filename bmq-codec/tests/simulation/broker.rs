@@ -27,7 +27,7 @@ const NEGOTIATION: Duration = Duration::from_secs(20);
 const HEARTBEAT: Duration = Duration::from_secs(3);
 
 /// Runs the connections that the bytes describe, and panics if the session breaks a law.
-pub fn run(bytes: &[u8]) {
+pub(crate) fn run(bytes: &[u8]) {
     let mut script = Script(bytes.iter());
     while !script.is_empty() {
         let mut world = World::new(&mut script);

@@ -18,6 +18,8 @@ mod simulation;
 
 #[path = "../simulation/client/mod.rs"]
 mod client_simulation;
+#[path = "../../../fuzz/replay.rs"]
+mod kept;
 #[path = "../simulation/server/mod.rs"]
 mod server_simulation;
 
@@ -63,4 +65,10 @@ fn specified<'a>(message: impl Into<fila_codec::Message<'a>>, id: u32) -> Vec<u8
     let mut bytes = Vec::new();
     FrameEncoder::default().with_any_request_id().encode(&message.into(), RequestId(id), &mut bytes).unwrap();
     bytes
+}
+
+#[test]
+fn both_sides_keep_the_laws_with_inputs_from_fuzzing() {
+    kept::replay("session_fila_client", client_simulation::run);
+    kept::replay("session_fila_server", server_simulation::run);
 }

@@ -19,10 +19,15 @@ mod client;
 mod client_session;
 mod frames;
 #[cfg(feature = "serde")]
+mod network;
+#[cfg(feature = "serde")]
 mod payloads;
 mod recordings;
 #[cfg(feature = "serde")]
 mod session;
+#[cfg(feature = "serde")]
+#[path = "../simulation/mod.rs"]
+mod simulation;
 mod strictness;
 
 use mx_codec::{Message, Outcome};

@@ -2,6 +2,8 @@
 
 mod broker;
 mod client;
+#[path = "../../../fuzz/replay.rs"]
+mod kept;
 
 use proptest::prelude::*;
 
@@ -15,4 +17,10 @@ proptest! {
     fn a_broker_keeps_the_laws(bytes in prop::collection::vec(any::<u8>(), 0..500)) {
         broker::run(&bytes);
     }
+}
+
+#[test]
+fn both_sides_keep_the_laws_with_inputs_from_fuzzing() {
+    kept::replay("session_mx_client", client::run);
+    kept::replay("session_mx_broker", broker::run);
 }

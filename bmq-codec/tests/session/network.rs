@@ -5,17 +5,7 @@
 //! and repeated deliveries must be marked.
 //!
 //! A failure contains its seed. To run only that seed:
-//! `SEED=42 cargo test -p bmq-codec --test session_simulation`.
-#![cfg(feature = "alloc")]
-#![allow(
-    clippy::arithmetic_side_effects,
-    clippy::as_conversions,
-    clippy::cast_possible_truncation,
-    clippy::indexing_slicing,
-    clippy::panic,
-    clippy::unwrap_used,
-    reason = "tests"
-)]
+//! `SEED=42 cargo test -p bmq-codec --test session network`.
 
 use bmq_codec::schema::QueueFlags;
 use bmq_codec::session::{Error, Handle, Subscription, broker, client};

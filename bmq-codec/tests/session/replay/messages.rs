@@ -1,7 +1,7 @@
 //! Encodings, properties, compression and acknowledgements.
 
-use crate::client::{Client, settings};
-use crate::window;
+use super::client::{Client, settings};
+use super::window;
 use bmq_codec::schema::QueueFlags;
 use bmq_codec::session::Subscription;
 use bmq_codec::session::client::Settings;

@@ -5,19 +5,7 @@
 //! deliveries must have been marked.
 //!
 //! A failure reports its seed. To run only that seed:
-//! `SEED=42 cargo test -p mx-codec --features serde --test session_simulation`.
-#![cfg(feature = "serde")]
-#![allow(
-    clippy::arithmetic_side_effects,
-    clippy::as_conversions,
-    clippy::cast_possible_truncation,
-    clippy::indexing_slicing,
-    clippy::panic,
-    clippy::unwrap_used,
-    reason = "tests"
-)]
-
-mod simulation;
+//! `SEED=42 cargo test -p mx-codec --features serde --test behaviour network`.
 
 use std::collections::{BTreeMap, BTreeSet, HashSet, VecDeque};
 use std::time::Duration;

@@ -2,14 +2,6 @@
 //!
 //! Each test makes the calls of the recorded application and asserts the events. `ack 2` is the success of the
 //! client's third message, and `got m0` is a delivery with this payload.
-#![cfg(feature = "alloc")]
-#![allow(
-    clippy::arithmetic_side_effects,
-    clippy::indexing_slicing,
-    clippy::panic,
-    clippy::unwrap_used,
-    reason = "tests"
-)]
 
 mod broker;
 mod capture;

@@ -3,9 +3,9 @@
 //! A frame is sent after our client has made the requests that precede it in the recording. Confirmations and
 //! the client's heartbeats are not awaited, because their order depends on timing.
 
-use crate::capture::{self, Frame};
-use crate::ids::Ids;
-use crate::request::{Detail, Reader, Request};
+use super::capture::{self, Frame};
+use super::ids::Ids;
+use super::request::{Detail, Reader, Request};
 use bmq_codec::session::Handle;
 use bmq_codec::{Event, EventType, FrameDecoder, MessageGuid, limits};
 use std::collections::VecDeque;

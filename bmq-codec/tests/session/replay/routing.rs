@@ -1,7 +1,7 @@
 //! Priorities, fan-out, broadcast, subscriptions and flow control.
 
-use crate::client::Client;
-use crate::window;
+use super::client::Client;
+use super::window;
 use bmq_codec::schema::QueueFlags;
 use bmq_codec::session::{Error, Subscription};
 

@@ -1,8 +1,8 @@
 //! Our client, connected to a recording. It confirms every message and describes its events as text.
 
-use crate::broker::Broker;
-use crate::ids::Ids;
-use crate::request::{name, payload};
+use super::broker::Broker;
+use super::ids::Ids;
+use super::request::{name, payload};
 use bmq_codec::schema::QueueFlags;
 use bmq_codec::session::client::{ClientEvent, Input, Output, PutOptions, Settings, connect};
 use bmq_codec::session::{Handle, Subscription};

@@ -1,6 +1,6 @@
 //! Replaces the ids of the recorded client with those that our client chose.
 
-use crate::request::Detail;
+use super::request::Detail;
 use bmq_codec::build::control_event;
 use bmq_codec::schema::ControlChoice::{
     ConfigureStream, ConfigureStreamResponse, OpenQueue, OpenQueueResponse,

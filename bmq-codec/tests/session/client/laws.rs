@@ -1,7 +1,7 @@
 //! The laws of a session, one situation at a time, with the scripted broker.
 
-use crate::simulation::peer::{Connection, Peer};
-use crate::{authenticated, authenticating, receive};
+use super::{authenticated, authenticating, receive};
+use crate::client_simulation::peer::{Connection, Peer};
 use bmq_codec::build::{HEARTBEAT_REQ, HEARTBEAT_RSP};
 use bmq_codec::schema::{QueueFlags, Status, StatusCategory};
 use bmq_codec::session::client::*;
@@ -17,7 +17,7 @@ proptest! {
 
     #[test]
     fn the_laws_hold_after_every_step(setup: u8, steps in prop::collection::vec(any::<[u8; 2]>(), 0..300)) {
-        crate::simulation::run(&[&[setup], steps.as_flattened()].concat());
+        crate::client_simulation::run(&[&[setup], steps.as_flattened()].concat());
     }
 }
 

@@ -1,7 +1,7 @@
 //! Authentication, refusals, late answers, and the ends of connections.
 
-use crate::client::{Client, settings};
-use crate::window;
+use super::client::{Client, settings};
+use super::window;
 use bmq_codec::EncodingType;
 use bmq_codec::schema::QueueFlags;
 use bmq_codec::session::client::Settings;

@@ -1,16 +1,6 @@
 //! The client's side of a session, tested with recorded brokers and with a scripted one.
-#![cfg(feature = "alloc")]
-#![allow(
-    clippy::arithmetic_side_effects,
-    clippy::indexing_slicing,
-    clippy::panic,
-    clippy::unwrap_used,
-    reason = "tests"
-)]
 
 mod laws;
-#[path = "../simulation/client/mod.rs"]
-mod simulation;
 
 use bmq_codec::build::authentication_event;
 use bmq_codec::compression::Inflater;
