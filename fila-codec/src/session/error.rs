@@ -24,7 +24,7 @@ pub enum Error {
     /// The message cannot be sent to this peer.
     #[error(transparent)]
     Encode(#[from] EncodeError),
-    /// Too many requests wait for their answers.
+    /// Too many requests wait for their answers, or too many bytes for their transmission.
     #[error("too many requests wait for their answers")]
     Full,
     /// The peer did not answer in time.

@@ -377,3 +377,66 @@ fn a_disconnect_waits_for_the_login_and_for_all_results() {
 
 const fn has_auto_traits<T: Send + Sync + Unpin + UnwindSafe + RefUnwindSafe>() {}
 const _: () = has_auto_traits::<(Input, Output, Unsettled, broker::Input, broker::Output)>();
+
+#[test]
+fn the_disconnect_of_an_idle_client_wakes_the_loop_once() {
+    let mut client = Client::logged_in(1);
+    client.output.disconnect();
+    assert_eq!(client.output.deadline(), Some(client.now));
+    client.events();
+    assert_eq!(client.output.deadline(), None);
+}
+
+#[test]
+fn repeating_the_setup_after_a_reconnect_keeps_the_first_tag() {
+    let mut client = Client::logged_in(1);
+    client.consume();
+    client.reconnect();
+    client.output.send(&Consume { queue_name: "q".into() }).unwrap();
+    client.serve(2, r#"{"consumerTag":"new"}"#);
+    let without_tag = Object::new(r#"{"queueName":"q","deliveryTag":"1"}"#).unwrap();
+    client.receive(Event::new(names::MESSAGE_DELIVERED, without_tag));
+    assert_eq!(client.unsettled[0].subscription(), "old");
+    client.cancel("old");
+    assert_eq!(client.serve(1, "{}"), ["CANCEL new"]);
+}
+
+#[test]
+fn the_last_command_decides_if_all_responses_are_late() {
+    let cancel: fn(&mut Client) = |client| client.cancel("old");
+    let consume: fn(&mut Client) =
+        |client| _ = client.output.send(&Consume { queue_name: "q".into() }).unwrap();
+    let delete: fn(&mut Client) =
+        |client| _ = client.output.send(&QueueDelete { queue_name: "q".into() }).unwrap();
+    let cases =
+        [([cancel, consume], 1), ([consume, cancel], 0), ([delete, consume], 1), ([consume, delete], 0)];
+    for (commands, restored) in cases {
+        for order in [[0, 1], [1, 0]] {
+            let mut client = Client::logged_in(2);
+            client.consume();
+            commands.iter().for_each(|command| command(&mut client));
+            let late = client.sent();
+            client.wait(15);
+            for index in order {
+                client.receive(Response::success(&late[index].0, Object::EMPTY));
+            }
+            client.reconnect();
+            assert_eq!(client.serve(9, "{}").len(), restored, "{late:?} {order:?}");
+        }
+    }
+}
+
+#[test]
+fn a_message_of_another_session_cannot_be_settled() {
+    let message = Client::logged_in(1).deliver("1").unwrap();
+    assert!(!Client::logged_in(1).output.can_settle(&message));
+}
+
+#[test]
+fn a_full_session_has_a_limited_reserve_for_settling_commands() {
+    let mut client = Client::logged_in(1);
+    client.output.set_max_stored_bytes(1);
+    let tag = "t".repeat(1 << 19);
+    let ack = mx_codec::payload::Ack { delivery_tag: (&tag).into() };
+    assert_eq!((0..10).filter(|_| client.output.send(&ack).is_ok()).count(), 8);
+}

@@ -19,6 +19,8 @@ impl Output {
         let id = message.header.request_id;
         match (result, message.header.opcode) {
             (Err(error), _) => return self.unreadable(&error, message),
+            // A server that does not read must not fill the memory with answers.
+            (_, Opcode::PING) if !self.has_reserve() => {}
             (_, Opcode::PING) => self.emit(Pong {}, id),
             (_, Opcode::DISCONNECT) => self.end(State::Left),
             (_, Opcode::ERROR) if id == RequestId::HANDSHAKE => {

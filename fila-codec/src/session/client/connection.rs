@@ -41,7 +41,11 @@ impl Output {
     /// Continue the loop until [`Disconnected`](super::ClientEvent::Disconnected): then everything was transmitted and has its
     /// result. The server may close the connection first, so handle the events once more at the end of the stream.
     pub fn disconnect(&mut self) {
-        self.subscriptions.clear();
+        for id in self.subscriptions.clear() {
+            if self.pending.get(id).is_some_and(|open| open.purpose == Purpose::Restore) {
+                self.close_request(id);
+            }
+        }
         if self.state == State::Open {
             self.leave();
         }
@@ -77,6 +81,11 @@ impl Output {
     }
 
     pub(super) fn run_timers(&mut self) {
+        // A server reads no `Ping` after the `Disconnect`, so its silence counts only if that cannot be written.
+        let waits_for_writing = self.pending.is_empty() && !self.outgoing.0.is_empty();
+        if self.state == State::Leaving && self.peer.is_some() && !waits_for_writing {
+            self.heartbeat.heard(self.now);
+        }
         let is_ping_due = self.heartbeat.ask(self.now);
         if self.heartbeat.is_dead() {
             return self.end(State::Failing(Error::Silent));
@@ -150,10 +159,6 @@ impl Output {
         self.flush_settlements();
         self.emit(Disconnect {}, RequestId::HANDSHAKE);
         self.state = State::Leaving;
-        if self.peer.is_some() {
-            // A server reads no `Ping` after the `Disconnect`.
-            self.heartbeat.restart(Duration::ZERO, 0);
-        }
     }
 
     /// Gives up the connection and reports its open requests.

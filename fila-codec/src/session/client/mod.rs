@@ -1,7 +1,7 @@
 //! Sessions of clients: producers, consumers and tools.
 //!
 //! ```
-//! use fila_codec::message::{Consume, Enqueue, EnqueueMessage};
+//! use fila_codec::message::{Consume, CreateQueue, Enqueue, EnqueueMessage};
 //! use fila_codec::session::client::{ClientEvent, Settings, connect};
 //! # fn read(space: &mut [u8]) -> Option<usize> { None }
 //! # fn write(bytes: &[u8]) {}
@@ -9,6 +9,7 @@
 //!
 //! let (mut input, mut output) = connect(Settings::default(), now());
 //! // Requests wait until the server has accepted the connection.
+//! output.send(&CreateQueue { name: "orders".into(), ..CreateQueue::default() })?;
 //! let message = EnqueueMessage { queue: "orders".into(), payload: b"hello"[..].into(), ..EnqueueMessage::default() };
 //! output.send(&Enqueue { messages: [message][..].into() })?;
 //! output.send(&Consume { queue: "orders".into(), credit: 100, throttles: [][..].into() })?;

@@ -20,6 +20,9 @@ use core::time::Duration;
 /// Room for the fields that a server adds when it delivers a message.
 const DELIVERY_FIELDS: usize = 256;
 
+/// The requests and bytes by which settlements and `Pong`s may exceed the limits.
+const RESERVE: (usize, usize) = (1 << 16, 4 << 20);
+
 /// The state of a connection, and the bytes to send.
 #[derive(Debug)]
 pub struct Output {
@@ -113,14 +116,15 @@ impl Output {
     /// order of the calls.
     ///
     /// The id of a `Consume` identifies the subscription. Servers of the deployed layout allow one subscription for each connection.
-    /// An `Ack` or a `Nack` returns the credit of its messages.
+    /// An `Ack` or a `Nack` returns the credit of its messages, and may exceed the limits by 65,536 requests and 4 MiB.
     ///
     /// # Errors
     /// [`Error::Full`] if the session [is full](Self::is_full); [`Error::Encode`] if a value is [too long](Self::set_max_message), or
     /// if the server does not support the request or one of its fields; [`Error::Usage`] after the end of the session, or the
     /// error that ended it.
     pub fn send<'m, R: Request<'m>>(&mut self, request: &R) -> Result<RequestId, Error> {
-        if self.state == State::Open && self.is_full() {
+        let settles = matches!(R::OPCODE, Opcode::ACK | Opcode::NACK);
+        if self.state == State::Open && self.is_full() && !(settles && self.has_reserve()) {
             return Err(Error::Full);
         }
         let message = request.to_message();
@@ -195,6 +199,11 @@ impl Output {
     #[must_use]
     pub fn is_full(&self) -> bool {
         self.calls >= self.settings.max_pending || self.fill().stored_bytes >= self.max_stored_bytes.max(1)
+    }
+
+    pub(super) fn has_reserve(&self) -> bool {
+        self.calls.saturating_sub(self.settings.max_pending) < RESERVE.0
+            && self.fill().stored_bytes.saturating_sub(self.max_stored_bytes) < RESERVE.1
     }
 
     /// Limits the bytes that wait for the connection or for [`transmit`](Self::transmit). One request can exceed the limit. The

@@ -52,8 +52,9 @@ impl Subscriptions {
         existed
     }
 
-    pub(super) fn clear(&mut self) {
-        *self = Self::default();
+    /// Removes all subscriptions, and returns their ids.
+    pub(super) fn clear(&mut self) -> impl Iterator<Item = RequestId> + use<> {
+        core::mem::take(self).wanted.into_keys()
     }
 
     /// Forgets the old connection, and returns the requests for a new one.

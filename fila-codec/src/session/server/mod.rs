@@ -12,7 +12,8 @@
 //! let (mut input, mut output) = accept(Settings::default(), now());
 //! while let Some(len) = read(input.space()) {
 //!     input.received(len, now(), &mut output);
-//!     while let Some(event) = input.next(&mut output)? {
+//!     // After an error, the last bytes tell the client the reason.
+//!     while let Some(event) = input.next(&mut output).inspect_err(|_| write(&output.transmit()))? {
 //!         match event {
 //!             ServerEvent::Connect(request, _) => output.welcome(request),
 //!             ServerEvent::Enqueue(request, enqueue) => {

@@ -29,6 +29,7 @@ pub struct Output {
     pub(super) state: State,
     ids: RequestIds,
     pub(super) subscriptions: BTreeMap<RequestId, Subscription>,
+    pub(super) arrivals: u64,
     pub(super) events: VecDeque<ServerEvent<'static>>,
     pub(super) heartbeat: Heartbeat,
     /// The receive buffer contains frames that were not handled yet.
@@ -65,6 +66,8 @@ impl State {
 pub(super) struct Subscription {
     pub credit: CreditLedger,
     pub is_accepted: bool,
+    /// Its number among the `Consume`s of the connection.
+    pub arrival: u64,
 }
 
 impl Output {
@@ -78,6 +81,7 @@ impl Output {
             state: State::New,
             ids: RequestIds::server(),
             subscriptions: BTreeMap::new(),
+            arrivals: 0,
             events: VecDeque::new(),
             heartbeat: Heartbeat::new(settings.timeout, 0, now),
             has_input: false,
@@ -256,8 +260,11 @@ impl Output {
         };
         // In the deployed layout, a new subscription replaces the previous one.
         if self.peer.is_deployed()
-            && let Some((&previous, _)) = self.subscriptions.iter().find(|(_, state)| state.is_accepted)
+            && let Some((&previous, other)) = self.subscriptions.iter().find(|(_, state)| state.is_accepted)
         {
+            if other.arrival > state.arrival {
+                return self.events.push_back(ServerEvent::Cancel(id));
+            }
             self.unsubscribe(previous);
         }
         self.subscriptions.insert(id, Subscription { is_accepted: true, ..state });

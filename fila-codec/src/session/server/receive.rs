@@ -60,7 +60,9 @@ impl Output {
             }
             Message::Consume(consume) => {
                 let credit = CreditLedger::new(consume.credit, self.peer.has_credit);
-                self.subscriptions.insert(id, Subscription { credit, is_accepted: false });
+                self.arrivals = self.arrivals.wrapping_add(1);
+                self.subscriptions
+                    .insert(id, Subscription { credit, is_accepted: false, arrival: self.arrivals });
                 return Ok(true);
             }
             _ => return Ok(true),

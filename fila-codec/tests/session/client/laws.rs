@@ -367,3 +367,34 @@ fn replays_the_official_command_line() {
     }
     assert_eq!(count, 11);
 }
+
+#[test]
+fn a_disconnect_that_cannot_be_written_ends_with_an_error() {
+    let mut client = Client::connected(0);
+    client.output.disconnect();
+    for _ in 0..2 {
+        client.output.timed_out(client.output.deadline().unwrap());
+    }
+    assert_eq!(client.take(), Err(Error::Silent));
+}
+
+#[test]
+fn a_disconnect_restores_no_subscription() {
+    let (mut client, [_]) = consumer();
+    client.input.reconnect(START, &mut client.output);
+    client.output.disconnect();
+    client.answer(&hello(0));
+    assert_eq!(client.sent_opcodes(), ["0 0x01 Handshake", "0 0x05 Disconnect"]);
+}
+
+#[test]
+fn a_full_session_has_a_limited_reserve_for_settlements_and_pongs() {
+    let mut client = Client::connected(0);
+    client.output.set_max_stored_bytes(1);
+    let reason = "x".repeat(65_535);
+    let items = [NackItem { error: reason.as_str().into(), ..Default::default() }];
+    assert_eq!((0..70).filter(|_| client.output.send(&Nack { items: items[..].into() }).is_ok()).count(), 64);
+    let fill = client.fill();
+    client.answer(&specified(Ping {}, 0x8000_0001));
+    assert_eq!(client.fill(), fill);
+}

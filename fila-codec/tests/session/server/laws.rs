@@ -166,3 +166,17 @@ fn an_error_ends_a_subscription_unless_it_is_about_credit() {
     assert_eq!(server.output.deadline(), Some(START));
     assert!(matches!(server.event(&[]), ServerEvent::Cancel(RequestId(1))));
 }
+
+#[test]
+fn the_newest_subscription_of_a_deployed_client_remains_in_any_order_of_answers() {
+    let mut server = Server::new();
+    server.receive(&deployed(deployed::Handshake { protocol_version: 1, api_key: None }, 0)).unwrap();
+    let [older, newer] = [2, 1].map(|id| match server.event(&deployed(deployed::Consume::default(), id)) {
+        ServerEvent::Consume(request, _) => request,
+        other => panic!("{other:?}"),
+    });
+    server.output.accept(newer, &ConsumeOk::default());
+    server.output.accept(older, &ConsumeOk::default());
+    assert!(matches!(server.event(&[]), ServerEvent::Cancel(RequestId(2))));
+    assert_eq!(server.deliver(1), Ok(true));
+}

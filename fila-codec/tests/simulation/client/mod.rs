@@ -117,6 +117,7 @@ impl World {
             28 if choice < 32 => {
                 self.output.disconnect();
                 self.link.is_leaving = true;
+                self.link.restoring.clear();
                 self.app.subscriptions.clear();
             }
             29 if choice < 32 && is_ready => {

@@ -114,6 +114,9 @@ impl Model {
         };
         for (other, (is_accepted, _)) in self.subscriptions.clone() {
             if is_accepted && self.is_deployed {
+                if other > id {
+                    return self.events.push((id, "Cancel"));
+                }
                 self.cancel(other);
             }
         }

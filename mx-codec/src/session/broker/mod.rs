@@ -250,6 +250,12 @@ impl Output {
         Ok(())
     }
 
+    /// Returns true after an error of [`Input::next`]. Close the connection.
+    #[must_use]
+    pub const fn has_ended(&self) -> bool {
+        self.failure.is_some()
+    }
+
     /// Removes and returns the bytes to send.
     #[must_use = "the session does not keep the bytes"]
     pub fn transmit(&mut self) -> Vec<u8> {
@@ -299,7 +305,8 @@ impl Output {
         if response.encode(&mut self.outgoing.0, &LIMITS).is_err() {
             // The code is empty or the description too long.
             let response = Response::failure(request_id, names::ERR_INTERNAL, "");
-            let _ = response.encode(&mut self.outgoing.0, &LIMITS);
+            let result = response.encode(&mut self.outgoing.0, &LIMITS);
+            debug_assert!(result.is_ok(), "the request id was checked when it arrived");
         }
     }
 

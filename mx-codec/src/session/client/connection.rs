@@ -1,5 +1,6 @@
 //! Logging in, ending and reconnecting.
 
+use alloc::sync::Arc;
 use core::mem;
 use core::time::Duration;
 
@@ -64,8 +65,7 @@ impl Output {
         };
         match command {
             Ok(command) => self.start(Stored { purpose, ..command }),
-            // This happens only if a name or password has more than a mebibyte. There will be no response.
-            Err(_) => self.fail(Fatal::Silent),
+            Err(_) => self.fail(Fatal::Payload("the name or the password is too long for a frame".into())),
         }
     }
 
@@ -75,7 +75,7 @@ impl Output {
         }
         self.end(Link::LoggingIn);
         self.now = now;
-        self.connection = self.connection.wrapping_add(1);
+        self.connection = Arc::new(());
         if mem::take(&mut self.is_leaving) {
             self.consumers = Consumers::default();
         }

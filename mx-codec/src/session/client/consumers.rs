@@ -15,16 +15,18 @@ const MAX_LATE: usize = 1024;
 pub(super) struct Consumers {
     /// A connection has at most one consumer for each queue.
     by_queue: BTreeMap<String, Consumer>,
-    /// The queue of each `CONSUME` that timed out.
-    late: BTreeMap<CommandId, String>,
+    /// Each `CONSUME` and `QUEUE_DELETE` that timed out.
+    late: BTreeMap<CommandId, Purpose>,
     /// The number of consumers that wait for their new tag.
     restoring: usize,
 }
 
-#[derive(Debug)]
+#[derive(Debug, Default)]
 struct Consumer {
     /// The tag that the application got.
     tag: String,
+    /// The tag that it got when it last repeated the `CONSUME` after a reconnect.
+    repeated_tag: Option<String>,
     /// The tag on this connection, if it is known.
     wire_tag: Option<String>,
     /// False after a `CANCEL` without a response.
@@ -49,7 +51,9 @@ impl Consumers {
     pub(super) fn answered(&mut self, purpose: &Purpose, payload: Option<Raw<'_>>) {
         match (purpose, payload) {
             (Purpose::Consume(queue), Some(payload)) => {
-                self.by_queue.insert(queue.clone(), Consumer::new(payload));
+                self.forget_late(queue, CommandId(u64::MAX));
+                let consumer = self.consumed(queue, payload);
+                consumer.repeated_tag.clone_from(&consumer.wire_tag);
             }
             (Purpose::Restore(queue), _) => {
                 self.restoring = self.restoring.saturating_sub(1);
@@ -72,15 +76,17 @@ impl Consumers {
 
     pub(super) fn unanswered(&mut self, id: CommandId, purpose: Purpose) {
         match purpose {
-            Purpose::Consume(queue) => {
+            Purpose::Consume(_) | Purpose::Delete(_) => {
                 if self.late.len() == MAX_LATE {
                     self.late.pop_first();
                 }
-                self.late.insert(id, queue);
+                self.late.insert(id, purpose);
             }
             Purpose::Cancel(tag) => {
-                if let Some((_, consumer)) = self.find(&tag) {
+                if let Some((queue, consumer)) = self.find(&tag) {
                     consumer.is_wanted = false;
+                    let queue = queue.clone();
+                    self.forget_late(&queue, id);
                 }
             }
             _ => {}
@@ -89,9 +95,35 @@ impl Consumers {
 
     /// Applies a response that came after its timeout. It does not replace the result of a later command.
     pub(super) fn answered_late(&mut self, id: CommandId, payload: Option<Raw<'_>>) {
-        if let Some((queue, payload)) = self.late.remove(&id).zip(payload) {
-            self.by_queue.entry(queue).or_insert_with(|| Consumer::new(payload));
+        match self.late.remove(&id).zip(payload) {
+            Some((Purpose::Consume(queue), payload)) => {
+                self.forget_late(&queue, id);
+                self.consumed(&queue, payload);
+            }
+            Some((Purpose::Delete(queue), _)) => {
+                self.forget_late(&queue, id);
+                self.by_queue.remove(&queue);
+            }
+            _ => {}
         }
+    }
+
+    fn consumed(&mut self, queue: &str, response: Raw<'_>) -> &mut Consumer {
+        let new = Consumer::new(response);
+        let consumer = self.by_queue.entry(queue.into()).or_default();
+        // A repeated `CONSUME` finds the restored consumer, whose first tag stays valid.
+        if consumer.wire_tag != new.wire_tag {
+            *consumer = new;
+        }
+        consumer.is_wanted = true;
+        consumer
+    }
+
+    /// Ignores the late responses for a queue, up to this command.
+    fn forget_late(&mut self, queue: &str, last: CommandId) {
+        self.late.retain(|id, late| {
+            *id > last || !matches!(late, Purpose::Consume(name) | Purpose::Delete(name) if name == queue)
+        });
     }
 
     /// Returns the broker's tag for a tag of the application, if they differ.
@@ -102,7 +134,12 @@ impl Consumers {
     /// Returns the application's tag for a delivery, which can arrive before the response with the new tag.
     pub(super) fn tag<'a>(&'a self, queue: &str, wire_tag: &'a str) -> &'a str {
         match self.by_queue.get(queue) {
-            Some(consumer) if consumer.wire_tag.as_ref().is_none_or(|known| known == wire_tag) => {
+            Some(consumer)
+                if consumer
+                    .wire_tag
+                    .as_ref()
+                    .is_none_or(|known| known == wire_tag || wire_tag.is_empty()) =>
+            {
                 &consumer.tag
             }
             _ => wire_tag,
@@ -113,19 +150,23 @@ impl Consumers {
     fn find(&mut self, tag: &str) -> Option<(&String, &mut Consumer)> {
         self.by_queue
             .iter_mut()
-            .filter(|(_, consumer)| consumer.tag == tag || consumer.wire_tag.as_deref() == Some(tag))
-            .max_by_key(|(_, consumer)| consumer.tag == tag)
+            .filter(|(_, consumer)| consumer.is_known_as(tag) || consumer.wire_tag.as_deref() == Some(tag))
+            .max_by_key(|(_, consumer)| consumer.is_known_as(tag))
     }
 
     fn remove(&mut self, queue: &str) {
         self.by_queue.remove(queue);
-        self.late.retain(|_, late| late != queue);
+        self.forget_late(queue, CommandId(u64::MAX));
     }
 }
 
 impl Consumer {
     fn new(response: Raw<'_>) -> Self {
         let tag = name_in(response, "consumerTag").unwrap_or_default();
-        Self { wire_tag: Some(tag.clone()), tag, is_wanted: true }
+        Self { wire_tag: Some(tag.clone()), tag, repeated_tag: None, is_wanted: true }
+    }
+
+    fn is_known_as(&self, tag: &str) -> bool {
+        self.tag == tag || self.repeated_tag.as_deref() == Some(tag)
     }
 }

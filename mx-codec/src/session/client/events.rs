@@ -1,6 +1,7 @@
 //! The values that a client gives to the application.
 
 use alloc::string::String;
+use alloc::sync::Arc;
 
 #[cfg(doc)]
 use super::Output;
@@ -42,14 +43,14 @@ pub struct Unsettled {
     texts: String,
     /// The end of each text.
     ends: [usize; 4],
-    /// The number of the connection that received the message.
-    pub(super) connection: u64,
+    /// The connection that received the message.
+    pub(super) connection: Arc<()>,
     /// The last command before the message arrived.
     pub(super) arrived_after: CommandId,
 }
 
 impl Unsettled {
-    pub(super) fn new(texts: [&str; 4], connection: u64, arrived_after: CommandId) -> Self {
+    pub(super) fn new(texts: [&str; 4], connection: Arc<()>, arrived_after: CommandId) -> Self {
         let mut end = 0_usize;
         let ends = texts.map(|text| {
             end = end.saturating_add(text.len());

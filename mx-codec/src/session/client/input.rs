@@ -56,6 +56,7 @@ impl Input {
                 Err(error) => output.fail(error),
             }
         }
+        output.has_just_left = false;
         match output.unanswered.pop_front() {
             Some(command) => Ok(Some(ClientEvent::Unanswered(command))),
             None => output.report_failure().map(|()| None),
@@ -131,6 +132,6 @@ impl Output {
             return Err(Fatal::Payload("the delivery tag is too long".into()));
         }
         let texts = [&*tag, &*queue, &*id, self.consumers.tag(&queue, &consumer)];
-        Ok(ClientEvent::Delivered(Unsettled::new(texts, self.connection, self.last), message))
+        Ok(ClientEvent::Delivered(Unsettled::new(texts, self.connection.clone(), self.last), message))
     }
 }

@@ -1,6 +1,7 @@
 //! The state of a client, and the sending of commands.
 
 use alloc::collections::{BTreeSet, VecDeque};
+use alloc::sync::Arc;
 use alloc::vec::Vec;
 use core::time::Duration;
 
@@ -14,7 +15,10 @@ use super::line::Line;
 use super::timers::Silence;
 use super::{CommandId, Settings, Unsettled};
 use crate::payload::{Ack, Cancel, Nack, Request};
-use crate::{EncodeError, EncodeReason, fields};
+use crate::{EncodeError, EncodeReason, fields, names};
+
+/// The bytes by which `send` lets settlements exceed the limit.
+const RESERVE: usize = 4 << 20;
 
 static ENDED: Rule = Rule("the session has ended; reconnect first");
 
@@ -25,8 +29,10 @@ pub struct Output {
     pub(super) link: Link,
     /// True after `disconnect`.
     pub(super) is_leaving: bool,
-    /// The number of reconnects.
-    pub(super) connection: u64,
+    /// True if the disconnect was completed after the last call of `next`.
+    pub(super) has_just_left: bool,
+    /// Its address identifies the connection, even among those of other sessions.
+    pub(super) connection: Arc<()>,
     pub(super) outgoing: Secret<Vec<u8>>,
     /// The number of the next `transmit`.
     pub(super) transmission: u64,
@@ -53,7 +59,8 @@ impl Output {
             settings,
             link: Link::LoggingIn,
             is_leaving: false,
-            connection: 0,
+            has_just_left: false,
+            connection: Arc::new(()),
             outgoing: Secret::default(),
             transmission: 0,
             line: Line::default(),
@@ -79,14 +86,17 @@ impl Output {
     /// [`nack`](Self::nack).
     ///
     /// # Errors
-    /// - `full` if the session [is full](Self::is_full). Continue the loop, and try again.
+    /// - `full` if the session [is full](Self::is_full). Continue the loop, and try again. `ACK` and `NACK` may
+    ///   exceed the limit by 4 MiB.
     /// - `bad_value` after [`disconnect`](Self::disconnect), a refused login or a fatal error.
     /// - Those of [`Request::encode`].
     pub fn send(&mut self, request: &impl Request) -> Result<CommandId, EncodeError> {
         if self.is_leaving || self.link.is_known_to_be_over() {
             return Err(EncodeError::refused(&ENDED, &fields::COMMAND));
         }
-        if self.is_full() {
+        let Fill { stored_bytes, unsent_bytes, .. } = self.fill();
+        let has_reserve = stored_bytes.max(unsent_bytes).saturating_sub(self.max_stored_bytes) < RESERVE;
+        if self.is_full() && !(has_reserve && settles(request)) {
             return Err(EncodeError::new(EncodeReason::SessionFull, &fields::COMMAND));
         }
         let command = Stored::new(self.next_id(), request)?;
@@ -98,8 +108,8 @@ impl Output {
 
     /// Confirms a message. The broker then deletes it. This also works if the session is full.
     ///
-    /// The command overtakes those that were stored before the message arrived, but it never overtakes a later
-    /// one. It is sent even if that one fails: if this matters, wait for the response first.
+    /// The command overtakes those that were stored before the message arrived. If a later one is stored too, it
+    /// waits for all of them. It is sent even if they fail: if this matters, wait for the response first.
     ///
     /// If the message [cannot be settled](Self::can_settle), nothing is sent and the result is `Unanswered`.
     pub fn ack(&mut self, message: Unsettled) -> CommandId {
@@ -114,7 +124,7 @@ impl Output {
     /// Returns false if the connection of a message has ended. The broker then takes the message back.
     #[must_use]
     pub fn can_settle(&self, message: &Unsettled) -> bool {
-        message.connection == self.connection && !self.link.is_over()
+        Arc::ptr_eq(&message.connection, &self.connection) && !self.link.is_over()
     }
 
     /// Returns true if an `Unanswered` command did not leave the session, so that it is safe to repeat it.
@@ -198,6 +208,7 @@ impl Output {
     pub(super) fn proceed(&mut self) {
         if self.is_leaving && self.open == 0 && !self.link.is_over() {
             self.end(Link::Closed);
+            self.has_just_left = true;
         }
         while matches!(self.link, Link::Open)
             && self.running.len() < self.settings.max_concurrent.max(1)
@@ -220,4 +231,8 @@ impl Output {
         let command = Running { purpose, len, transmission: self.transmission };
         self.running.insert(id, command, self.settings.timeout);
     }
+}
+
+fn settles<R: Request>(_: &R) -> bool {
+    matches!(R::COMMAND, names::ACK | names::NACK)
 }

@@ -36,7 +36,9 @@ impl Output {
     /// It is due at once if an event waits, or if a new command needs the time for its timeout.
     #[must_use]
     pub fn deadline(&self) -> Option<Duration> {
-        if !self.unanswered.is_empty() || matches!(self.link, Link::Failed { is_reported: false, .. }) {
+        // The protocol has no message for a disconnect, so no bytes would wake the loop.
+        let is_ending = self.has_just_left || matches!(self.link, Link::Failed { is_reported: false, .. });
+        if is_ending || !self.unanswered.is_empty() {
             return Some(self.now);
         }
         self.running.deadline(self.now)
