@@ -2,8 +2,8 @@
 
 use super::{InputError, shapes};
 use crate::fields::FieldError;
-use bridge_codec::sqs::api::{SqsBackstop, read_error, read_receive_message};
-use serde_json::{Value, json};
+use bridge_codec::sqs::api::{SqsBackstop, read_error, read_message, read_receive_message};
+use serde_json::Value;
 
 /// Converts the output of `aws sqs receive-message`, or one message from it, to the form that [`map`](super::map())
 /// reads. Returns `None` if the value is neither.
@@ -20,25 +20,27 @@ pub fn from_aws(value: &Value) -> Option<Vec<Result<Value, InputError>>> {
     // An empty queue answers `{}`. Error replies and Lambda events are passed on to get their own errors.
     let is_response = members.is_empty()
         || ["Messages", "__type", "Records"].iter().any(|name| members.contains_key(*name));
-    let response = match (is_response, value.get("Body")) {
-        (true, _) => value.to_string(),
-        (false, Some(_)) => json!({ "Messages": [value] }).to_string(),
-        (false, None) => return None,
-    };
-    let invalid = |text: String| InputError(FieldError::new("", text));
+    if !is_response {
+        let is_message =
+            ["Body", "MessageId", "ReceiptHandle"].iter().any(|name| members.contains_key(*name));
+        return is_message.then(|| vec![message(value)]);
+    }
+    let response = value.to_string();
     if let Some(reply) = read_error(response.as_bytes()) {
         return Some(vec![Err(invalid(format!("SQS answered with the error {}", reply.code)))]);
     }
     Some(match read_receive_message(response.as_bytes(), &SqsBackstop::default()) {
         Err(error) => vec![Err(invalid(error.to_string()))],
-        Ok(response) => {
-            let messages = response.messages.into_iter().map(|received| match received.message {
-                Ok(message) => Ok(shapes::sqs::show(&message)),
-                Err(_) => Err(invalid(
-                    "invalid SQS message: a member is missing or does not match its MD5 sum".into(),
-                )),
-            });
-            messages.collect()
-        }
+        // The response does not keep the reason why a message is invalid.
+        Ok(_) => value["Messages"].as_array().into_iter().flatten().map(message).collect(),
     })
+}
+
+fn message(item: &Value) -> Result<Value, InputError> {
+    let message = read_message(item.to_string().as_bytes()).map_err(|error| invalid(error.to_string()))?;
+    Ok(shapes::sqs::show(&message))
+}
+
+fn invalid(text: String) -> InputError {
+    InputError(FieldError::new("", text))
 }

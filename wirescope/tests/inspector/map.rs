@@ -153,6 +153,24 @@ fn reads_the_output_of_the_aws_command_line() {
 }
 
 #[test]
+fn names_the_invalid_member_of_an_sqs_message() {
+    for (message, reason) in [
+        (json!({ "MessageId": "7c1d" }), "Body is missing"),
+        (json!({ "Body": "a", "MD5OfBody": "00" }), "MD5OfBody does not match"),
+        (json!({ "Body": "a", "MD5OfMessageAttributes": "00" }), "MD5OfMessageAttributes does not match"),
+        (
+            json!({ "Body": "a", "MessageAttributes": { "k": { "DataType": "String" } } }),
+            "StringValue is missing",
+        ),
+    ] {
+        for input in [json!({ "Messages": [message] }), message] {
+            let (status, _, err) = run(&["--from", "sqs", "--to", "amqp"], &input.to_string());
+            assert!(status == Some(1) && err.contains(reason), "{input}: {err}");
+        }
+    }
+}
+
+#[test]
 fn maps_to_and_from_service_bus_and_rabbitmq() {
     let message =
         r#"{"message_id":"m","body":"70","delivery_count":2,"application_properties":[["k",{"int":1}]]}"#;

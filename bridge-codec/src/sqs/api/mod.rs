@@ -13,7 +13,7 @@ mod value;
 pub use backstop::SqsBackstop;
 pub use digest::{attributes_md5, body_md5};
 pub use error::{ErrorReply, read_error};
-pub use receive::{SqsReceived, SqsResponse, read_receive_message, receive_message};
+pub use receive::{SqsReceived, SqsResponse, read_message, read_receive_message, receive_message};
 pub use send::{
     BatchFailure, MAX_BATCH, SentMessage, SqsDestination, read_send_message, read_send_message_batch,
     send_message, send_message_batch,

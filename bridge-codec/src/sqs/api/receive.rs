@@ -82,6 +82,23 @@ pub fn read_receive_message(
     Ok(SqsResponse { messages: messages.collect::<Result<_, _>>()? })
 }
 
+/// Reads one item of `Messages`. Its error explains why [`read_receive_message`] cannot convert the item.
+///
+/// ```
+/// use bridge_codec::sqs::api::read_message;
+/// let error = read_message(br#"{"Body":"hello","MD5OfBody":"00"}"#).unwrap_err();
+/// assert_eq!(error.member(), "MD5OfBody");
+/// ```
+///
+/// # Errors
+/// The item is not a JSON object, a member is missing or invalid, or an MD5 checksum is wrong.
+pub fn read_message(item: &[u8]) -> Result<SqsMessage, SqsResponseError> {
+    let members = serde_json::from_slice(item).ok().and_then(Members::of);
+    let mut members = members.ok_or(SqsResponseError::new("Messages", "must contain objects"))?;
+    let system_attributes = system_attributes(&mut members);
+    message(members, system_attributes)
+}
+
 fn received(mut members: Members, backstop: &SqsBackstop) -> SqsReceived {
     let receipt_handle = members.text("ReceiptHandle").ok().flatten();
     let system_attributes = system_attributes(&mut members);
