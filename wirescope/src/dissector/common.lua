@@ -224,6 +224,11 @@ local function prefix(tvb, offset)
     return ((a * 256 + b) * 256 + c) * 256 + d
 end
 
+-- Returns true for the header of a TLS record. As a length, it would mean more than 300 MB.
+local function is_tls(tvb)
+    return tvb:len() >= 3 and tvb:raw(0, 3):find("^[\20-\23]\3[\1-\3]") ~= nil
+end
+
 -- Registers a dissector for frames over TCP: for the given ports, by heuristics on other ports, and for
 -- Decode As.
 --   length(tvb, offset): the length of a frame, or nil if it is invalid
@@ -247,15 +252,21 @@ local function register(proto, name, ports, length, plausible, frame)
     end
 
     local function dissect(tvb, pinfo, tree)
+        -- Wireshark then recognises TLS, and returns the decrypted bytes through `tls.port`.
+        if is_tls(tvb) then
+            return 0
+        end
         pinfo.cols.protocol = name
         pinfo.cols.info = ""
         dissect_tcp_pdus(tvb, tree, 4, get_length, one, true)
+        -- Each TLS record of a packet is a call of its own, which must not clear the column.
+        pinfo.cols.info:fence()
         return tvb:len()
     end
 
     proto.dissector = dissect
     proto:register_heuristic("tcp", function(tvb, pinfo, tree)
-        if not proto.prefs.heuristic or tvb:len() < 4 or not plausible(tvb) then
+        if not proto.prefs.heuristic or tvb:len() < 4 or is_tls(tvb) or not plausible(tvb) then
             return false
         end
         pinfo.conversation = proto

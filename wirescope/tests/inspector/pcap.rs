@@ -314,3 +314,20 @@ fn skips_a_packet_with_a_missing_extension_header() {
     let [Given::Note(_), Given::Note(note)] = &given[..] else { panic!("{given:?}") };
     assert_eq!((note.kind, note.text.as_str()), (NoteKind::Unreadable, "1 of 1 packets cannot be read"));
 }
+
+/// Python's `ssl` made this connection with TLS 1.3, and `editcap --inject-secrets` added its key log. One packet has
+/// two records, and the response spans two packets.
+#[test]
+fn wireshark_dissects_decrypted_tls_on_the_port_of_the_broker() {
+    let script = tempfile::Builder::new().suffix(".lua").tempfile().unwrap();
+    fs::write(&script, wirescope::dissector::lua(Protocol::ALL)).unwrap();
+    let mut tshark = std::process::Command::new("tshark");
+    tshark.current_dir(testdata()).arg(format!("-Xlua_script:{}", script.path().display()));
+    tshark.args(["-nr", "everyday/tls-with-keys.pcapng", "-Y", "bmq", "-T", "fields", "-e", "_ws.col.Info"]);
+    let Ok(output) = tshark.output() else { return codec_testkit::programs::missing("tshark") };
+    let info = String::from_utf8(output.stdout).unwrap();
+    assert_eq!(
+        info.split_whitespace().collect::<Vec<_>>(),
+        ["HEARTBEAT_REQ", "HEARTBEAT_REQ", "HEARTBEAT_RSP"]
+    );
+}
