@@ -83,8 +83,10 @@ impl Fields {
             "recordType" ClusterStateRecordType, "recordType" JournalRecordType, "reason" ConfirmReason,
             "reason" DeletionReason, "operation" QueueOperation, "syncPointType" SyncPointType
         }
-        let flags = PutFlags(!0).names().chain(PushFlags(!0).names()).chain(StorageFlags(!0).names());
-        flags.for_each(|flag| all.name("flags", flag, None, false));
+        for bit in (0..8).map(|shift| 1_u8 << shift) {
+            let flags = PutFlags(bit).names().chain(PushFlags(bit).names()).chain(StorageFlags(bit).names());
+            flags.for_each(|flag| all.name("flags", flag, Some(bit.into()), false));
+        }
         for shape in [
             NegotiationMessage::SHAPE,
             ControlMessage::SHAPE,

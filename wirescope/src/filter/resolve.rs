@@ -1,7 +1,7 @@
 //! Converts the values of a filter to the forms that lines have: times, units, and names in any letter case.
 
 use super::compare;
-use super::expr::{Check, Comparison, Expr, Path, Value};
+use super::expr::{Check, Comparison, Expr, Path, Value, is_guid};
 use super::fields::{FIELDS, Field};
 use super::parse::whole_number;
 use crate::time::Time;
@@ -70,6 +70,11 @@ fn forms(path: &Path, field: &Field, how: Comparison, value: &Value) -> Vec<(Com
     match value {
         _ if matches!(member, "payload" | "value") && !path.names().any(|name| name == "crc32c") => {
             values.push(value.clone())
+        }
+        Value::Text(text) if member == "guid" => {
+            let fits =
+                text.bytes().all(|byte| byte.is_ascii_hexdigit()) && (is_guid(text) || !how.is_equality());
+            values.extend(fits.then(|| Value::Text(text.to_ascii_uppercase())))
         }
         Value::Text(text) => {
             values.extend(field.has_text.then(|| value.clone()));
@@ -154,6 +159,9 @@ fn quantity(member: &str, text: &str) -> Option<Value> {
 fn expected(member: &str, field: &Field) -> String {
     if member == "time" {
         return "a time such as 2026-01-31T12:00:00.5Z, or a time of day in UTC such as 12:00:00.5".into();
+    }
+    if member == "guid" {
+        return "32 hexadecimal digits".into();
     }
     let kinds = [
         (field.has_numbers, "a number"),

@@ -395,6 +395,8 @@ fn understands_values_as_people_write_them() {
         ("status != success or status != 0 or status > 0", 0),
         ("status contains succ", 1),
         ("dir = C2S", 5),
+        ("flags = 1", 1),
+        ("guid ends with d5b4a14a", 2),
         ("flags = ack_requested", 1),
         ("queueId = \"0\"", 2),
         ("type != openqueue", 9),
@@ -408,6 +410,8 @@ fn understands_values_as_people_write_them() {
     }
     for filter in [
         "time > noon",
+        "guid = d5b4a14a",
+        "guid contains xyz",
         "time > 5",
         "latency > 5kB",
         "status != fine",
