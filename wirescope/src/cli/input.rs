@@ -92,6 +92,8 @@ pub(super) struct Input {
     has_ended: bool,
     /// True if the input itself is damaged.
     pub(super) is_damaged: bool,
+    /// True if the current file was detected as a dump.
+    is_dump: bool,
     lines: VecDeque<(Facts, Line)>,
 }
 
@@ -119,6 +121,7 @@ impl Input {
             session,
             has_ended: false,
             is_damaged: false,
+            is_dump: false,
             lines: VecDeque::new(),
         };
         input.next_file()?;
@@ -137,6 +140,7 @@ impl Input {
             len = len.filter(|_| !is_packed);
         }
         self.reader = reader;
+        self.is_dump = false;
         self.name = Plain(path.display()).to_string();
         self.progress = progress(len, self.follow);
         Ok(true)
@@ -165,12 +169,14 @@ impl Input {
             return Ok(false);
         }
         let len = len?;
-        let Self { name, buffer, progress, session, is_damaged, is_quiet, has_ended, files, .. } = self;
+        let Self { name, buffer, progress, session, is_damaged, is_dump, is_quiet, has_ended, files, .. } =
+            self;
         let mut unrecognised = None;
         let mut take = |event: Event<'_>| match give(name, event) {
             Some(note) if note.kind == NoteKind::Unrecognised => unrecognised = Some(note),
             Some(note) => {
                 *is_damaged |= note.kind.is_damage();
+                *is_dump |= note.text == "a hex dump";
                 if !*is_quiet {
                     tell(name, &note, progress.as_ref());
                 }
@@ -189,7 +195,14 @@ impl Input {
             // The other notes name a cause that the option does not cure.
             let may_help =
                 ["unrecognised data", "no known frame"].iter().any(|start| note.text.starts_with(start));
-            let advice = if may_help { "; set it with --protocol" } else { "" };
+            let advice = match (may_help, *is_dump) {
+                (true, true) => {
+                    "; a dump must show hexadecimal bytes in their order, as xxd, hexdump -C and od -t x1 do. \
+                    If it begins inside a frame, use --resync"
+                }
+                (true, false) => "; set it with --protocol",
+                (false, _) => "",
+            };
             let text = format!("cannot detect the protocol of {name}: {}{advice}", note.text);
             return Err(Failure::Usage(text));
         }

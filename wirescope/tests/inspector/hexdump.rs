@@ -205,7 +205,26 @@ fn printed(event: &[u8]) -> Vec<String> {
             .collect()
     };
     let signed: Vec<_> = event.iter().map(|byte| byte.cast_signed()).collect();
+    let record = format!(
+        "bad event:\n{}",
+        table(&|at, bytes, text| format!("{at:6}:   {:40}|{text:16}|", join(bytes, 4, " ")))
+    );
+    let groups = |bytes: &[u8], len, gap: &str| {
+        bytes.chunks(len).map(|group| join(group, 1, " ")).collect::<Vec<_>>().join(gap)
+    };
     vec![
+        record.replace('\n', "#012"),
+        format!("level=\"error\" msg={record:?}"),
+        serde_json::json!({ "fields": { "message": record } }).to_string(),
+        table(&|at, bytes, text| format!("a.log:{at:08x}: {:41}{text}", join(bytes, 2, " "))),
+        table(&|at, bytes, text| format!("{at:04x}:   {:53}{text}", groups(bytes, 4, "  "))),
+        table(&|at, bytes, text| format!("{at:04X}: {:51}{text}", groups(bytes, 8, "   "))),
+        format!("got b'{}' for b'orders'", event.escape_ascii()),
+        format!("['0x{}']", join(event, 1, "', '0x")),
+        format!("new byte[] {{(byte) 0x{}}};", join(event, 1, ", (byte) 0x")),
+        format!("ArrayBuffer {{ [Uint8Contents]: <{}> }}", join(event, 1, " ")),
+        format!("received: {}", join(event, 1, " ")),
+        format!("data=\"{}\" peer=1", join(event, 1, "")),
         table(&|at, bytes, text| format!("{at:6}:   {:40}|{text:16}|", join(bytes, 4, " "))),
         table(&|at, bytes, text| format!("bmq-1  | {at:6}:   {:40}|{text:16}|", join(bytes, 4, " "))),
         table(&|at, bytes, text| format!("> {at:08x}: \x1b[1;32m{:41}\x1b[0m{text}", join(bytes, 2, " "))),
@@ -265,4 +284,17 @@ fn ambiguous_and_unknown_text_get_a_message() {
         let run = crate::program::run(&["--protocol", "bmq"], text);
         assert!(run.status == status && run.err.contains(message), "{text}: {}", run.err);
     }
+}
+
+#[test]
+fn the_text_of_a_narrow_row_is_not_read_as_bytes() {
+    let dump = b"00000000: 00 00 00 0c  ....\n00000004: 4b 02 00 00  K...\n00000008: 61 62 20 63  ab c\n";
+    let given = read(&dump.repeat(2), usize::MAX, &Options::default());
+    assert_eq!(frames(&given), b"\0\0\0\x0cK\x02\0\0ab c".repeat(2));
+}
+
+#[test]
+fn a_dump_of_swapped_words_gets_advice_about_dumps() {
+    let run = crate::program::run(&["-"], "00000000: 08000000 0000024b    ....K...");
+    assert!(run.status == 2 && run.err.contains("bytes in their order"), "{}", run.err);
 }

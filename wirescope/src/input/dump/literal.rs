@@ -24,6 +24,8 @@ pub(super) struct Literals {
     peer: Option<usize>,
     /// The column at which the previous line had digits.
     column: Option<usize>,
+    /// True if the previous literal consisted of whole frames.
+    is_complete: bool,
 }
 
 impl Literals {
@@ -32,7 +34,11 @@ impl Literals {
     }
 
     pub(super) fn read(&mut self, line: &str, out: Output<'_>) -> Verdict {
-        let line = line.trim_start();
+        // Items may have Java's casts, or the quotes of Python's `hex`.
+        let is_decorated = (line.contains("(byte)") || line.contains("', '0x")) && !line.contains('\\');
+        let plain = is_decorated
+            .then(|| line.replace("(byte)", "").replace("', '", ",").replace("['", "[").replace("']", "]"));
+        let line = plain.as_deref().unwrap_or(line).trim_start();
         self.peer =
             line.strip_prefix("char peer").map(|name| usize::from(name.starts_with('1'))).or(self.peer);
         if self.open.is_none() && (line.contains(',') || line.starts_with("0x")) && items(line).1.is_empty() {
@@ -58,12 +64,13 @@ impl Literals {
             }
             let is_first = rest.len() == line.len();
             let (quote, skipped) = match rest.as_bytes() {
-                [] => return Ok(is_read || self.last_word(line, out)),
+                [] => return Ok(is_read || self.last_word(line, out) || self.inner_digits(line, out)),
                 [b'b', quote @ (b'\'' | b'"'), ..] => (*quote, 2),
                 [quote @ (b'\'' | b'"'), b'\\', b'x', ..] if is_first => (*quote, 1),
                 [b'\\', b'x', ..] if is_first => (b'\n', 0),
                 [first, ..] => {
-                    if let Some((digits, after)) = rest.strip_prefix("<Buffer ").map(items) {
+                    let buffer = rest.strip_prefix("<Buffer ").or(rest.strip_prefix("[Uint8Contents]: <"));
+                    if let Some((digits, after)) = buffer.map(items) {
                         let bytes = numbers(digits, 16).ok_or("not a hexadecimal digit")?;
                         is_read |= self.accept(Kind::Buffer, &bytes, true, after, out);
                     }
@@ -124,10 +131,35 @@ impl Literals {
         is_taken
     }
 
+    /// Reads whole frames anywhere in a line: a word of digits, or bytes with spaces between them.
+    fn inner_digits(&mut self, line: &str, out: Output<'_>) -> bool {
+        // Only some JSON lines have their frame as `raw`, so the others would be lost.
+        if line.contains("\":") || self.kind.is_some_and(|kind| kind != Kind::Digits) {
+            return false;
+        }
+        let (mut spaced, mut is_read) = (Vec::new(), false);
+        for word in line.split([' ', '=', '"', '\'', ',']).chain([""]) {
+            match hex::decode(word).unwrap_or_default()[..] {
+                [byte] => spaced.push(byte),
+                ref joined => {
+                    for bytes in [&spaced[..], joined] {
+                        is_read |= is_whole(bytes) && self.accept(Kind::Digits, bytes, false, "", out);
+                    }
+                    spaced.clear();
+                }
+            }
+        }
+        is_read
+    }
+
     /// Passes on the bytes of a literal, unless it seems to be something else.
     fn accept(&mut self, kind: Kind, bytes: &[u8], is_certain: bool, after: &str, out: Output<'_>) -> bool {
-        let is_taken = is_certain || begins_input(bytes) || kind == Kind::String && self.kind == Some(kind);
+        // After a whole frame comes a length, not a name such as `b'orders'`.
+        let is_name = self.is_complete && bytes.first().is_none_or(|first| *first >= b' ');
+        let is_taken =
+            is_certain || begins_input(bytes) || kind == Kind::String && self.kind == Some(kind) && !is_name;
         if is_taken {
+            self.is_complete = sense(bytes) == (true, true);
             self.kind = Some(kind);
             out(Piece::Bytes(bytes, self.peer));
             after.strip_prefix("...").and_then(missing).into_iter().for_each(out);
@@ -136,10 +168,22 @@ impl Literals {
     }
 }
 
-/// Rates bytes as a frame: its header is plausible, and its length is theirs.
+/// Rates bytes as frames: the first header is plausible, and the lengths are right.
 fn sense(bytes: &[u8]) -> (bool, bool) {
-    let rest = bytes.first_chunk().and_then(|len| bytes.len().checked_sub(u32::from_be_bytes(*len) as usize));
-    (begins_input(bytes), matches!(rest, Some(0 | 4)))
+    (begins_input(bytes), is_whole(bytes))
+}
+
+/// Returns true if the lengths of frames lead exactly to the end. Only BlazingMQ's lengths include their own 4 bytes.
+fn is_whole(bytes: &[u8]) -> bool {
+    [0, 4].into_iter().any(|prefix| {
+        let mut rest = bytes;
+        while let Some(len @ 1..) = rest.first_chunk().map(|len| u32::from_be_bytes(*len))
+            && let Some(next) = rest[prefix..].get(len as usize..)
+        {
+            rest = next;
+        }
+        rest.is_empty() && !bytes.is_empty()
+    })
 }
 
 /// Returns the characters that can belong to a list of numbers, and the rest.

@@ -5,6 +5,7 @@
 
 mod contents;
 mod literal;
+mod record;
 mod table;
 
 use super::{Context, format};
@@ -14,16 +15,12 @@ use crate::text::plain::count;
 use crate::{Direction, Note, NoteKind, hex};
 use contents::Contents;
 use literal::Literals;
-use serde_json::Value;
 use std::borrow::Cow;
 use table::Table;
 
 /// The maximum length of a line in bytes. Lines of digits can be longer, because they are read in pieces.
 const LONGEST_LINE: usize = 64 << 20;
 const PIECE: usize = 1 << 16;
-
-/// The maximum length of a record of a log in JSON.
-const LONGEST_RECORD: usize = 1 << 20;
 
 /// The maximum length of unknown text that is still read as a raw stream if the user has chosen a protocol.
 const MAX_UNKNOWN: usize = 4 << 20;
@@ -169,15 +166,8 @@ impl Lines {
 
     fn end_line(&mut self, out: Output<'_>) {
         let mut line = std::mem::take(&mut self.line);
-        // A log in JSON has the rows of a dump in a string.
-        let is_json = line.starts_with(b"{\"") && memchr::memmem::find(&line, b"\\n").is_some();
-        let record = (is_json && line.len() < LONGEST_RECORD)
-            .then(|| serde_json::from_slice::<Value>(&line).ok())
-            .flatten();
-        let rows = record.as_ref().and_then(|record| {
-            record.as_object()?.values().filter_map(Value::as_str).find(|text| text.contains('\n'))
-        });
-        let mut rows = rows.map_or(&line[..], str::as_bytes).split(|byte| *byte == b'\n');
+        let rows = record::unfold(&line);
+        let mut rows = rows.as_ref().map_or(&line[..], String::as_bytes).split(|byte| *byte == b'\n');
         self.failed = rows
             .try_for_each(|row| {
                 self.read(clean(row).trim_end(), out).map(|is_read| self.skipped += u64::from(!is_read))

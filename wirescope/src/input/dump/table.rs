@@ -73,7 +73,7 @@ impl Table {
             return Err("od has printed octal numbers, which need the option -t x1");
         }
         let starts = std::iter::successors(Some(text), |rest| Some(word(rest).1.trim_start()));
-        for rest in starts.take_while(|rest| !rest.is_empty()).take(MAX_PREFIX) {
+        for rest in starts.take_while(|rest| !rest.is_empty()).take(MAX_PREFIX).map(without_mark) {
             let is_first = rest.len() == text.len();
             if let Some(row) = row(rest).filter(|row| self.fits(row, is_first)) {
                 let indent = (row.is_followed && is_first).then_some(line.len() - text.len());
@@ -186,6 +186,19 @@ impl Table {
     }
 }
 
+/// Returns true for a row that is too long to be an accident.
+pub(super) fn is_row(line: &str) -> bool {
+    row(line.trim_start()).is_some_and(|row| row.bytes.len() >= 8)
+}
+
+/// Removes a prefix that touches the offset, as `grep`, `diff` and Markdown leave it.
+fn without_mark(text: &str) -> &str {
+    let label = word(text).0.as_bytes();
+    let label = label.strip_suffix(b":").unwrap_or(label);
+    let start = label.iter().rposition(|byte| b":-+>]`".contains(byte)).map_or(0, |at| at + 1);
+    if matches!(label[start..], [b'*'] | [b'0', _, _, _, _, _, _, _]) { &text[start..] } else { text }
+}
+
 /// Parses an offset, groups of digits, and the same bytes as text.
 fn row(text: &str) -> Option<Row> {
     let (label, mut rest) = word(text);
@@ -202,9 +215,15 @@ fn row(text: &str) -> Option<Row> {
     loop {
         let start = rest.trim_start();
         let (gap, (group, after)) = (rest.len() - start.len(), word(start));
-        // Two spaces also separate the halves of a row of single bytes.
-        let is_middle =
-            gap == 2 && width == 2 && bytes.len() < 16 && (style == Style::Bytes || bytes.len() == 8);
+        // Wider gaps also separate the halves or quarters of a row of single bytes.
+        let is_middle = width == 2
+            && match (gap, bytes.len()) {
+                (2, 8) => true,
+                (2, ..16) if style == Style::Bytes => true,
+                // A narrow row has its text here.
+                (2, 4 | 12) | (3, 8) => group.len() == 2 && start.len() > bytes.len(),
+                _ => false,
+            };
         let is_apart = gap > 1 && !is_middle && !bytes.is_empty() && style != Style::Words;
         let is_group = !is_apart && !group.is_empty() && group.len() <= width;
         let Some(mut group) = is_group.then(|| hex::decode(group)).flatten() else {
