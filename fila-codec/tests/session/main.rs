@@ -13,6 +13,7 @@
 mod client;
 mod damaged;
 mod example;
+mod layouts;
 mod server;
 mod simulation;
 

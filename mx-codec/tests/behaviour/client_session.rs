@@ -440,3 +440,12 @@ fn a_full_session_has_a_limited_reserve_for_settling_commands() {
     let ack = mx_codec::payload::Ack { delivery_tag: (&tag).into() };
     assert_eq!((0..10).filter(|_| client.output.send(&ack).is_ok()).count(), 8);
 }
+
+#[test]
+fn settings_show_the_user_but_not_the_password() {
+    let text = format!(
+        "{:?}",
+        Settings { username: "ada".into(), password: "mellon".into(), ..Settings::default() }
+    );
+    assert!(text.contains("ada") && !text.contains("mellon"), "{text}");
+}

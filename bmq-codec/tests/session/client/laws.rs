@@ -428,3 +428,21 @@ fn a_busy_client_renews_with_new_credentials_and_a_refusal_is_final() {
         output.open("bmq://d/", QueueFlags::WRITE, &[]).unwrap_err().to_string().contains("queue is missing")
     );
 }
+
+#[test]
+fn the_negotiation_contains_the_whole_identity() {
+    use bmq_codec::schema::{ClientType, NegotiationMessage};
+    let (process_name, host_name, user_agent) = ("shop".into(), "host".into(), "agent/1".into());
+    let identity = bmq_codec::session::Identity { process_name, pid: 7, host_name, user_agent };
+    let bytes = connect(Settings { identity, ..Settings::new([1; 6]) }, Duration::ZERO).1.transmit();
+    let Ok(bmq_codec::Body::Control(event)) = bmq_codec::Event::decode(&bytes).unwrap().body() else {
+        panic!()
+    };
+    let mut space = Vec::new();
+    let Ok(NegotiationMessage::ClientIdentity(sent)) = event.negotiation(&mut space) else { panic!() };
+    assert_eq!((sent.protocol_version, sent.client_type, sent.pid), (1, ClientType::E_TCPCLIENT, 7));
+    assert_eq!(
+        [sent.process_name, sent.host_name, sent.user_agent, sent.features].map(|text| text.to_string()),
+        ["shop", "host", "agent/1", "PROTOCOL_ENCODING:BER,JSON;MPS:MESSAGE_PROPERTIES_EX"]
+    );
+}

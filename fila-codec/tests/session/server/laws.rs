@@ -180,3 +180,21 @@ fn the_newest_subscription_of_a_deployed_client_remains_in_any_order_of_answers(
     assert!(matches!(server.event(&[]), ServerEvent::Cancel(RequestId(2))));
     assert_eq!(server.deliver(1), Ok(true));
 }
+
+#[test]
+fn extending_leases_needs_a_result_for_each_item() {
+    let mut server = Server::connected();
+    let bytes = specified(
+        ExtendLease {
+            items: [ExtendLeaseItem { queue: "q".into(), extend_by_ms: 1, ..Default::default() }][..].into(),
+        },
+        1,
+    );
+    for (count, codes) in [(1, &[][..]), (2, &[ErrorCode::InternalError])] {
+        let ServerEvent::ExtendLease(request, _) = server.event(&bytes) else { panic!() };
+        server
+            .output
+            .accept(request, &ExtendLeaseResult { results: vec![Default::default(); count][..].into() });
+        assert_eq!(server.codes(), codes);
+    }
+}
