@@ -446,3 +446,12 @@ fn the_negotiation_contains_the_whole_identity() {
         ["shop", "host", "agent/1", "PROTOCOL_ENCODING:BER,JSON;MPS:MESSAGE_PROPERTIES_EX"]
     );
 }
+
+#[test]
+fn properties_have_the_new_style_if_the_broker_reads_it() {
+    let (mut rig, queue) = Rig::with("bmq://d/q");
+    rig.output.put(queue, &[NewProperty::new("n", PropertyValue::Int32(1))], b"x").unwrap();
+    let event = rig.output.transmit();
+    let style = bmq_codec::PutMessage::decode(&event[8..]).unwrap().property_style();
+    assert_eq!(style, bmq_codec::PropertyStyle::New);
+}
