@@ -1,7 +1,9 @@
-import { bytesIn, explanationOf, lineOf, optionsOf } from "./codec.js";
+import { bytesIn, type Bytes } from "./bytes.js";
+import { explanationOf, lineOf, optionsOf } from "./codec.js";
 import { parse, stringify, type Json } from "./json.js";
+import { wasm } from "./module.js";
 import type { Explanation, Line, Options, ProtocolName } from "./types.js";
-import * as wasm from "../wasm/broker_codecs.js";
+import type * as bindings from "../wasm/broker_codecs.js";
 
 /** Options for reading a capture. */
 export interface CaptureOptions extends Options {
@@ -77,10 +79,15 @@ export type Path = readonly (string | number)[];
  * Lines and fields are decoded on demand. Call `free` when you no longer need it.
  */
 export class Capture {
-  readonly #capture: wasm.Capture;
+  #unfreed: bindings.Capture | undefined;
 
   constructor(options?: CaptureOptions) {
-    this.#capture = new wasm.Capture(optionsOf(options));
+    this.#unfreed = new (wasm().Capture)(optionsOf(options));
+  }
+
+  get #capture(): bindings.Capture {
+    if (this.#unfreed === undefined) throw new Error("the capture was freed; create a new Capture");
+    return this.#unfreed;
   }
 
   /** Reserves memory for a capture of this size. */
@@ -89,7 +96,7 @@ export class Capture {
   }
 
   /** Reads the next bytes. Throws an error if there is not enough memory; earlier frames remain available. */
-  feed(chunk: Uint8Array): void {
+  feed(chunk: Bytes): void {
     this.#capture.feed(bytesIn(chunk));
   }
 
@@ -130,6 +137,11 @@ export class Capture {
   /** Returns the line of a frame. */
   line(index: number): Line {
     return lineOf(this.#capture.line(index));
+  }
+
+  /** Iterates over the lines of all frames. */
+  *[Symbol.iterator](): IterableIterator<Line> {
+    for (let index = 0; index < this.length; index++) yield this.line(index);
   }
 
   /** Returns the line of a frame as JSON text. */
@@ -188,16 +200,17 @@ export class Capture {
    * no longer need it.
    */
   filter(text: string): Filter {
-    return new wasm.Test(text);
+    return new (wasm().Test)(text);
   }
 
   /** Returns the frames between `from` and `to` that match a filter. */
   matches(filter: Filter, from = 0, to = this.length): Uint32Array {
-    return this.#capture.matches(filter as wasm.Test, from, to);
+    return this.#capture.matches(filter as bindings.Test, from, to);
   }
 
   /** Frees the memory. The capture cannot be used afterwards. */
   free(): void {
-    this.#capture.free();
+    this.#unfreed?.free();
+    this.#unfreed = undefined;
   }
 }

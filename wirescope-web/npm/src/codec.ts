@@ -1,6 +1,9 @@
+import { bytesIn, type Bytes } from "./bytes.js";
 import { parse, stringify, type Json } from "./json.js";
+import { wasm } from "./module.js";
+import { withOpcode } from "./opcodes.js";
 import type { Draft, Explanation, Field, LineOf, Options, ProtocolName } from "./types.js";
-import * as wasm from "../wasm/broker_codecs.js";
+import type { Decoder } from "../wasm/broker_codecs.js";
 
 /** The number of bytes that are decoded at a time. It limits the memory for text. */
 const SLICE = 256 * 1024;
@@ -36,24 +39,24 @@ export function optionsOf(options: object | undefined): string {
   return options === undefined ? "" : stringify(options);
 }
 
-/** Checks the type of an argument, as WebAssembly would accept any value. */
-export function bytesIn(bytes: Uint8Array): Uint8Array {
-  if (!(bytes instanceof Uint8Array)) throw new TypeError("bytes must be a Uint8Array");
-  return bytes;
+/** Checks that a line to encode, or a list of them, is an object. */
+function objectIn(line: unknown): object {
+  if (typeof line !== "object" || line === null) throw new TypeError("a line must be an object; for JSON text, use parse(text)");
+  return line;
 }
 
 /** Decodes one direction of a connection whose bytes arrive in chunks. */
 export class StreamDecoder<L> {
-  readonly #decoder: wasm.Decoder;
+  readonly #decoder: Decoder;
   #finished = false;
 
   constructor(protocol: ProtocolName, options?: Options) {
-    this.#decoder = new wasm.Decoder(protocol, optionsOf(options));
+    this.#decoder = new (wasm().Decoder)(protocol, optionsOf(options));
   }
 
   /** Reads the next bytes, and returns the lines of the frames that are complete now. */
-  feed(chunk: Uint8Array): L[] {
-    if (this.#finished) throw new Error("the stream was finished");
+  feed(chunk: Bytes): L[] {
+    if (this.#finished) throw new Error("the stream was finished; create a new decoder");
     return linesOf(this.#decoder.feed(bytesIn(chunk)));
   }
 
@@ -77,7 +80,7 @@ export type LineDraft<P extends ProtocolName> = Draft<LineOf[P]>;
 
 /** Encodes lines one by one. The lines of one stream go through one encoder, in order. */
 export class StreamEncoder<P extends ProtocolName> {
-  readonly #encoder = new wasm.Encoder();
+  readonly #encoder = new (wasm().Encoder)();
   readonly #protocol: P;
 
   constructor(protocol: P) {
@@ -86,11 +89,13 @@ export class StreamEncoder<P extends ProtocolName> {
 
   /** Returns the frame of a line. Throws an error that names the member that is wrong. */
   encode(line: LineDraft<P>): Uint8Array {
-    const { protocol } = line as { protocol?: string };
+    const given = objectIn(line);
+    const { protocol } = given as { protocol?: string };
     if (protocol !== undefined && protocol !== this.#protocol) {
       throw new Error(`protocol: the line is of ${protocol}, the encoder of ${this.#protocol}`);
     }
-    return this.#encoder.encode(textOf(protocol === undefined ? { protocol: this.#protocol, ...(line as object) } : line as object));
+    const named = protocol === undefined ? { protocol: this.#protocol, ...given } : given;
+    return this.#encoder.encode(textOf(this.#protocol === "fila" ? withOpcode(named) : named));
   }
 }
 
@@ -104,12 +109,12 @@ export class Codec<P extends ProtocolName = ProtocolName> {
   }
 
   /** Decodes a whole stream. Malformed frames are lines with `error`. */
-  decode(bytes: Uint8Array, options?: Options): LineOf[P][] {
-    bytesIn(bytes);
+  decode(bytes: Bytes, options?: Options): LineOf[P][] {
+    const view = bytesIn(bytes);
     const decoder = this.decoder(options);
     const lines: LineOf[P][] = [];
-    for (let at = 0; at < bytes.length; at += SLICE) {
-      for (const line of decoder.feed(bytes.subarray(at, at + SLICE))) lines.push(line);
+    for (let at = 0; at < view.length; at += SLICE) {
+      for (const line of decoder.feed(view.subarray(at, at + SLICE))) lines.push(line);
     }
     for (const line of decoder.finish()) lines.push(line);
     return lines;
@@ -118,15 +123,15 @@ export class Codec<P extends ProtocolName = ProtocolName> {
   /** Encodes one line, or the lines of a stream. Throws an error that names the member that is wrong. */
   encode(lines: LineDraft<P> | Iterable<LineDraft<P>>): Uint8Array {
     const encoder = this.encoder();
-    if (!(Symbol.iterator in (lines as object))) return encoder.encode(lines as LineDraft<P>);
+    if (!(Symbol.iterator in objectIn(lines))) return encoder.encode(lines as LineDraft<P>);
     const frames: Uint8Array[] = [];
     for (const line of lines as Iterable<LineDraft<P>>) frames.push(encoder.encode(line));
     return concat(frames);
   }
 
   /** Returns the fields of one frame with their bytes. */
-  explain(frame: Uint8Array, options?: Options): Explanation {
-    return explanationOf(wasm.explain(this.protocol, bytesIn(frame), optionsOf(options)));
+  explain(frame: Bytes, options?: Options): Explanation {
+    return explanationOf(wasm().explain(this.protocol, bytesIn(frame), optionsOf(options)));
   }
 
   /** Returns a decoder for bytes that arrive in chunks. */
@@ -141,8 +146,8 @@ export class Codec<P extends ProtocolName = ProtocolName> {
 }
 
 /** Detects the protocol of a stream by its first bytes: 64 are enough. Returns undefined if they begin no known frame. */
-export function detect(head: Uint8Array): { protocol: ProtocolName; reason: string } | undefined {
-  const text = wasm.detect(bytesIn(head));
+export function detect(head: Bytes): { protocol: ProtocolName; reason: string } | undefined {
+  const text = wasm().detect(bytesIn(head));
   return text === undefined ? undefined : JSON.parse(text);
 }
 

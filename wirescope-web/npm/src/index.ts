@@ -10,8 +10,9 @@
  */
 
 import { Codec, detect } from "./codec.js";
-import init from "../wasm/broker_codecs.js";
+import { start } from "./module.js";
 
+export type { Bytes } from "./bytes.js";
 export { Codec, StreamDecoder, StreamEncoder, detect } from "./codec.js";
 export type { LineDraft } from "./codec.js";
 export { Capture, Mark } from "./capture.js";
@@ -41,12 +42,13 @@ let loaded: Promise<unknown> | undefined;
  * the package.
  */
 export async function load(source?: Source): Promise<Codecs> {
-  loaded ??= (async () => init({ module_or_path: source ?? (await packaged()) }))();
+  loaded ??= (async () => start(source ?? (await packaged())))();
   try {
     await loaded;
   } catch (error) {
     loaded = undefined;
-    throw error;
+    const advice = "pass the bytes or the address of broker-codecs/broker_codecs.wasm to load()";
+    throw new Error(`cannot load the WebAssembly module (${String(error)}); ${advice}`, { cause: error });
   }
   return { bmq: new Codec("bmq"), fila: new Codec("fila"), mx: new Codec("mx"), detect };
 }

@@ -1,5 +1,7 @@
 /** JSON without rounded integers: integers that a number cannot represent exactly are bigints. */
 
+import { bytesIn, isBytes, type Bytes } from "./bytes.js";
+
 /** An integer: a number if that is exact, or else a bigint. `JSON.stringify` writes a decoded bigint as a string. */
 export type Integer = number | bigint;
 
@@ -102,7 +104,7 @@ export function stringify(value: unknown): string {
 }
 
 function composite(value: object): string {
-  if (value instanceof Uint8Array) return `"${toHex(value)}"`;
+  if (isBytes(value)) return `"${toHex(value)}"`;
   if (Array.isArray(value)) return `[${value.map(stringify).join(",")}]`;
   const members = Object.entries(value).filter(([, member]) => member !== undefined);
   return `{${members.map(([name, member]) => `${JSON.stringify(name)}:${stringify(member)}`).join(",")}}`;
@@ -111,9 +113,9 @@ function composite(value: object): string {
 const DIGITS = Array.from({ length: 256 }, (_, byte) => byte.toString(16).padStart(2, "0"));
 
 /** Returns bytes as lowercase hexadecimal text. */
-export function toHex(bytes: Uint8Array): string {
+export function toHex(bytes: Bytes | Iterable<number>): string {
   let text = "";
-  for (const byte of bytes) text += DIGITS[byte];
+  for (const byte of isBytes(bytes) ? bytesIn(bytes) : bytes) text += DIGITS[byte];
   return text;
 }
 

@@ -5,6 +5,7 @@
  * with `error` is malformed: parts of its `message` may be missing. Without `error`, all of them are there.
  */
 
+import type { Bytes } from "./bytes.js";
 import type { Bmq, FilaDeployedMessages, FilaMessages } from "../wasm/messages.js";
 import type { Integer, Json } from "./json.js";
 
@@ -342,7 +343,7 @@ export type Draft<Value> = [Json] extends [Value]
   ? unknown
   : Value extends string
     ? string extends Value
-      ? Value | Uint8Array
+      ? Value | Bytes
       : Value
     : Value extends readonly (infer Item)[]
       ? readonly Draft<Item>[]
