@@ -1,6 +1,9 @@
-//! Proves that the core codecs cannot panic. Run it with `cargo xtask test --only no-panic`.
+//! Proves that the codec functions called here cannot panic. Run it with `cargo xtask test --only no-panic`.
 //!
-//! The exported functions call every entry point of the codecs with arbitrary bytes. If one of them could
+//! The codecs are built without features. The proof leaves out sessions, `FrameDecoder`, `Reassembler`,
+//! compression, control messages in JSON, expressions, `QueueUri::parse` and all of `bridge-codec`.
+//!
+//! The exported functions call the decoders and encoders with arbitrary bytes. If one of them could
 //! panic, it would call [`panic`], and the module would import a function. The check builds the module for
 //! `wasm32-unknown-unknown` with `opt-level` 3 and `z`. It fails if the module imports a function, which
 //! means that the optimiser could not prove that every panic is unreachable.
