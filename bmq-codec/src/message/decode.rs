@@ -262,10 +262,7 @@ impl<'a, K: Kind> Message<'a, K> {
     }
 
     fn no_padding(&self) -> DecodeError {
-        let value = match self.app_area_len() {
-            0 => 0,
-            _ => self.bytes.last().copied().unwrap_or_default(),
-        };
+        let value = self.bytes.last().copied().unwrap_or_default();
         let end = self.offset.saturating_add(self.bytes.len());
         DecodeError::new(Reason::Padding { value }, end.saturating_sub(1), &at::PADDING)
     }

@@ -305,7 +305,7 @@ impl<'a> OptionView<'a> {
         let end = self.offset.saturating_add(self.bytes.len());
         let (id, padding) = split_padding(self.payload());
         if padding.is_empty() {
-            let value = self.payload().last().copied().unwrap_or_default();
+            let value = self.bytes.last().copied().unwrap_or_default();
             return Err(DecodeError::new(Reason::Padding { value }, end.saturating_sub(1), &at::GROUP_ID));
         }
         match id.len() {
