@@ -80,7 +80,7 @@ impl<'a> Reader<'a> {
     ///
     /// # Errors
     /// `truncated` if fewer are left.
-    #[inline(always)]
+    #[cfg_attr(not(target_family = "wasm"), inline(always))]
     pub fn take(&mut self, len: usize, at: FieldRef) -> Result<&'a [u8], DecodeError> {
         match self.rest.split_at_checked(len) {
             Some((head, tail)) => {
@@ -95,7 +95,7 @@ impl<'a> Reader<'a> {
     ///
     /// # Errors
     /// `truncated` if fewer are left.
-    #[inline(always)]
+    #[cfg_attr(not(target_family = "wasm"), inline(always))]
     pub fn array<const N: usize>(&mut self, at: FieldRef) -> Result<&'a [u8; N], DecodeError> {
         match self.rest.split_first_chunk::<N>() {
             Some((head, tail)) => {
@@ -120,7 +120,7 @@ impl<'a> Reader<'a> {
     ///
     /// # Errors
     /// `truncated` if none is left.
-    #[inline(always)]
+    #[cfg_attr(not(target_family = "wasm"), inline(always))]
     pub fn u8(&mut self, at: FieldRef) -> Result<u8, DecodeError> {
         self.array::<1>(at).map(|&[byte]| byte)
     }
@@ -129,7 +129,7 @@ impl<'a> Reader<'a> {
     ///
     /// # Errors
     /// `truncated` if fewer than 2 bytes are left.
-    #[inline(always)]
+    #[cfg_attr(not(target_family = "wasm"), inline(always))]
     pub fn u16(&mut self, at: FieldRef) -> Result<u16, DecodeError> {
         self.array(at).map(|&bytes| u16::from_be_bytes(bytes))
     }
@@ -138,7 +138,7 @@ impl<'a> Reader<'a> {
     ///
     /// # Errors
     /// `truncated` if fewer than 4 bytes are left.
-    #[inline(always)]
+    #[cfg_attr(not(target_family = "wasm"), inline(always))]
     pub fn u32(&mut self, at: FieldRef) -> Result<u32, DecodeError> {
         self.array(at).map(|&bytes| u32::from_be_bytes(bytes))
     }
@@ -147,7 +147,7 @@ impl<'a> Reader<'a> {
     ///
     /// # Errors
     /// `truncated` if fewer than 8 bytes are left.
-    #[inline(always)]
+    #[cfg_attr(not(target_family = "wasm"), inline(always))]
     pub fn u64(&mut self, at: FieldRef) -> Result<u64, DecodeError> {
         self.array(at).map(|&bytes| u64::from_be_bytes(bytes))
     }

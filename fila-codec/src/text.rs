@@ -90,12 +90,12 @@ impl<const N: usize> fmt::Display for Str<'_, N> {
 impl<'a, const N: usize> Wire<'a> for Str<'a, N> {
     const SHAPE: &'static Shape = &Shape::Text { prefix: N };
 
-    #[inline(always)]
+    #[cfg_attr(not(target_family = "wasm"), inline(always))]
     fn decode(reader: &mut Reader<'a>, at: FieldRef) -> Result<Self, DecodeError> {
         decode_text(N, reader, at).map(|bytes| Self { bytes })
     }
 
-    #[inline(always)]
+    #[cfg_attr(not(target_family = "wasm"), inline(always))]
     fn decode_again(reader: &mut Reader<'a>, at: FieldRef, _: Accepted) -> Result<Self, DecodeError> {
         let len = decode_length(N, reader, at)?;
         reader.take(len, at).map(|bytes| Self { bytes })
@@ -164,7 +164,7 @@ impl fmt::Debug for Blob<'_> {
 impl<'a> Wire<'a> for Blob<'a> {
     const SHAPE: &'static Shape = &Shape::Blob { prefix: 4 };
 
-    #[inline(always)]
+    #[cfg_attr(not(target_family = "wasm"), inline(always))]
     fn decode(reader: &mut Reader<'a>, at: FieldRef) -> Result<Self, DecodeError> {
         let len = decode_length(4, reader, at)?;
         reader.take(len, at).map(Self)

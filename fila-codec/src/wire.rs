@@ -22,7 +22,7 @@ pub trait Wire<'a>: Sized {
     fn decode(reader: &mut Reader<'a>, at: FieldRef) -> Result<Self, DecodeError>;
 
     /// Decodes a value again, without a second check of its text.
-    #[inline(always)]
+    #[cfg_attr(not(target_family = "wasm"), inline(always))]
     fn decode_again(reader: &mut Reader<'a>, at: FieldRef, _: Accepted) -> Result<Self, DecodeError> {
         Self::decode(reader, at)
     }
@@ -39,7 +39,7 @@ macro_rules! integers {
         impl<'a> Wire<'a> for $type {
             const SHAPE: &'static Shape = &$shape;
 
-            #[inline(always)]
+            #[cfg_attr(not(target_family = "wasm"), inline(always))]
             fn decode(reader: &mut Reader<'a>, at: FieldRef) -> Result<Self, DecodeError> {
                 reader.array(at).map(|&bytes| Self::from_be_bytes(bytes))
             }
@@ -93,7 +93,7 @@ impl<'a> Wire<'a> for bool {
 impl<'a> Wire<'a> for Uuid {
     const SHAPE: &'static Shape = &Shape::Uuid;
 
-    #[inline(always)]
+    #[cfg_attr(not(target_family = "wasm"), inline(always))]
     fn decode(reader: &mut Reader<'a>, at: FieldRef) -> Result<Self, DecodeError> {
         reader.array(at).map(|&bytes| Self::from_bytes(bytes))
     }
@@ -113,12 +113,12 @@ impl<'a> Wire<'a> for Uuid {
 impl<'a, T: Wire<'a>> Wire<'a> for Option<T> {
     const SHAPE: &'static Shape = &Shape::Optional(T::SHAPE);
 
-    #[inline(always)]
+    #[cfg_attr(not(target_family = "wasm"), inline(always))]
     fn decode(reader: &mut Reader<'a>, at: FieldRef) -> Result<Self, DecodeError> {
         if decode_presence(reader, at)? { T::decode(reader, at).map(Some) } else { Ok(None) }
     }
 
-    #[inline(always)]
+    #[cfg_attr(not(target_family = "wasm"), inline(always))]
     fn decode_again(reader: &mut Reader<'a>, at: FieldRef, accepted: Accepted) -> Result<Self, DecodeError> {
         if decode_presence(reader, at)? { T::decode_again(reader, at, accepted).map(Some) } else { Ok(None) }
     }
@@ -141,12 +141,12 @@ impl<'a, T: Wire<'a>> Wire<'a> for Option<T> {
 impl<'a, K: Wire<'a>, V: Wire<'a>> Wire<'a> for (K, V) {
     const SHAPE: &'static Shape = &Shape::Pair(K::SHAPE, V::SHAPE);
 
-    #[inline(always)]
+    #[cfg_attr(not(target_family = "wasm"), inline(always))]
     fn decode(reader: &mut Reader<'a>, at: FieldRef) -> Result<Self, DecodeError> {
         Ok((K::decode(reader, at)?, V::decode(reader, at)?))
     }
 
-    #[inline(always)]
+    #[cfg_attr(not(target_family = "wasm"), inline(always))]
     fn decode_again(reader: &mut Reader<'a>, at: FieldRef, accepted: Accepted) -> Result<Self, DecodeError> {
         Ok((K::decode_again(reader, at, accepted)?, V::decode_again(reader, at, accepted)?))
     }
@@ -188,7 +188,7 @@ impl<'a, T: Wire<'a>> Wire<'a> for Secret<T> {
 }
 
 /// Decodes a presence byte.
-#[inline(always)]
+#[cfg_attr(not(target_family = "wasm"), inline(always))]
 pub(crate) fn decode_presence(reader: &mut Reader<'_>, at: FieldRef) -> Result<bool, DecodeError> {
     let offset = reader.offset();
     match reader.u8(at)? {
@@ -199,7 +199,7 @@ pub(crate) fn decode_presence(reader: &mut Reader<'_>, at: FieldRef) -> Result<b
 }
 
 /// Decodes a length or count of `prefix` bytes: 1, 2 or 4.
-#[inline(always)]
+#[cfg_attr(not(target_family = "wasm"), inline(always))]
 pub(crate) fn decode_length(
     prefix: usize,
     reader: &mut Reader<'_>,
@@ -214,7 +214,7 @@ pub(crate) fn decode_length(
 }
 
 /// Decodes the count of a list. Refuses a count if that many items of `min_len` bytes cannot fit into the remaining bytes.
-#[inline(always)]
+#[cfg_attr(not(target_family = "wasm"), inline(always))]
 pub(crate) fn decode_count(
     prefix: usize,
     min_len: usize,
@@ -228,7 +228,7 @@ pub(crate) fn decode_count(
 }
 
 /// Decodes a length of `prefix` bytes and UTF-8 text.
-#[inline(always)]
+#[cfg_attr(not(target_family = "wasm"), inline(always))]
 pub(crate) fn decode_text<'a>(
     prefix: usize,
     reader: &mut Reader<'a>,
@@ -258,7 +258,7 @@ pub(crate) const fn max_length(prefix: usize) -> usize {
 }
 
 /// Appends a length or count of `prefix` bytes.
-#[inline(always)]
+#[cfg_attr(not(target_family = "wasm"), inline(always))]
 pub(crate) fn encode_length(prefix: usize, length: usize, out: &mut impl Buffer) {
     match prefix {
         1 => out.put_array([u8::try_from(length).unwrap_or(u8::MAX)]),
@@ -381,7 +381,7 @@ macro_rules! named_integer {
                 values: &[$((stringify!($value), $number)),*],
             };
 
-            #[inline(always)]
+            #[cfg_attr(not(target_family = "wasm"), inline(always))]
             fn decode(
                 reader: &mut codec_common::Reader<'a>,
                 at: codec_common::FieldRef,
