@@ -100,6 +100,8 @@
 //! Every error has an offset and the names of message and field, and the messages before it are valid. A wrong length ends the
 //! stream ([`FrameError`]), a wrong message does not. Decoding does not panic or recurse, and memory grows only with the bytes
 //! received.
+//!
+//! Paths that start with `docs/` refer to the repository of this crate.
 #![no_std]
 #![forbid(unsafe_code)]
 #![cfg_attr(docsrs, feature(doc_cfg))]

@@ -1,7 +1,10 @@
 //! Reads the fixtures of the workspace.
 
+mod outside;
+
+pub use outside::outside;
+
 use std::fs;
-use std::io::Write as _;
 use std::path::{Path, PathBuf};
 
 /// Returns the path of `testdata`.
@@ -46,23 +49,6 @@ pub fn bins(folder: &Path) -> Vec<PathBuf> {
     paths
 }
 
-/// Returns a folder of captures that are not part of the project. If it does not exist, writes a note to
-/// standard error and returns `None`, so that the caller can skip the test. Files of the project are read
-/// with [`read_testdata`], which panics if they are missing.
-#[must_use]
-pub fn beside(name: &str) -> Option<PathBuf> {
-    let folder = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../shared/captures").join(name);
-    if folder.is_dir() {
-        return Some(folder);
-    }
-    let thread = std::thread::current();
-    let test = thread.name().unwrap_or("a test");
-    // The test runner would hide the output of `eprintln!` if the test passes.
-    let _ =
-        writeln!(std::io::stderr(), "SKIPPED: {test}: {name} is missing (expected at {})", folder.display());
-    None
-}
-
 /// Converts hexadecimal text to bytes. Whitespace is ignored.
 ///
 /// # Panics
@@ -82,28 +68,4 @@ pub fn hex(text: &str) -> Vec<u8> {
 #[must_use]
 pub fn to_hex(bytes: &[u8]) -> String {
     bytes.iter().map(|byte| format!("{byte:02x}")).collect()
-}
-
-#[cfg(test)]
-mod tests {
-    use std::process::Command;
-
-    const MISSING: &str = "no-such-captures";
-
-    #[test]
-    fn reports_skipped_tests_even_if_they_pass() {
-        let this = std::env::current_exe().expect("a test has a program");
-        let skips = concat!(module_path!(), "::skips");
-        let name = skips.split_once("::").map_or(skips, |(_, name)| name);
-        let run = Command::new(this).args(["--exact", name]).output().expect("it can be run again");
-        let said = String::from_utf8_lossy(&run.stderr);
-        assert!(run.status.success());
-        assert!(said.contains(&format!("SKIPPED: {name}: {MISSING} is missing")), "{said}");
-    }
-
-    /// The test above runs this one.
-    #[test]
-    fn skips() {
-        assert_eq!(super::beside(MISSING), None);
-    }
 }

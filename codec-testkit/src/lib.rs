@@ -8,10 +8,13 @@ pub mod generate;
 pub mod mx;
 pub mod oracle;
 pub mod packets;
-pub mod programs;
 pub mod seeds;
 
 /// Compiles the examples of the project's README.
 #[cfg(doctest)]
 #[doc = include_str!("../../README.md")]
 struct Readme;
+
+#[cfg(doctest)]
+#[doc = include_str!("../../fuzz/README.md")]
+struct FuzzReadme;

@@ -8,7 +8,7 @@ use crate::oracle::stream;
 use base64::prelude::{BASE64_STANDARD, Engine as _};
 use std::fs::{self, File};
 use std::io::{self, BufRead as _, BufReader};
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 
 /// The name and the bytes of a seed.
 pub type Seed = (String, Vec<u8>);
@@ -38,8 +38,27 @@ pub fn of_target(target: &str) -> io::Result<Vec<Seed>> {
         _ if protocol == "fila" => [of_protocol(protocol)?, vectors::recorded()].concat(),
         _ => of_protocol(protocol)?,
     };
+    if target.ends_with("_decode") {
+        // The time of plain decoding depends only on the length.
+        seeds.retain(|(_, bytes)| bytes.len() <= 512);
+    } else if target.ends_with("_inspect") {
+        let plain = kept(&format!("{protocol}_decode"), usize::MAX)?;
+        seeds.extend(plain.into_iter().map(|(name, bytes)| (format!("decode-{name}"), bytes)));
+    }
     seeds.extend(kept(target, usize::MAX)?);
     Ok(seeds)
+}
+
+/// Writes the seeds of a target to its folder in `corpus`, and reports that on standard error. Returns their number.
+///
+/// # Errors
+/// Returns an error if a file cannot be read or written.
+pub fn write(target: &str, corpus: &Path) -> io::Result<usize> {
+    let (folder, seeds) = (corpus.join(target), of_target(target)?);
+    eprintln!("writing {} seeds to {}", seeds.len(), folder.display());
+    fs::create_dir_all(&folder)?;
+    seeds.iter().try_for_each(|(name, bytes)| fs::write(folder.join(name), bytes))?;
+    Ok(seeds.len())
 }
 
 /// Returns up to `most` inputs that fuzzing found and that reach additional code, the shortest ones first.

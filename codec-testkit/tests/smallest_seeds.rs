@@ -45,7 +45,7 @@ fn the_smallest_seeds_pass() {
         };
         assert!(!seeds.is_empty(), "{target}");
         // Miri takes minutes for some of the other targets.
-        if !cfg!(miri) || target.ends_with("_decode") {
+        if !cfg!(miri) || target.ends_with("_inspect") {
             seeds.push(("valid".to_owned(), valid(target)));
         }
         for (name, bytes) in seeds {

@@ -47,6 +47,8 @@
 //! | `serde` | JSON with the specification's field names: [`Shape::json`](shape::Shape::json), [`Shape::read_json`](shape::Shape::read_json) |
 //! | `arbitrary` | random valid messages: [`Shape::generate`](shape::Shape::generate) |
 //! | `tokio-util` | `FrameCodec` for `tokio_util::codec` |
+//!
+//! Paths that start with `docs/` refer to the repository of this crate.
 #![no_std]
 #![forbid(unsafe_code)]
 #![cfg_attr(docsrs, feature(doc_cfg))]

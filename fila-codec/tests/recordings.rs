@@ -30,7 +30,7 @@ fn operations(stream: &[u8], mut check: impl FnMut(&Operation<'_>)) -> Result<()
 fn recorded_streams_decode_and_encode_to_the_same_bytes() {
     let mut count = 0;
     for (name, stream) in streams() {
-        // These were made by hand, with errors.
+        // These were made for this project, with errors.
         if name.ends_with(".c2s") && (name.starts_with("probe-edges") || name.starts_with("raw-")) {
             continue;
         }

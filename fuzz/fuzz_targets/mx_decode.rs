@@ -1,3 +1,2 @@
 #![no_main]
-codec_testkit::count_allocations!();
-libfuzzer_sys::fuzz_target!(|data: &[u8]| codec_testkit::oracle::mx_decode(data));
+fuzz::target!(codec_testkit::oracle::mx_decode);

@@ -1,4 +1,4 @@
 #![no_main]
 #[path = "../../bmq-codec/tests/simulation/broker.rs"]
 mod simulation;
-libfuzzer_sys::fuzz_target!(|data: &[u8]| simulation::run(data));
+fuzz::target!(simulation::run);

@@ -1,2 +1,2 @@
 #![no_main]
-libfuzzer_sys::fuzz_target!(|data: &[u8]| codec_testkit::oracle::wirescope_filter(data));
+fuzz::target!(codec_testkit::oracle::wirescope_filter);

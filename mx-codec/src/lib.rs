@@ -80,6 +80,8 @@
 //! | `tokio-util` | `FrameCodec` for `tokio_util::codec` |
 //!
 //! Without features, the crate decodes and encodes without an allocator.
+//!
+//! Paths that start with `docs/` refer to the repository of this crate.
 #![no_std]
 #![forbid(unsafe_code)]
 #![cfg_attr(docsrs, feature(doc_cfg))]

@@ -40,6 +40,11 @@ impl Cmd {
         self
     }
 
+    /// Adds several arguments.
+    pub(crate) fn args(self, args: impl IntoIterator<Item = impl AsRef<OsStr>>) -> Self {
+        args.into_iter().fold(self, Self::arg)
+    }
+
     /// Sets an environment variable.
     pub(crate) fn env(mut self, name: &str, value: &str) -> Self {
         self.line = format!("{name}={} {}", quoted(value), self.line);
@@ -73,6 +78,11 @@ impl Cmd {
         self.show();
         let status = self.inner.status();
         self.check(status)
+    }
+
+    /// Runs a command that installs something. A failure means that it is not available on this machine.
+    pub(crate) fn install(self, what: &str) -> Result<()> {
+        self.run().context(crate::outcome::Stop::Missing(what.to_owned()))
     }
 
     /// Runs the command without printing it, and returns its standard output.

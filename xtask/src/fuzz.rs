@@ -12,6 +12,7 @@ use std::time::SystemTime;
 use anyhow::{Context, Result, bail, ensure};
 use base64::prelude::{BASE64_STANDARD, Engine as _};
 
+use crate::outcome::Stop;
 use crate::toolchain::{self, NIGHTLY};
 use crate::tools;
 use crate::workspace::{FUZZ, Workspace};
@@ -52,6 +53,13 @@ pub(crate) struct Args {
     keep: bool,
 }
 
+impl Args {
+    /// Returns the options of the step `fuzz`.
+    pub(crate) fn brief() -> Self {
+        Self { seconds: Some(5), ..Self::default() }
+    }
+}
+
 /// The result of a target.
 struct Run {
     /// The target.
@@ -67,18 +75,21 @@ struct Run {
 /// Runs the targets. A finding is an error.
 pub(crate) fn run(ws: &Workspace, args: &Args) -> Result<()> {
     let found = search(ws, args)?;
-    ensure!(found.is_empty(), "fuzzing found something in {}", found.join(", "));
+    ensure!(found.is_empty(), Stop::Found(found));
     Ok(())
 }
 
-/// Runs the targets, and returns those with findings.
-pub(crate) fn search(ws: &Workspace, args: &Args) -> Result<Vec<String>> {
+/// Runs the targets, and returns the findings.
+fn search(ws: &Workspace, args: &Args) -> Result<Vec<String>> {
     let mut targets = chosen(discover(&ws.root.join(FUZZ).join("fuzz_targets"))?, &args.target)?;
     targets.sort_by_key(|target| target != LONG.0);
     toolchain::ensure_toolchain(ws, NIGHTLY)?;
     tools::ensure_tool(ws, &tools::FUZZ)?;
-    write_seeds(ws, "fuzz/corpus")?;
-    let build = format!("cargo +{NIGHTLY} fuzz build");
+    // cargo-fuzz has no `--locked`.
+    ws.cmd("cargo fetch --locked --manifest-path fuzz/Cargo.toml").run()?;
+    let has_inspector = targets.iter().any(|target| target.starts_with("wirescope_"));
+    let features = if has_inspector { "--features inspector" } else { "" };
+    let [build, start] = ["build", "run"].map(|verb| format!("cargo +{NIGHTLY} fuzz {verb} {features}"));
     match &args.target[..] {
         [] => ws.cmd(&build).run()?,
         asked => asked.iter().try_for_each(|target| ws.cmd(&build).arg(target).run())?,
@@ -100,7 +111,7 @@ pub(crate) fn search(ws: &Workspace, args: &Args) -> Result<Vec<String>> {
             scope.spawn(|| {
                 while let Some(target) = next() {
                     let default = if target == LONG.0 { LONG.1 } else { SECONDS };
-                    let run = run_target(ws, &target, args.seconds.unwrap_or(default), seed, &logs);
+                    let run = run_target(ws, &start, &target, args.seconds.unwrap_or(default), seed, &logs);
                     if let Ok(mut runs) = runs.lock() {
                         runs.push(run);
                     }
@@ -110,19 +121,13 @@ pub(crate) fn search(ws: &Workspace, args: &Args) -> Result<Vec<String>> {
     });
     let found = summarise(runs.into_inner().unwrap_or_default(), &logs);
     if args.keep {
-        targets.iter().try_for_each(|target| keep(ws, target, &logs))?;
+        targets.iter().try_for_each(|target| keep(ws, &start, target, &logs))?;
     }
     Ok(found)
 }
 
-/// Writes the seeds of all targets, including the kept inputs.
-fn write_seeds(ws: &Workspace, folder: &str) -> Result<()> {
-    let seeds = "cargo run --quiet -p codec-testkit --features inspector --bin seeds --";
-    ws.cmd(seeds).arg(folder).run()
-}
-
 /// Adds inputs from the corpus to the kept ones if they reach more code.
-fn keep(ws: &Workspace, target: &str, logs: &Path) -> Result<()> {
+fn keep(ws: &Workspace, start: &str, target: &str, logs: &Path) -> Result<()> {
     let path = ws.root.join(KEPT).join(format!("{target}.txt"));
     let mut kept = OpenOptions::new().read(true).append(true).create(true).open(&path)?;
     let mut lines = String::new();
@@ -138,7 +143,7 @@ fn keep(ws: &Workspace, target: &str, logs: &Path) -> Result<()> {
     }
     let known = files(&folder)?;
     // Without counters, only new code matters, and not how often it runs. So fewer inputs are kept.
-    let merge = ws.cmd(&format!("cargo +{NIGHTLY} fuzz run {target}")).arg(&folder);
+    let merge = ws.cmd(&format!("{start} {target}")).arg(&folder);
     let merge = merge.arg(format!("{FUZZ}/corpus/{target}")).arg("--").arg("-merge=1").arg("-use_counters=0");
     let log = logs.join(format!("{target}-merge.log"));
     ensure!(merge.log(&File::create(&log)?)?.success(), "merging failed; log: {}", log.display());
@@ -183,11 +188,11 @@ fn chosen(targets: Vec<String>, asked: &[String]) -> Result<Vec<String>> {
 }
 
 /// Runs one target.
-fn run_target(ws: &Workspace, target: &str, seconds: u32, seed: u32, logs: &Path) -> Run {
+fn run_target(ws: &Workspace, start: &str, target: &str, seconds: u32, seed: u32, logs: &Path) -> Run {
     let options = format!("-max_total_time={seconds} -seed={seed} -rss_limit_mb=2048 -print_final_stats=1");
     let path = logs.join(format!("{target}.log"));
     let run = || -> Result<(String, bool)> {
-        let cmd = ws.cmd(&format!("cargo +{NIGHTLY} fuzz run {target} -- {options}"));
+        let cmd = ws.cmd(&format!("{start} {target} -- {options}"));
         let status = cmd.log(&File::create(&path)?)?;
         Ok((String::from_utf8_lossy(&fs::read(&path)?).into_owned(), status.success()))
     };
@@ -201,11 +206,12 @@ fn run_target(ws: &Workspace, target: &str, seconds: u32, seed: u32, logs: &Path
     let failure = (!success).then(|| {
         println!("{}", excerpt(&log));
         let Some(path) = artifact(&log) else { return "failed without an input".to_owned() };
-        if let Ok(input) = fs::read(ws.root.join(path)) {
-            let input = BASE64_STANDARD.encode(input);
-            println!("to replay the input in tests, add this line to {KEPT}/{target}.txt:\n{input}");
+        match fs::read(ws.root.join(path)) {
+            Ok(input) => {
+                format!("failed; to replay it, add to {KEPT}/{target}.txt: {}", BASE64_STANDARD.encode(input))
+            }
+            Err(_) => format!("failed on {path}"),
         }
-        format!("failed on {path}")
     });
     let executions = statistic(&log, "number_of_executed_units").unwrap_or(0);
     let rate = statistic(&log, "average_exec_per_sec").unwrap_or(0);
@@ -231,17 +237,17 @@ fn excerpt(log: &str) -> String {
     lines.iter().skip(start).take(SHOWN_LINES).copied().collect::<Vec<_>>().join("\n")
 }
 
-/// Prints a table of the targets, and returns those with findings.
+/// Prints a table of the targets, and returns the findings.
 fn summarise(mut runs: Vec<Run>, logs: &Path) -> Vec<String> {
     runs.sort_by(|a, b| a.target.cmp(&b.target));
     let width = runs.iter().map(|run| run.target.len()).max().unwrap_or(0).max(6);
     println!("\n{:width$} {:>12} {:>10}  result", "target", "executions", "exec/s");
     for Run { target, executions, rate, failure } in &runs {
-        let result = failure.as_deref().unwrap_or("nothing found");
+        let result = if failure.is_some() { "FAILED" } else { "nothing found" };
         println!("{target:width$} {executions:>12} {rate:>10}  {result}");
     }
     println!("logs: {}", logs.display());
-    runs.into_iter().filter(|run| run.failure.is_some()).map(|run| run.target).collect()
+    runs.into_iter().filter_map(|run| Some(format!("{}: {}", run.target, run.failure?))).collect()
 }
 
 #[cfg(test)]

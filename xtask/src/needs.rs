@@ -13,8 +13,6 @@ pub(crate) struct Need {
     probe: &'static str,
     /// The steps that need it.
     steps: &'static [&'static str],
-    /// The tests that are skipped without it; `None` if its steps cannot run at all.
-    part: Option<&'static str>,
 }
 
 /// All packages.
@@ -22,69 +20,42 @@ const NEEDS: &[Need] = &[
     Need {
         package: "python3-venv",
         probe: "python3 -c 'import ensurepip, venv'",
-        steps: &["sessions", "peers", "features", "deny", "fuzz"],
-        part: None,
+        steps: &["sessions", "peers", "features", "deny", "scripts", "fuzz"],
     },
     Need {
         package: "python3-dev",
         probe: r#"python3 -c 'import os, sysconfig; os.stat(sysconfig.get_path("include") + "/Python.h")'"#,
         steps: &["peers"],
-        part: None,
     },
-    Need {
-        package: "mosquitto",
-        probe: "PATH=$PATH:/usr/sbin command -v mosquitto",
-        steps: &["peers"],
-        part: None,
-    },
+    Need { package: "mosquitto", probe: "PATH=$PATH:/usr/sbin command -v mosquitto", steps: &["peers"] },
     Need {
         package: "rabbitmq-server",
         probe: "PATH=$PATH:/usr/sbin command -v rabbitmq-server",
         steps: &["peers"],
-        part: None,
     },
-    Need {
-        package: "tshark",
-        probe: "tshark --version",
-        steps: &["tests"],
-        part: Some("the Wireshark dissector"),
-    },
-    Need {
-        package: "lua5.4",
-        probe: "luac5.4 -v",
-        steps: &["tests"],
-        part: Some("the dissector's syntax in Lua 5.4"),
-    },
-    Need { package: "groff", probe: "groff --version", steps: &["tests"], part: Some("the manual pages") },
-    Need { package: "zsh", probe: "zsh --version", steps: &["tests"], part: Some("completions for zsh") },
-    Need { package: "fish", probe: "fish --version", steps: &["tests"], part: Some("completions for fish") },
+    Need { package: "tshark", probe: "tshark --version", steps: &["programs"] },
+    Need { package: "lua5.4", probe: "luac5.4 -v", steps: &["programs"] },
+    Need { package: "groff", probe: "groff --version", steps: &["programs"] },
+    Need { package: "zsh", probe: "zsh --version", steps: &["programs"] },
+    Need { package: "fish", probe: "fish --version", steps: &["programs"] },
     Need {
         package: "gcc-multilib",
         probe: "echo 'int main() {}' | cc -m32 -x c -o /dev/null -",
         steps: &["i686"],
-        part: None,
     },
     Need {
         package: "chromium",
         probe: "chromium --version || chromium-browser --version || google-chrome --version",
-        steps: &["web"],
-        part: Some("the web page in a browser"),
+        steps: &["page"],
     },
-    Need { package: "g++", probe: "c++ --version", steps: &["fuzz"], part: None },
+    Need { package: "zstd", probe: "zstd --version", steps: &["programs"] },
+    Need { package: "g++", probe: "c++ --version", steps: &["fuzz"] },
 ];
 
 impl Need {
     /// Returns true if a step cannot run without it.
     pub(crate) fn stops(&self, step: &Step) -> bool {
-        self.part.is_none() && self.steps.contains(&step.name)
-    }
-
-    /// Returns a description of the checks that are skipped without it.
-    fn left_out(&self) -> String {
-        match self.part {
-            Some(part) => format!("tests of {part}"),
-            None => format!("the steps {}", self.steps.join(", ")),
-        }
+        self.steps.contains(&step.name)
     }
 }
 
@@ -104,7 +75,7 @@ pub(crate) fn report(ws: &Workspace, missing: &[&Need]) -> Result<()> {
     }
     println!("missing programs:");
     for need in missing {
-        println!("  {:14} needed for {}", need.package, need.left_out());
+        println!("  {:14} needed for the steps {}", need.package, need.steps.join(", "));
     }
     let packages: Vec<_> = missing.iter().map(|need| need.package).collect();
     let install = format!("apt-get install {}", packages.join(" "));
@@ -131,7 +102,7 @@ mod tests {
     }
 
     #[test]
-    fn only_a_need_without_a_part_stops_a_step() {
+    fn a_need_stops_only_its_steps() {
         let stopped = |package: &str, step: &str| {
             let need = NEEDS.iter().find(|need| need.package == package).unwrap();
             need.stops(STEPS.iter().find(|found| found.name == step).unwrap())

@@ -1,4 +1,4 @@
-//! Proves that the core crates cannot panic, by building a module that would import a function if they could.
+//! Proves that the functions called in `codec-testkit/no-panic` cannot panic: its module would import a function.
 
 use std::fmt::Write as _;
 use std::fs;

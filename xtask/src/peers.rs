@@ -14,8 +14,6 @@ pub(crate) struct Environment {
     folder: &'static str,
     /// The packages.
     packages: &'static [&'static str],
-    /// The tests that use it, for messages.
-    tests: &'static str,
 }
 
 /// Clients for MQTT, AMQP and SQS, and an SQS server. Qpid Proton is distributed as source code, so
@@ -29,15 +27,11 @@ pub(crate) const BRIDGE: Environment = Environment {
         "pika==1.5.2",
         "python-qpid-proton==0.40.0",
     ],
-    tests: "tests of bridge-codec",
 };
 
 /// The official client of BlazingMQ.
-pub(crate) const BLAZINGMQ: Environment = Environment {
-    folder: "blazingmq",
-    packages: &["blazingmq==1.2.2"],
-    tests: "tests of BlazingMQ sessions",
-};
+pub(crate) const BLAZINGMQ: Environment =
+    Environment { folder: "blazingmq", packages: &["blazingmq==1.2.2"] };
 
 impl Environment {
     /// Returns the folder of the environment.
@@ -52,25 +46,15 @@ impl Environment {
         if fs::read_to_string(&marker).is_ok_and(|installed| installed == packages) {
             return Ok(());
         }
-        ws.cmd("python3 -m venv").arg(&home).run().context("Python 3 with its venv module is needed")?;
+        ws.cmd("python3 -m venv").arg(&home).install("Python 3 with its venv module")?;
         let pip = Cmd::program(&home.join("bin/pip")).arg("install").arg("--quiet");
-        self.packages.iter().fold(pip, |cmd, package| cmd.arg(package)).run()?;
+        pip.args(self.packages).install(&self.packages.join(" or "))?;
         fs::write(&marker, packages).with_context(|| format!("cannot write {}", marker.display()))
     }
 
-    /// Returns the Python of the environment. If it cannot be installed, this is an error in CI, and a
-    /// message elsewhere.
-    pub(crate) fn python(&self, ws: &Workspace) -> Result<Option<PathBuf>> {
-        match self.install(ws) {
-            Ok(()) => Ok(Some(self.home(ws).join("bin/python3"))),
-            Err(error) if ws.ci => Err(error),
-            Err(error) => {
-                println!(
-                    "SKIPPED: {}, because their Python packages cannot be installed: {error:#}",
-                    self.tests
-                );
-                Ok(None)
-            }
-        }
+    /// Installs the environment, and returns its Python.
+    pub(crate) fn python(&self, ws: &Workspace) -> Result<PathBuf> {
+        self.install(ws)?;
+        Ok(self.home(ws).join("bin/python3"))
     }
 }

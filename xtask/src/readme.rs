@@ -6,14 +6,14 @@ use std::path::Path;
 use anyhow::{Context, Result, ensure};
 
 use crate::command::Cmd;
-use crate::pictures;
 use crate::workspace::Workspace;
+use crate::{pictures, steps};
 
-/// The READMEs with shell commands. The first one installs the program that the others use.
-const READMES: [&str; 2] = ["README.md", "wirescope/README.md"];
+/// The READMEs with shell commands.
+const READMES: [&str; 3] = ["README.md", "fuzz/README.md", "wirescope/README.md"];
 
-/// This command is not run, because it runs this check.
-const ALL_CHECKS: &str = "cargo xtask test\n";
+/// Blocks that start with these commands are not run, because other steps do their work.
+const ELSEWHERE: [&str; 5] = ["cargo test", "cargo xtask", "cargo install", "cargo bench", "cargo +nightly"];
 
 /// A fenced block of a Markdown text.
 #[derive(Debug, Default, PartialEq)]
@@ -27,34 +27,33 @@ struct Block {
 /// Runs every `sh` block. The output must match the next block if it is a `text` block. Rust blocks are
 /// documentation tests of the crates.
 pub(crate) fn check(ws: &Workspace) -> Result<()> {
-    let installed = ws.target.join("readme");
+    let command = format!("\n{}\n", steps::TESTS);
+    for name in ["README.md", ".ci/run"] {
+        ensure!(fs::read_to_string(ws.root.join(name))?.contains(&command), "{name} lacks the line{command}");
+    }
+    steps::build_programs(ws)?;
+    let programs = ws.target.join("debug");
     for name in READMES {
         let text = fs::read_to_string(ws.root.join(name)).with_context(|| format!("cannot read {name}"))?;
         let blocks = blocks(&text);
         ensure!(blocks.iter().any(|block| block.language == "sh"), "{name} contains no command");
         for (index, block) in blocks.iter().enumerate() {
-            if block.language != "sh" || block.text == ALL_CHECKS {
+            if block.language != "sh" || ELSEWHERE.iter().any(|start| block.text.starts_with(start)) {
                 continue;
             }
             println!("\n{name}:\n{}", block.text);
-            let printed = shell(ws, &installed, &block.text).output()?;
+            let printed = shell(ws, &programs, &block.text).output()?;
             let shown = blocks.get(index + 1).filter(|next| next.language == "text");
             let same = shown.is_none_or(|shown| shown.text == printed);
             ensure!(same, "{name} does not show the output of these commands:\n{}\n{printed}", block.text);
         }
     }
-    pictures::check(ws, &installed.join("bin/wirescope"))
+    pictures::check(ws, &programs.join("wirescope"))
 }
 
-/// Returns a shell that runs `script` in the root of the repository. `cargo install` writes to the folder
-/// `installed`, which is first in `PATH`. Optimisation is off, because it takes minutes.
-fn shell(ws: &Workspace, installed: &Path, script: &str) -> Cmd {
-    let script = format!("PATH='{}/bin':\"$PATH\"\n{script}", installed.display());
-    let cmd = ws.cmd("bash -euo pipefail -c").arg(script).hidden_env("CARGO_INSTALL_ROOT", installed);
-    let profile = [("OPT_LEVEL", "0"), ("LTO", "off"), ("CODEGEN_UNITS", "16")];
-    profile
-        .iter()
-        .fold(cmd, |cmd, (name, value)| cmd.hidden_env(&format!("CARGO_PROFILE_RELEASE_{name}"), value))
+/// Returns a shell that runs `script` in the root of the repository. The folder `programs` is first in `PATH`.
+fn shell(ws: &Workspace, programs: &Path, script: &str) -> Cmd {
+    ws.cmd("bash -euo pipefail -c").arg(format!("PATH='{}':\"$PATH\"\n{script}", programs.display()))
 }
 
 /// Returns the fenced blocks of a Markdown text.

@@ -3,9 +3,10 @@
 use anyhow::{Result, bail};
 
 use crate::command::Cmd;
+use crate::outcome::Stop;
 use crate::toolchain::{self, BARE_METAL, NIGHTLY, WASM};
 use crate::workspace::{NO_PANIC, Workspace};
-use crate::{core_rules, fuzz, layers, no_panic, peers, readme, semver, tools, web};
+use crate::{core_rules, fuzz, layers, no_panic, packages, peers, readme, scripts, semver, tools, web};
 
 /// A check.
 pub(crate) struct Step {
@@ -36,18 +37,28 @@ pub(crate) const STEPS: &[Step] = &[
     ),
     Step::new("layers", "the folders of wirescope import only from lower layers", layers::check),
     Step::new("clippy", "there are no lints, with any features", clippy),
-    Step::new("tests", "tests pass with no features, with alloc, and with all", tests),
+    Step::new("scripts", "new Python and TypeScript files have no lints", scripts::check),
+    Step::new("tests", "the README's test command passes", |ws| ws.cmd(TESTS).run()),
+    Step::new("tools", "the oracles accept their seeds, and the tests of the tools pass", |ws| {
+        ws.cmd(TOOL_TESTS).run()
+    }),
+    Step::new("long", "the tests that take too long for `tests` pass", long),
+    Step::new("no-std", "tests of the core crates pass without std, and without alloc", no_std),
+    Step::new("programs", "Wireshark, shells and other programs work with wirescope", programs),
+    Step::new("recordings", "the codecs agree with data of other projects", recordings),
     Step::new("sessions", "the official BlazingMQ client works with mini-broker", sessions),
     Step::new("peers", "Mosquitto, RabbitMQ, Proton and moto accept what bridge-codec sends", bridge_peers),
     Step::new("i686", "tests of the core crates pass on a 32-bit processor", i686),
     Step::new("docs", "the documentation builds without a warning", docs),
     Step::new("features", "every feature of the core crates compiles on its own", features),
     Step::new("targets", "core crates build for bare metal and WebAssembly", targets),
-    Step::new("no-panic", "no panic is linked into the core crates", no_panic::check),
+    Step::new("no-panic", "no panic is linked into the codecs without features", no_panic::check),
     Step::new("msrv", "the oldest supported Rust compiles the published crates", msrv),
     Step::new("deny", "licences and sources of dependencies are allowed", deny),
     Step::new("readme", "the commands in the READMEs print the shown output", readme::check),
-    Step::new("web", "the npm package and the page build, and their tests pass", web::check),
+    Step::new("web", "the npm package and the page build, and the package's tests pass", web::check),
+    Step::new("page", "the page works in a browser", web::check_page),
+    Step::new("packages", "the crates work outside the repository", packages::check),
     Step::new("benches", "each benchmark runs once", benches),
     Step::new("semver", "the published crates are compatible with the last release", semver::check),
     Step { is_slow: true, ..Step::new("miri", "no undefined behaviour, in both byte orders", miri) },
@@ -69,20 +80,23 @@ pub(crate) fn quick(ws: &Workspace) -> Result<()> {
 
 /// Restricts `cargo test` to unit tests and the integration tests that take seconds.
 fn fast_tests(cmd: Cmd) -> Cmd {
-    let tests = ["smallest_seeds", "behaviour", "tables", "roundtrip", "cli"];
+    let tests = ["behaviour", "tables", "roundtrip", "cli"];
     tests.iter().fold(cmd.arg("--lib"), |cmd, test| cmd.arg("--test").arg(test))
 }
 
 /// Runs the lints for the whole workspace.
 const CLIPPY: &str = "cargo clippy --workspace --all-targets --all-features -- -D warnings";
 
-/// Runs the tests of the whole workspace.
-const TESTS: &str = "cargo test --workspace --all-features";
+/// Runs the tests of the default members. Other steps reuse its build.
+pub(crate) const TESTS: &str = "cargo test --all-features";
+
+/// Runs the tests of the other members. Each selection of packages is a build of its own, so there are only these two.
+const TOOL_TESTS: &str = "cargo test --all-features -p codec-testkit -p wirescope-web -p xtask -p benches";
 
 /// Builds mini-broker and wirescope with the features that `tests` uses, so that nothing is compiled twice.
 pub(crate) fn build_programs(ws: &Workspace) -> Result<()> {
     // Cargo builds the programs of a package for its integration tests.
-    let tests = ["cli", "crossing"];
+    let tests = ["cli", "broker"];
     tests.iter().fold(ws.cmd(TESTS).arg("--no-run"), |cmd, test| cmd.arg("--test").arg(test)).run()
 }
 
@@ -95,18 +109,13 @@ fn fmt(ws: &Workspace) -> Result<()> {
     Ok(())
 }
 
-/// Runs the lints, first for everything, then for the core crates with fewer features.
+/// Runs the lints with all features. The step `features` runs them with fewer.
 fn clippy(ws: &Workspace) -> Result<()> {
     ws.cmd(CLIPPY).run()?;
-    for name in ws.core_crates() {
-        for features in ["", "--features alloc"] {
-            let line =
-                format!("cargo clippy -p {name} --lib --no-default-features {features} -- -D warnings");
-            ws.cmd(&line).run()?;
-        }
-    }
     for folder in ws.other_workspaces() {
-        let mut cmd = ws.cmd("cargo clippy --manifest-path").arg(format!("{folder}/Cargo.toml"));
+        let mut cmd = ws
+            .cmd("cargo clippy --locked --all-features --manifest-path")
+            .arg(format!("{folder}/Cargo.toml"));
         cmd = cmd.arg("--target-dir").arg(ws.target.join(folder));
         if folder == NO_PANIC {
             toolchain::ensure_target(ws, WASM)?;
@@ -117,26 +126,44 @@ fn clippy(ws: &Workspace) -> Result<()> {
     Ok(())
 }
 
-/// Runs unit, integration and documentation tests.
-fn tests(ws: &Workspace) -> Result<()> {
-    for name in ws.core_crates() {
-        // Examples in the documentation write to a `Vec`, so they need `alloc`.
-        for features in ["--lib --tests", "--features alloc"] {
-            ws.cmd(&format!("cargo test -p {name} --no-default-features {features}")).run()?;
-        }
-    }
-    ws.cmd(TESTS).run()
+/// Runs the tests with the features that select other code.
+fn no_std(ws: &Workspace) -> Result<()> {
+    let test = |rest| ws.cmd(&format!("cargo test --no-default-features --lib {rest}")).run();
+    test("--tests -p codec-common -p bmq-codec -p fila-codec -p mx-codec")?;
+    // Only bmq-codec replaces code without `std`: its checksums and its compression.
+    test("--test behaviour -p bmq-codec --features alloc")
+}
+
+/// Runs the ignored tests that only need time.
+fn long(ws: &Workspace) -> Result<()> {
+    ws.cmd(&format!("{TESTS} --tests -- --ignored slow_")).run()
+}
+
+/// Runs the ignored tests that need a program.
+fn programs(ws: &Workspace) -> Result<()> {
+    ws.cmd(&format!("{TESTS} --test dissector --test inspector -- --ignored --skip ::slow_")).run()
+}
+
+/// Runs the ignored tests that need data from outside the repository.
+fn recordings(ws: &Workspace) -> Result<()> {
+    let name = "BROKER_CODECS_CAPTURES";
+    let folder = std::env::var_os(name).ok_or(Stop::NoData("BROKER_CODECS_CAPTURES is not set"))?;
+    // Each test runs in the folder of its crate.
+    let folder = std::path::absolute(folder)?;
+    [TESTS, TOOL_TESTS].iter().try_for_each(|tests| {
+        ws.cmd(&format!("{tests} --tests -- --ignored ::outside_")).hidden_env(name, &folder).run()
+    })
 }
 
 /// Tests bridge-codec with third-party brokers and clients.
 fn bridge_peers(ws: &Workspace) -> Result<()> {
-    let Some(python) = peers::BRIDGE.python(ws)? else { return Ok(()) };
-    ws.cmd(&format!("{TESTS} --test bridge_peers -- --ignored")).hidden_env("PEERS_PYTHON", python).run()
+    let python = peers::BRIDGE.python(ws)?;
+    ws.cmd(&format!("{TOOL_TESTS} --test bridge_peers -- --ignored")).hidden_env("PEERS_PYTHON", python).run()
 }
 
 /// Tests the example broker with the official BlazingMQ client, directly and through `wirescope proxy`.
 fn sessions(ws: &Workspace) -> Result<()> {
-    let Some(python) = peers::BLAZINGMQ.python(ws)? else { return Ok(()) };
+    let python = peers::BLAZINGMQ.python(ws)?;
     build_programs(ws)?;
     let client = || Cmd::program(&python).dir(&ws.root).arg("examples/mini-broker/tests/official_client.py");
     let (broker, wirescope) = (ws.target.join("debug/mini-broker"), ws.target.join("debug/wirescope"));
@@ -164,14 +191,9 @@ fn miri(ws: &Workspace) -> Result<()> {
     cmd(&format!("{test} --target {}", toolchain::BIG_ENDIAN)).run()
 }
 
-/// Runs the fuzz targets with a new seed. Findings do not fail the step, because the bug may be older than
-/// the current change. Inputs that were kept are replayed by the tests, which fail.
+/// Runs each fuzz target briefly with a new seed.
 fn fuzz(ws: &Workspace) -> Result<()> {
-    let found = fuzz::search(ws, &fuzz::Args::default())?;
-    if !found.is_empty() {
-        println!("FOUND BY FUZZING, to be fixed: {}", found.join(", "));
-    }
-    Ok(())
+    fuzz::run(ws, &fuzz::Args::brief())
 }
 
 /// Builds the documentation.
@@ -198,10 +220,9 @@ fn targets(ws: &Workspace) -> Result<()> {
         (WASM, "--no-default-features --features alloc"),
         (WASM, ""),
     ];
-    for name in ws.core_crates() {
-        for (target, features) in builds {
-            ws.cmd(&format!("cargo build -p {name} --target {target} {features}")).run()?;
-        }
+    for (target, features) in builds {
+        let packages = ws.core_crates().flat_map(|name| ["-p", name]);
+        ws.cmd(&format!("cargo build --target {target} {features}")).args(packages).run()?;
     }
     // An example that needs no standard library.
     ws.cmd(&format!("cargo build -p no-std-client --target {BARE_METAL}")).run()
@@ -211,8 +232,7 @@ fn targets(ws: &Workspace) -> Result<()> {
 fn msrv(ws: &Workspace) -> Result<()> {
     let version = ws.rust_version()?;
     toolchain::ensure_toolchain(ws, version)?;
-    let crates = ws.core_crates().chain(["wirescope"]);
-    crates.fold(ws.cmd(&format!("cargo +{version} check")), |cmd, name| cmd.arg("-p").arg(name)).run()
+    ws.cmd(&format!("cargo +{version} check")).run()
 }
 
 /// Checks the dependencies, but not their security advisories, because that list is not available everywhere.
@@ -224,7 +244,7 @@ fn deny(ws: &Workspace) -> Result<()> {
 /// Runs each benchmark once without measuring, which checks its assertions, such as "does not allocate".
 /// `cargo xtask bench` measures.
 fn benches(ws: &Workspace) -> Result<()> {
-    ws.cmd(TESTS).arg("--bench").arg("*").run()
+    [TESTS, TOOL_TESTS].iter().try_for_each(|tests| ws.cmd(tests).args(["--bench", "*"]).run())
 }
 
 /// Returns the steps with these names in their usual order, or all if there are no names.

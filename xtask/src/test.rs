@@ -7,6 +7,7 @@ use anyhow::{Result, bail};
 
 use crate::ERROR;
 use crate::needs;
+use crate::outcome::Outcome;
 use crate::steps::{self, STEPS, Step};
 use crate::workspace::Workspace;
 
@@ -16,22 +17,15 @@ pub(crate) struct Args {
     /// Run only this step. Can be repeated
     #[arg(long, value_name = "NAME")]
     only: Vec<String>,
+    /// Leave out this step. Can be repeated
+    #[arg(long, value_name = "NAME")]
+    skip: Vec<String>,
     /// Continue after a failure
     #[arg(long)]
     keep_going: bool,
     /// List the steps without running them
     #[arg(long)]
     list: bool,
-}
-
-/// The result of a step.
-enum Outcome {
-    /// It found nothing wrong.
-    Passed,
-    /// It found something wrong.
-    Failed,
-    /// The step was not run, for this reason.
-    Skipped(String),
 }
 
 /// A finished step.
@@ -47,6 +41,7 @@ struct Report {
 /// Runs the steps.
 pub(crate) fn run(ws: &Workspace, args: &Args) -> Result<()> {
     let steps = steps::select(&args.only)?;
+    steps::select(&args.skip)?;
     if args.list {
         for step in steps {
             println!("{:14} {}", step.name, step.about);
@@ -54,12 +49,16 @@ pub(crate) fn run(ws: &Workspace, args: &Args) -> Result<()> {
         return Ok(());
     }
     let is_too_slow = |step: &Step| step.is_slow && args.only.is_empty();
-    let missing = needs::missing(ws, steps.iter().copied().filter(|step| !is_too_slow(step)));
+    let is_left_out = |step: &Step| args.skip.iter().any(|name| name == step.name);
+    let missing =
+        needs::missing(ws, steps.iter().copied().filter(|step| !is_too_slow(step) && !is_left_out(step)));
     needs::report(ws, &missing)?;
     let started = Instant::now();
     let mut reports = Vec::new();
     for step in steps {
-        let why = if is_too_slow(step) {
+        let why = if is_left_out(step) {
+            Some("left out with --skip".to_owned())
+        } else if is_too_slow(step) {
             Some(format!("slow; to run it: cargo xtask test --only {}", step.name))
         } else {
             let need = missing.iter().find(|need| need.stops(step));
@@ -85,14 +84,12 @@ fn run_step(ws: &Workspace, step: &Step, started: Instant) -> Report {
     let bold = Style::new().bold();
     anstream::println!("\n{bold}== {} == {}{bold:#} [{}]", step.name, step.about, time(started.elapsed()));
     let began = Instant::now();
-    let outcome = match (step.run)(ws) {
-        Ok(()) => Outcome::Passed,
-        Err(error) => {
-            anstream::println!("{ERROR}{} failed:{ERROR:#} {error:#}", step.name);
-            println!("to repeat it: cargo xtask test --only {}", step.name);
-            Outcome::Failed
-        }
-    };
+    let result = (step.run)(ws);
+    let outcome = Outcome::of(&result, ws.ci);
+    if let (Outcome::Failed, Err(error)) = (&outcome, result) {
+        anstream::println!("{ERROR}{} failed:{ERROR:#} {error:#}", step.name);
+        println!("to repeat it: cargo xtask test --only {}", step.name);
+    }
     Report { name: step.name, outcome, time: began.elapsed() }
 }
 
@@ -104,17 +101,20 @@ fn summarise(reports: &[Report], all: bool) -> Result<()> {
         let result = match &report.outcome {
             Outcome::Passed => "passed".to_owned(),
             Outcome::Failed => "FAILED".to_owned(),
+            Outcome::Found(text) => text.clone(),
             Outcome::Skipped(why) => format!("skipped: {why}"),
         };
         match report.outcome {
             Outcome::Passed => passed += 1,
             Outcome::Failed => failed += 1,
             Outcome::Skipped(_) => skipped += 1,
+            Outcome::Found(_) => {}
         }
         println!("{:14} {:>10}  {result}", report.name, time(report.time));
     }
     if all && reports.len() < STEPS.len() {
-        println!("{} steps did not run", STEPS.len() - reports.len());
+        let names: Vec<_> = STEPS.iter().skip(reports.len()).map(|step| step.name).collect();
+        println!("not run: {}", names.join(", "));
     }
     println!("{:14} {:>10}", "total", time(reports.iter().map(|report| report.time).sum()));
     println!("steps: {passed} passed, {failed} failed, {skipped} skipped");

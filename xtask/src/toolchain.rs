@@ -21,28 +21,31 @@ pub(crate) const BIG_ENDIAN: &str = "s390x-unknown-linux-gnu";
 
 /// Installs a target for the current toolchain if it is missing.
 pub(crate) fn ensure_target(ws: &Workspace, target: &str) -> Result<()> {
-    let installed = ws.cmd("rustup target list --installed").output()?;
+    let installed = ws.cmd("rustup target list --installed").output().unwrap_or_default();
     if installed.lines().any(|line| line == target) {
         return Ok(());
     }
-    ws.cmd("rustup target add").arg(target).run()
+    ws.cmd("rustup target add").arg(target).install(&format!("the target {target}"))
 }
 
 /// Installs a toolchain if it is missing, so that `cargo +version` works.
 pub(crate) fn ensure_toolchain(ws: &Workspace, version: &str) -> Result<()> {
-    let installed = ws.cmd("rustup toolchain list").output()?;
+    let installed = ws.cmd("rustup toolchain list").output().unwrap_or_default();
     if installed.lines().any(|line| line.strip_prefix(version).is_some_and(|rest| rest.starts_with('-'))) {
         return Ok(());
     }
-    ws.cmd("rustup toolchain install --profile minimal --no-self-update").arg(version).run()
+    ws.cmd("rustup toolchain install --profile minimal --no-self-update")
+        .arg(version)
+        .install(&format!("Rust {version}"))
 }
 
 /// Installs Miri if it is missing.
 pub(crate) fn ensure_miri(ws: &Workspace) -> Result<()> {
     ensure_toolchain(ws, NIGHTLY)?;
-    let installed = ws.cmd("rustup component list --installed --toolchain").arg(NIGHTLY).output()?;
+    let installed =
+        ws.cmd("rustup component list --installed --toolchain").arg(NIGHTLY).output().unwrap_or_default();
     if ["miri", "rust-src"].iter().all(|name| installed.lines().any(|line| line.starts_with(name))) {
         return Ok(());
     }
-    ws.cmd("rustup component add miri rust-src --toolchain").arg(NIGHTLY).run()
+    ws.cmd("rustup component add miri rust-src --toolchain").arg(NIGHTLY).install("Miri")
 }

@@ -4,7 +4,7 @@
 
 use std::path::PathBuf;
 
-use anyhow::{Context, Result, ensure};
+use anyhow::{Result, ensure};
 
 use crate::command::Cmd;
 use crate::workspace::Workspace;
@@ -74,14 +74,14 @@ fn compile(ws: &Workspace, package: &str) -> Result<()> {
         .env("CARGO_PROFILE_RELEASE_OPT_LEVEL", "0")
         .env("CARGO_PROFILE_RELEASE_LTO", "off")
         .env("CARGO_PROFILE_RELEASE_CODEGEN_UNITS", "16")
-        .run()
+        .install(package)
 }
 
 /// Installs a package into the virtual environment.
 pub(crate) fn ensure_package(ws: &Workspace, package: &str) -> Result<()> {
     let pip = bin(ws).join("pip");
     if !pip.is_file() {
-        ws.cmd("python3 -m venv").arg(home(ws)).run().context("Python 3 with its venv module is needed")?;
+        ws.cmd("python3 -m venv").arg(home(ws)).install("Python 3 with its venv module")?;
     }
-    Cmd::program(&pip).arg("install").arg("--quiet").arg(package).run()
+    Cmd::program(&pip).arg("install").arg("--quiet").arg(package).install(package)
 }

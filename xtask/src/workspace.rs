@@ -18,7 +18,7 @@ const OTHER_WORKSPACES: [&str; 2] = [FUZZ, NO_PANIC];
 /// The fuzz targets, which need cargo-fuzz and nightly Rust.
 pub(crate) const FUZZ: &str = "fuzz";
 
-/// The check that the core crates cannot panic, which is built for WebAssembly.
+/// The check that the codecs without features link no panic, which is built for WebAssembly.
 pub(crate) const NO_PANIC: &str = "codec-testkit/no-panic";
 
 /// The workspace that this program belongs to.

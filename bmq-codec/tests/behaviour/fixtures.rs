@@ -1,6 +1,5 @@
 //! Reading recorded bytes.
 
-use std::io::Write as _;
 use std::path::{Path, PathBuf};
 
 /// Reads a file, which must exist.
@@ -11,17 +10,6 @@ pub(crate) fn read(path: &Path) -> Vec<u8> {
 /// Reads a file in the folder `testdata` of the repository.
 pub(crate) fn read_testdata(name: &str) -> Vec<u8> {
     read(&Path::new(env!("CARGO_MANIFEST_DIR")).join("../testdata").join(name))
-}
-
-/// Finds a folder of captures that are not part of the repository. If it is missing, prints that the test is skipped.
-pub(crate) fn shared_captures(name: &str) -> Option<PathBuf> {
-    let folder = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../shared/captures").join(name);
-    if folder.is_dir() {
-        return Some(folder);
-    }
-    // The test runner hides what `eprintln!` writes in a test that passes.
-    let _ = writeln!(std::io::stderr(), "SKIPPED: no captures in {}", folder.display());
-    None
 }
 
 /// The `.bin` files of a folder and its subfolders, sorted.

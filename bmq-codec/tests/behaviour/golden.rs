@@ -1,8 +1,8 @@
-//! Events written by the official C++ library, and fixtures of the official Java SDK. They are not part of the repository: the
-//! tests print that they are skipped if the files are missing.
+//! Events written by the official C++ library, and fixtures of the official Java SDK. They are not part of the repository.
 
-use crate::fixtures::{bins, read, shared_captures};
+use crate::fixtures::{bins, read, read_testdata};
 use crate::outcome;
+use crate::outside::outside;
 use bmq_codec::Strictness::{Lenient, Official};
 use bmq_codec::build::{HEARTBEAT_REQ, StorageBuilder, replication_receipt_event};
 use bmq_codec::compression::Inflater;
@@ -13,6 +13,7 @@ use bmq_codec::{
     PushBuilder, PushFlags, PutBuilder, PutFlags, Rda, RejectBuilder, RejectMessage, SchemaId, Split,
     SubQueueInfo, SubQueueInfos, limits, split_frame,
 };
+use sha2::{Digest, Sha256};
 use std::path::Path;
 
 fn guid(n: u32) -> MessageGuid {
@@ -184,18 +185,28 @@ fn item_fixtures() -> Vec<(&'static str, Vec<u8>)> {
 }
 
 #[test]
-fn writes_the_same_bytes_as_the_official_library() {
-    let Some(golden) = shared_captures("bmq/golden") else { return };
+#[ignore = "needs outside data: cargo xtask test --only recordings"]
+fn outside_writes_the_same_bytes_as_the_official_library() {
+    let golden = outside("bmq/golden");
     for (name, built) in put_fixtures().into_iter().chain(push_fixtures()).chain(item_fixtures()) {
         assert_eq!(built, read(&golden.join(format!("{name}.bin"))), "{name}");
         assert_eq!(outcome::read(&built, Official).name(), "clean", "{name}");
     }
 }
 
+#[test]
+fn built_events_have_the_checksums_of_the_official_ones() {
+    let sums = String::from_utf8(read_testdata("bmq/official.sha256")).unwrap();
+    for (name, built) in put_fixtures().into_iter().chain(push_fixtures()).chain(item_fixtures()) {
+        assert!(sums.contains(&format!("{:x}  {name}.bin", Sha256::digest(built))), "{name}");
+    }
+}
+
 /// Compressed bytes differ between versions of zlib, so the inflated ones are compared.
 #[test]
-fn inflates_events_of_the_official_library() {
-    let Some(golden) = shared_captures("bmq/golden") else { return };
+#[ignore = "needs outside data: cargo xtask test --only recordings"]
+fn outside_inflates_events_of_the_official_library() {
+    let golden = outside("bmq/golden");
     let mut inflater = Inflater::new();
     let binary = pattern(32);
     let properties = five(&binary);
@@ -219,15 +230,15 @@ fn inflates_events_of_the_official_library() {
 }
 
 #[test]
-fn reads_properties_without_a_message() {
+#[ignore = "needs outside data: cargo xtask test --only recordings"]
+fn outside_reads_properties_without_a_message() {
     let binary = pattern(32);
-    if let Some(golden) = shared_captures("bmq/golden") {
-        let area = read(&golden.join("props_area_new.bin"));
-        let read = Properties::decode(&area, 0, PropertyStyle::New).unwrap();
-        assert_eq!(read.bytes(), area);
-        assert!(read.iter().map(NewProperty::from).eq(five(&binary)));
-    }
-    let Some(java) = shared_captures("bmq/java-sdk") else { return };
+    let golden = outside("bmq/golden");
+    let area = read(&golden.join("props_area_new.bin"));
+    let decoded = Properties::decode(&area, 0, PropertyStyle::New).unwrap();
+    assert_eq!(decoded.bytes(), area);
+    assert!(decoded.iter().map(NewProperty::from).eq(five(&binary)));
+    let java = outside("bmq/java-sdk");
     for (name, style) in [
         ("msg_props", PropertyStyle::New),
         ("msg_props_long_headers", PropertyStyle::New),
@@ -249,8 +260,9 @@ fn stem(path: &Path) -> &str {
 }
 
 #[test]
-fn reads_all_official_events_but_the_empty_one_without_findings() {
-    let Some(golden) = shared_captures("bmq/golden") else { return };
+#[ignore = "needs outside data: cargo xtask test --only recordings"]
+fn outside_reads_all_official_events_but_the_empty_one_without_findings() {
+    let golden = outside("bmq/golden");
     let mut read_clean = 0;
     for path in bins(&golden) {
         let name = stem(&path);
@@ -267,8 +279,9 @@ fn reads_all_official_events_but_the_empty_one_without_findings() {
 }
 
 #[test]
-fn java_fixtures_match_the_table() {
-    let Some(java) = shared_captures("bmq/java-sdk") else { return };
+#[ignore = "needs outside data: cargo xtask test --only recordings"]
+fn outside_java_fixtures_match_the_table() {
+    let java = outside("bmq/java-sdk");
     for path in bins(&java) {
         let name = stem(&path);
         if name.starts_with("msg_props") {
@@ -290,8 +303,9 @@ fn java_fixtures_match_the_table() {
 
 /// 136 kB that a real broker sent to a Java client.
 #[test]
-fn reads_the_stream_of_a_real_broker_in_chunks_of_any_size() {
-    let Some(java) = shared_captures("bmq/java-sdk") else { return };
+#[ignore = "needs outside data: cargo xtask test --only recordings"]
+fn outside_reads_the_stream_of_a_real_broker_in_chunks_of_any_size() {
+    let java = outside("bmq/java-sdk");
     let bytes = read(&java.join("bmq_io_dump_1551267643131.sanitized.bin"));
     let (mut rest, mut kinds, mut again) = (&bytes[..], [0usize; 64], Vec::<u8>::new());
     while let Split::Frame { frame, rest: behind } = split_frame(rest, &limits::client()).unwrap() {
@@ -320,8 +334,9 @@ fn reads_the_stream_of_a_real_broker_in_chunks_of_any_size() {
 }
 
 #[test]
-fn events_between_brokers_are_built_from_their_fields() {
-    let Some(folder) = shared_captures("bmq/golden") else { return };
+#[ignore = "needs outside data: cargo xtask test --only recordings"]
+fn outside_events_between_brokers_are_built_from_their_fields() {
+    let folder = outside("bmq/golden");
     let receipt =
         ReplicationReceipt { partition_id: 3, sequence_number: 0x01_0203_0405, primary_lease_id: 5 };
     let mut out = Vec::new();

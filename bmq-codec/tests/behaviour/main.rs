@@ -17,5 +17,8 @@ mod expressions;
 mod fixtures;
 mod forwarding;
 mod golden;
+mod interbroker;
 mod outcome;
+#[path = "../../../codec-testkit/src/fixtures/outside.rs"]
+mod outside;
 mod tolerance;

@@ -5,7 +5,7 @@
 //! and repeated deliveries must be marked.
 //!
 //! A failure contains its seed. To run only that seed:
-//! `SEED=42 cargo test -p bmq-codec --test session network`.
+//! `SEED=42 cargo test -p bmq-codec --test session network -- --ignored`.
 
 use bmq_codec::schema::QueueFlags;
 use bmq_codec::session::{Error, Handle, Subscription, broker, client};
@@ -390,7 +390,8 @@ impl std::fmt::Debug for Results {
 }
 
 #[test]
-fn nothing_is_lost_or_repeated_without_a_mark() {
+#[ignore = "slow: cargo xtask test --only long"]
+fn slow_nothing_is_lost_or_repeated_without_a_mark() {
     let seeds = match std::env::var("SEED") {
         Ok(seed) => {
             let seed = seed.parse().unwrap();

@@ -5,7 +5,7 @@ use codec_testkit::oracle;
 use codec_testkit::seeds;
 use std::path::Path;
 use std::process::ExitCode;
-use std::{env, fs, io};
+use std::{env, io};
 
 fn main() -> ExitCode {
     let Some(folder) = env::args_os().nth(1) else {
@@ -25,14 +25,5 @@ fn main() -> ExitCode {
 }
 
 fn write_all(folder: &Path) -> io::Result<usize> {
-    let mut count = 0;
-    for (target, _) in oracle::ALL {
-        let folder = folder.join(target);
-        fs::create_dir_all(&folder)?;
-        for (name, bytes) in seeds::of_target(target)? {
-            fs::write(folder.join(name), bytes)?;
-            count += 1;
-        }
-    }
-    Ok(count)
+    oracle::ALL.iter().map(|(target, _)| seeds::write(target, folder)).sum()
 }

@@ -2,10 +2,7 @@
 
 use serde_json::Value;
 
-#[path = "../../../fila-codec/tests/vectors/read.rs"]
-mod read;
-
-pub use read::{expand, hex, lines, text, to_hex};
+pub use super::read::{expand, hex, lines, text, to_hex};
 
 /// Returns the name and bytes of every vector: valid and invalid frames, and streams.
 #[must_use]

@@ -3,6 +3,7 @@
 mod control;
 mod decode;
 mod expression;
+mod plain;
 mod roundtrip;
 mod structured;
 
@@ -11,11 +12,19 @@ use bmq_codec::{AppData, Bmq, Event, Frame, MessageOption, Split, limits, split_
 pub use control::{bmq_ber, bmq_control_json, bmq_control_roundtrip, bmq_interbroker};
 pub use expression::bmq_expression;
 
-/// Checks that decoding any bytes does not panic or allocate, and gives consistent results.
+/// Checks that decoding does not panic or allocate, and that errors point at the invalid bytes.
 ///
 /// # Panics
 /// Panics if a check fails.
 pub fn bmq_decode(data: &[u8]) {
+    each_event(data, plain::event);
+}
+
+/// Checks that decoding any bytes does not panic or allocate, and gives consistent results.
+///
+/// # Panics
+/// Panics if a check fails.
+pub fn bmq_inspect(data: &[u8]) {
     each_event(data, decode::event);
     decode::bare(data);
 }

@@ -1,9 +1,10 @@
 //! Oracles: functions that take any bytes, use a codec with them, and panic if the codec violates a rule.
 //!
-//! Each fuzz target runs one oracle. Tests run the same oracles with fixtures and seeds. A protocol has four:
+//! Each fuzz target runs one oracle. Tests run the same oracles with fixtures and seeds. A protocol has five:
 //!
-//! - `<protocol>_decode`: decoding does not panic or allocate, offsets and spans are inside the input, and
-//!   lenient decoding accepts everything that strict decoding accepts;
+//! - `<protocol>_decode`: decoding does not panic or allocate, and errors point at the invalid bytes;
+//! - `<protocol>_inspect`: the same with costly checks: spans cover the input, `Debug` hides payloads and
+//!   secrets, and all ways to decode agree;
 //! - `<protocol>_roundtrip`: decoded frames encode to the same bytes;
 //! - `<protocol>_stream`: frames do not depend on how the stream is split into chunks;
 //! - `<protocol>_structured`: built frames decode to the values that they were built from.
@@ -25,12 +26,12 @@ pub mod stream;
 pub mod wirescope;
 
 pub use bmq::{
-    bmq_ber, bmq_control_json, bmq_control_roundtrip, bmq_decode, bmq_expression, bmq_interbroker,
-    bmq_roundtrip, bmq_stream, bmq_structured,
+    bmq_ber, bmq_control_json, bmq_control_roundtrip, bmq_decode, bmq_expression, bmq_inspect,
+    bmq_interbroker, bmq_roundtrip, bmq_stream, bmq_structured,
 };
 pub use bridge::{bridge_amqp_sections, bridge_map_any, bridge_mqtt_publish};
-pub use fila::{fila_decode, fila_roundtrip, fila_stream, fila_structured};
-pub use mx::{mx_decode, mx_roundtrip, mx_stream, mx_structured};
+pub use fila::{fila_decode, fila_inspect, fila_roundtrip, fila_stream, fila_structured};
+pub use mx::{mx_decode, mx_inspect, mx_roundtrip, mx_stream, mx_structured};
 
 #[cfg(feature = "inspector")]
 pub use query::{wirescope_filter, wirescope_stats};
@@ -53,6 +54,7 @@ pub const ALL: &[(&str, Oracle)] = &[
     ("bmq_decode", bmq_decode),
     ("bmq_expression", bmq_expression),
     ("bmq_interbroker", bmq_interbroker),
+    ("bmq_inspect", bmq_inspect),
     ("bmq_roundtrip", bmq_roundtrip),
     ("bmq_stream", bmq_stream),
     ("bmq_structured", bmq_structured),
@@ -60,10 +62,12 @@ pub const ALL: &[(&str, Oracle)] = &[
     ("bridge_map_any", bridge_map_any),
     ("bridge_mqtt_publish", bridge_mqtt_publish),
     ("fila_decode", fila_decode),
+    ("fila_inspect", fila_inspect),
     ("fila_roundtrip", fila_roundtrip),
     ("fila_stream", fila_stream),
     ("fila_structured", fila_structured),
     ("mx_decode", mx_decode),
+    ("mx_inspect", mx_inspect),
     ("mx_roundtrip", mx_roundtrip),
     ("mx_stream", mx_stream),
     ("mx_structured", mx_structured),

@@ -13,12 +13,24 @@ use mx_codec::{
 };
 use serde::de::IgnoredAny;
 
+/// Checks that decoding does not panic or allocate, and that errors point at the invalid bytes.
+///
+/// # Panics
+/// Panics if a check fails.
+pub fn mx_decode(data: &[u8]) {
+    each_text(data, |text| {
+        if let Err(error) = alloc_count::none("decoding", || Envelope::from_text(text, &LIMITS)) {
+            points_at_the_fault(&error, text);
+        }
+    });
+}
+
 /// Checks that decoding any bytes does not panic or allocate, gives consistent results, and agrees with
 /// serde_json.
 ///
 /// # Panics
 /// Panics if a check fails.
-pub fn mx_decode(data: &[u8]) {
+pub fn mx_inspect(data: &[u8]) {
     each_text(data, |text| {
         if let Ok(text) = std::str::from_utf8(text) {
             json(text);

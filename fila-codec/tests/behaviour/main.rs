@@ -16,7 +16,11 @@ mod encoder;
 mod errors;
 #[cfg(feature = "alloc")]
 mod frames;
+mod gaps;
 mod lengths;
+#[cfg(feature = "alloc")]
+#[cfg(all(feature = "serde", feature = "arbitrary"))]
+mod shapes;
 mod types;
 mod values;
 

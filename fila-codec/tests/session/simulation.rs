@@ -4,7 +4,7 @@
 //! order, and sometimes twice. Both layouts are used. In the end, every message must have been accepted and
 //! consumed, every request must have been answered once, and repeated deliveries must have been marked.
 //!
-//! A failure reports its seed. To run only that seed: `SEED=42 cargo test -p fila-codec --test session`.
+//! A failure reports its seed. To run only that seed: `SEED=42 cargo test -p fila-codec --test session -- --ignored`.
 
 use fila_codec::message::*;
 use fila_codec::session::{Error, client, server};
@@ -423,7 +423,8 @@ fn simulate(seed: u64) -> [u32; 3] {
 }
 
 #[test]
-fn nothing_is_lost_or_repeated_without_a_mark() {
+#[ignore = "slow: cargo xtask test --only long"]
+fn slow_nothing_is_lost_or_repeated_without_a_mark() {
     let seeds = match std::env::var("SEED") {
         Ok(seed) => {
             let seed = seed.parse().unwrap();

@@ -11,7 +11,8 @@
 )]
 
 mod drive;
-#[allow(unreachable_pub, reason = "codec-testkit includes this file")]
+#[allow(unreachable_pub, reason = "codec-testkit exports these functions")]
+#[path = "../../../codec-testkit/src/fila/read.rs"]
 mod read;
 
 use drive::{Event, Failure, Feed, fields, receive};

@@ -97,8 +97,9 @@ fn sends_what_the_sdk_sends_for_the_example_in_its_readme() {
 }
 
 #[test]
-fn repeats_a_recorded_session_with_a_delivery() {
-    let Some(folder) = recordings::folder() else { return };
+#[ignore = "needs outside data: cargo xtask test --only recordings"]
+fn outside_repeats_a_recorded_session_with_a_delivery() {
+    let folder = recordings::folder();
     let read = |side: &str| std::fs::read(folder.join(format!("js-consume-empty.{side}.bin"))).unwrap();
     // The session numbers its commands, and the SDK uses UUIDs.
     let mut ids = Vec::new();

@@ -20,6 +20,8 @@ mod client_session;
 mod frames;
 #[cfg(feature = "serde")]
 mod network;
+#[path = "../../../codec-testkit/src/fixtures/outside.rs"]
+mod outside;
 #[cfg(feature = "serde")]
 mod payloads;
 mod recordings;

@@ -5,7 +5,7 @@
 //! deliveries must have been marked.
 //!
 //! A failure reports its seed. To run only that seed:
-//! `SEED=42 cargo test -p mx-codec --features serde --test behaviour network`.
+//! `SEED=42 cargo test -p mx-codec --features serde --test behaviour network -- --ignored`.
 
 use std::collections::{BTreeMap, BTreeSet, HashSet, VecDeque};
 use std::time::Duration;
@@ -402,7 +402,8 @@ fn simulate(seed: u64) -> (u32, usize) {
 }
 
 #[test]
-fn nothing_is_lost_or_repeated_without_a_mark() {
+#[ignore = "slow: cargo xtask test --only long"]
+fn slow_nothing_is_lost_or_repeated_without_a_mark() {
     let seeds = match std::env::var("SEED") {
         Ok(seed) => {
             let seed = seed.parse().unwrap();

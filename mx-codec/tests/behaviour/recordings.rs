@@ -1,25 +1,15 @@
-//! Recorded streams of the real broker, its SDKs and a hand-made client.
+//! Recorded streams of the real broker, its SDKs and a scripted client.
 //!
-//! They are stored next to the project and not in it, because they contain texts of the broker. If they are
-//! missing, the tests print that they are skipped.
+//! They are not in the repository, because they contain texts of the broker.
 
 use std::fs;
-use std::io::Write as _;
 use std::path::{Path, PathBuf};
 
 use mx_codec::{Encode, Envelope, FrameDecoder, LIMITS};
 
 /// The folder of the recordings.
-pub(crate) fn folder() -> Option<PathBuf> {
-    let folder = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../shared/captures/mx/real");
-    if folder.is_dir() {
-        return Some(folder);
-    }
-    let thread = std::thread::current();
-    let test = thread.name().unwrap_or("a test");
-    // `eprintln!` would show this only if the test fails.
-    let _ = writeln!(std::io::stderr(), "SKIPPED: {test}: {} does not exist", folder.display());
-    None
+pub(crate) fn folder() -> PathBuf {
+    crate::outside::outside("mx/real")
 }
 
 /// The `.bin` files of a folder, with their names.
@@ -46,8 +36,9 @@ pub(crate) fn messages(stream: &[u8], mut check: impl FnMut(&Envelope<'_>, &[u8]
 }
 
 #[test]
-fn sessions_decode_and_encode_to_the_same_bytes_and_deliberate_errors_are_found() {
-    let Some(folder) = folder() else { return };
+#[ignore = "needs outside data: cargo xtask test --only recordings"]
+fn outside_sessions_decode_and_encode_to_the_same_bytes_and_deliberate_errors_are_found() {
+    let folder = folder();
     let mut frames = 0;
     for (name, stream) in streams(&folder) {
         let result = messages(&stream, |envelope, frame| {
@@ -83,8 +74,9 @@ const STRICTER: [&str; 5] = [
 ];
 
 #[test]
-fn commands_that_close_the_connection_are_refused_and_others_are_not() {
-    let Some(folder) = folder().map(|folder| folder.join("envelopes")) else { return };
+#[ignore = "needs outside data: cargo xtask test --only recordings"]
+fn outside_commands_that_close_the_connection_are_refused_and_others_are_not() {
+    let folder = folder().join("envelopes");
     let outcomes = fs::read_to_string(folder.join("outcomes.tsv")).unwrap();
     let mut compared = 0;
     for line in outcomes.lines() {
@@ -107,12 +99,13 @@ fn commands_that_close_the_connection_are_refused_and_others_are_not() {
 
 #[cfg(feature = "serde")]
 #[test]
-fn payloads_of_sdks_and_broker_have_exactly_the_documented_members() {
+#[ignore = "needs outside data: cargo xtask test --only recordings"]
+fn outside_payloads_of_sdks_and_broker_have_exactly_the_documented_members() {
     use crate::payloads;
     use mx_codec::{Message, json::Raw, payload::MessageDelivered};
     use std::collections::HashMap;
 
-    let Some(folder) = folder() else { return };
+    let folder = folder();
     let streams: HashMap<_, _> = streams(&folder).into_iter().collect();
     let (mut requests, mut deliveries) = (0, 0);
     for (name, answers) in streams.iter().filter(|(name, _)| name.ends_with(".b2c.bin")) {
@@ -129,7 +122,7 @@ fn payloads_of_sdks_and_broker_have_exactly_the_documented_members() {
                 let (command, payload) = &commands[&*response.request_id.to_cow()];
                 let Ok(answer) = response.result() else { return };
                 assert_eq!(payloads::response(command, answer).unwrap(), answer.as_str(), "{name}");
-                // The hand-made client leaves out what it can.
+                // The scripted client leaves out what it can.
                 let written = payloads::request(command, Raw::new(payload).unwrap()).unwrap();
                 assert!(written == *payload || name.starts_with("raw-"), "{name}: {written}");
                 requests += 1;

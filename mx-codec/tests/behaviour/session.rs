@@ -378,8 +378,9 @@ fn outcomes(stream: &[u8]) -> Vec<(String, Option<String>)> {
 }
 
 #[test]
-fn recorded_clients_get_the_error_codes_of_the_official_broker() {
-    let Some(folder) = recordings::folder() else { return };
+#[ignore = "needs outside data: cargo xtask test --only recordings"]
+fn outside_recorded_clients_get_the_error_codes_of_the_official_broker() {
+    let folder = recordings::folder();
     let mut compared = 0;
     for (name, stream) in recordings::streams(&folder) {
         let Some(session) = name.strip_suffix(".c2b.bin") else { continue };

@@ -152,7 +152,8 @@ mod tests {
     }
 
     #[test]
-    fn an_old_entry_does_not_keep_later_ones_in_memory() {
+    #[ignore = "slow: cargo xtask test --only long"]
+    fn slow_an_old_entry_does_not_keep_later_ones_in_memory() {
         let mut waiting = Waiting::default();
         waiting.add(key(-1), PARTY, false);
         for number in 0..1_000_000 {

@@ -62,8 +62,9 @@ fn same_frame(protocol: Protocol, frame: &Node, line: &Line, context: &str) {
 }
 
 #[test]
+#[ignore = "needs tshark: cargo xtask test --only programs"]
 fn shows_recorded_frames_like_our_decoder() {
-    let Some(tshark) = Tshark::find() else { return };
+    let tshark = Tshark::new();
     for (name, frames) in [
         ("real-produce-one-any.pcap", 10),
         ("real-props-new.pcap", 32),
@@ -81,8 +82,9 @@ fn shows_recorded_frames_like_our_decoder() {
 /// The capture has a connection for each protocol and each set of generator options. It contains all types,
 /// on ports without a protocol.
 #[test]
+#[ignore = "needs tshark: cargo xtask test --only programs"]
 fn shows_every_type_like_our_decoder() {
-    let Some(tshark) = Tshark::find() else { return };
+    let tshark = Tshark::new();
     let mut json = Wanted::default();
     json.encoding = bmq_codec::EncodingType::JSON;
     let mut node = Wanted::default();
@@ -113,8 +115,9 @@ fn shows_every_type_like_our_decoder() {
 /// Frames with a changed byte, and the invalid frames of the fixtures. The script must report them without a
 /// Lua error.
 #[test]
+#[ignore = "needs tshark: cargo xtask test --only programs"]
 fn reports_malformed_frames_without_lua_errors() {
-    let Some(tshark) = Tshark::find() else { return };
+    let tshark = Tshark::new();
     let mut capture = Capture::new();
     let mut bad = Vec::new();
     for protocol in ["bmq", "fila", "mx"] {
@@ -179,8 +182,9 @@ fn reports_malformed_frames_without_lua_errors() {
 }
 
 #[test]
+#[ignore = "needs tshark: cargo xtask test --only programs"]
 fn the_info_column_shows_queue_request_and_status() {
-    let Some(tshark) = Tshark::find() else { return };
+    let tshark = Tshark::new();
     let text = tshark.run(&testdata("pcap/real-produce-one-any.pcap"), &[])
         + &tshark.run(&testdata("pcap/three-protocols.pcap"), &[]);
     for info in [
@@ -196,8 +200,9 @@ fn the_info_column_shows_queue_request_and_status() {
 }
 
 #[test]
+#[ignore = "needs tshark: cargo xtask test --only programs"]
 fn every_flag_can_be_filtered_on() {
-    let Some(tshark) = Tshark::find() else { return };
+    let tshark = Tshark::new();
     let capture = testdata("pcap/real-props-new.pcap");
     let count = |filter: &str| tshark.run(&capture, &["-Y", filter]).lines().count();
     let puts = count("bmq.type == 2");
@@ -209,8 +214,9 @@ fn every_flag_can_be_filtered_on() {
 }
 
 #[test]
+#[ignore = "needs tshark: cargo xtask test --only programs"]
 fn reports_a_script_that_is_loaded_twice() {
-    let Some(tshark) = Tshark::find() else { return };
+    let tshark = Tshark::new();
     let capture = testdata("pcap/three-protocols.pcap");
     let (text, messages) = tshark.run_twice(&capture);
     assert_eq!(text, tshark.run(&capture, &[]));
@@ -220,8 +226,9 @@ fn reports_a_script_that_is_loaded_twice() {
 }
 
 #[test]
+#[ignore = "needs tshark: cargo xtask test --only programs"]
 fn hides_messagex_passwords() {
-    let Some(tshark) = Tshark::find() else { return };
+    let tshark = Tshark::new();
     let command = |name: &str, payload: &str| {
         let text = format!(
             r#"{{"version":1,"type":"COMMAND","command":"{name}","requestId":"1","payload":{payload}}}"#
@@ -241,8 +248,9 @@ fn hides_messagex_passwords() {
 }
 
 #[test]
+#[ignore = "needs tshark: cargo xtask test --only programs"]
 fn reads_messagex_deliveries_with_any_nesting() {
-    let Some(tshark) = Tshark::find() else { return };
+    let tshark = Tshark::new();
     let body = "[".repeat(3000) + &"]".repeat(3000);
     let text = format!(
         r#"{{"version":1,"type":"EVENT","event":"MESSAGE_DELIVERED","payload":{{"queueName":"deep","body":{body}}}}}"#
@@ -254,6 +262,7 @@ fn reads_messagex_deliveries_with_any_nesting() {
 }
 
 #[test]
+#[ignore = "needs luac: cargo xtask test --only programs"]
 fn the_script_is_plain_lua() {
     let script = wirescope::dissector::lua(Protocol::ALL);
     assert!(script.is_ascii());
@@ -264,16 +273,13 @@ fn the_script_is_plain_lua() {
     let found = ["luac5.4", "luac"]
         .into_iter()
         .find_map(|program| std::process::Command::new(program).arg("-p").arg(&path).output().ok());
-    let Some(output) = found else {
-        codec_testkit::programs::missing("luac5.4");
-        return;
-    };
+    let output = found.expect("luac is not installed");
     assert!(output.status.success(), "{}", String::from_utf8_lossy(&output.stderr));
 }
 
 #[test]
+#[ignore = "needs tshark: cargo xtask test --only programs"]
 fn a_script_for_one_protocol_is_complete() {
-    let Some(_) = Tshark::find() else { return };
     for (protocol, name) in
         [(Protocol::Bmq, "BlazingMQ"), (Protocol::Fila, "Fila"), (Protocol::Mx, "MessageX")]
     {
@@ -287,8 +293,9 @@ fn a_script_for_one_protocol_is_complete() {
 }
 
 #[test]
+#[ignore = "needs tshark: cargo xtask test --only programs"]
 fn reads_the_deployed_layout_of_fila() {
-    let Some(tshark) = Tshark::find() else { return };
+    let tshark = Tshark::new();
     let mut wanted = Wanted::default();
     wanted.layout = wirescope::Layout::DEPLOYED;
     let mut generator = Generator::new(Protocol::Fila, "all", 1, &wanted).unwrap();
@@ -304,8 +311,9 @@ fn reads_the_deployed_layout_of_fila() {
 }
 
 #[test]
+#[ignore = "needs tshark: cargo xtask test --only programs"]
 fn no_field_contains_the_password_of_an_admin_answer() {
-    let Some(tshark) = Tshark::find() else { return };
+    let tshark = Tshark::new();
     let mut capture = Capture::new();
     for encoding in ["BER", "JSON"] {
         let control = serde_json::json!({ "adminCommandResponse": { "text": r#"{"stringVal": "mellon"}"# } });

@@ -20,13 +20,9 @@ pub struct Direction {
 }
 
 impl Tshark {
-    /// Returns tshark with the script for all protocols, or `None` if tshark is missing.
-    pub fn find() -> Option<Self> {
-        if Command::new("tshark").arg("--version").output().is_err() {
-            codec_testkit::programs::missing("tshark");
-            return None;
-        }
-        Some(Self::with(&wirescope::dissector::lua(wirescope::protocol::Protocol::ALL)))
+    /// Returns tshark with the script for all protocols.
+    pub fn new() -> Self {
+        Self::with(&wirescope::dissector::lua(wirescope::protocol::Protocol::ALL))
     }
 
     pub fn with(script: &str) -> Self {

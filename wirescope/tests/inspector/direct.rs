@@ -87,7 +87,8 @@ fn check_facts(input: &[u8], lines: &[Line], name: &str) {
 }
 
 #[test]
-fn shows_recorded_frames_like_their_lines() {
+#[ignore = "slow: cargo xtask test --only long"]
+fn slow_shows_recorded_frames_like_their_lines() {
     let mut frames = 0;
     for folder in ["pcap", "bmq/cpp", "bmq/node", "bmq/tolerance", "hostile"] {
         for entry in fs::read_dir(testdata().join(folder)).unwrap() {

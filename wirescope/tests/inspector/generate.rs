@@ -207,7 +207,8 @@ fn decode_and_encode_read_the_generated_output() {
 }
 
 #[test]
-fn detects_the_protocol_of_every_single_type() {
+#[ignore = "slow: cargo xtask test --only long"]
+fn slow_detects_the_protocol_of_every_single_type() {
     let listed = String::from_utf8(wirescope(&["gen", "--list"]).stdout).unwrap();
     let expected: usize = Protocol::ALL.iter().map(|protocol| types(*protocol).len()).sum();
     assert_eq!(listed.lines().count(), expected);
@@ -248,7 +249,8 @@ fn writes_files_and_rejects_wrong_usage() {
 }
 
 #[test]
-fn generates_only_messages_that_are_read_by_default() {
+#[ignore = "slow: cargo xtask test --only long"]
+fn slow_generates_only_messages_that_are_read_by_default() {
     let generate = |arguments: &[&str]| {
         let mut command = assert_cmd::Command::cargo_bin("wirescope").unwrap();
         command.args(["gen", "--protocol", "fila", "--type", "Enqueue", "--count", "1"]).args(arguments);

@@ -120,15 +120,12 @@ fn shows_frames_of_two_directions_alternately() {
 }
 
 #[test]
+#[ignore = "needs gzip and zstd: cargo xtask test --only programs"]
 fn reads_compressed_files() {
     let capture = read_testdata("pcap/vlan.pcap");
     let expected = run(decode(&[]).arg(file("pcap/vlan.pcap"))).1;
     for program in ["gzip", "zstd"] {
-        let packed = Command::new(program).arg("-c").write_stdin(capture.clone()).ok();
-        let Ok(packed) = packed else {
-            codec_testkit::programs::missing(program);
-            continue;
-        };
+        let packed = Command::new(program).arg("-c").write_stdin(capture.clone()).ok().expect(program);
         let (status, out, err) = run(decode(&["-"]).write_stdin(packed.stdout.clone()));
         assert_eq!((status, out.as_str()), (Some(0), expected.as_str()), "{program}: {err}");
         let (status, _, err) = run(decode(&["-"]).write_stdin(&packed.stdout[..200]));

@@ -22,7 +22,6 @@ mod proxy;
 mod reassembly;
 mod released;
 mod resync;
-mod schema;
 mod secrets;
 mod shell;
 mod spans;

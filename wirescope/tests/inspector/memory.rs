@@ -91,7 +91,8 @@ fn limits_the_memory_for_queues_and_names() {
 }
 
 #[test]
-fn limits_the_memory_for_open_requests() {
+#[ignore = "slow: cargo xtask test --only long"]
+fn slow_limits_the_memory_for_open_requests() {
     let mut session = Session::one_direction(&Options::default(), Direction::ServerToClient);
     let mut pairing = Pairing::new();
     let ((), allocated) = count(|| {

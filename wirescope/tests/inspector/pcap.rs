@@ -318,13 +318,14 @@ fn skips_a_packet_with_a_missing_extension_header() {
 /// Python's `ssl` made this connection with TLS 1.3, and `editcap --inject-secrets` added its key log. One packet has
 /// two records, and the response spans two packets.
 #[test]
+#[ignore = "needs tshark: cargo xtask test --only programs"]
 fn wireshark_dissects_decrypted_tls_on_the_port_of_the_broker() {
     let script = tempfile::Builder::new().suffix(".lua").tempfile().unwrap();
     fs::write(&script, wirescope::dissector::lua(Protocol::ALL)).unwrap();
     let mut tshark = std::process::Command::new("tshark");
     tshark.current_dir(testdata()).arg(format!("-Xlua_script:{}", script.path().display()));
     tshark.args(["-nr", "everyday/tls-with-keys.pcapng", "-Y", "bmq", "-T", "fields", "-e", "_ws.col.Info"]);
-    let Ok(output) = tshark.output() else { return codec_testkit::programs::missing("tshark") };
+    let output = tshark.output().expect("tshark");
     let info = String::from_utf8(output.stdout).unwrap();
     assert_eq!(
         info.split_whitespace().collect::<Vec<_>>(),

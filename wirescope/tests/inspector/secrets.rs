@@ -246,7 +246,8 @@ fn authentication(times: usize) -> Vec<u8> {
 }
 
 #[test]
-fn no_type_of_frame_shows_a_frame_with_a_credential_that_its_length_takes_in() {
+#[ignore = "slow: cargo xtask test --only long"]
+fn slow_no_type_of_frame_shows_a_frame_with_a_credential_that_its_length_takes_in() {
     let frames = fila_frames();
     let credentials = [&frames[0], &frames[1], &frames[2], &frames[6]];
     for layout in Layout::ALL {
@@ -325,7 +326,8 @@ fn shows_credentials_on_request() {
 }
 
 #[test]
-fn hides_credentials_at_the_start_or_end_of_a_stream() {
+#[ignore = "slow: cargo xtask test --only long"]
+fn slow_hides_credentials_at_the_start_or_end_of_a_stream() {
     for (index, (protocol, bytes)) in streams().into_iter().enumerate() {
         let [plain, search, named, _] = ways(protocol);
         for at in (index % 11..bytes.len() / 2 + 8).step_by(11) {

@@ -34,15 +34,12 @@ fn options(command: &str) -> Vec<String> {
     options.map(name).collect()
 }
 
-/// Runs a program with this input. Returns `None` if the program is missing.
-fn run(program: &str, args: &[&str], text: &str) -> Option<String> {
+/// Runs a program with this input.
+fn run(program: &str, args: &[&str], text: &str) -> String {
     let mut command = std::process::Command::new(program);
     let found =
         command.args(args).stdin(Stdio::piped()).stdout(Stdio::piped()).stderr(Stdio::piped()).spawn();
-    let Ok(mut child) = found else {
-        codec_testkit::programs::missing(program);
-        return None;
-    };
+    let mut child = found.expect(program);
     let mut input = child.stdin.take().unwrap();
     let text = text.to_owned();
     let feeder = std::thread::spawn(move || std::io::Write::write_all(&mut input, text.as_bytes()));
@@ -50,7 +47,7 @@ fn run(program: &str, args: &[&str], text: &str) -> Option<String> {
     feeder.join().unwrap().unwrap();
     let stderr = String::from_utf8_lossy(&output.stderr).into_owned();
     assert!(output.status.success() && stderr.is_empty(), "{program} {args:?}: {stderr}");
-    Some(String::from_utf8(output.stdout).unwrap())
+    String::from_utf8(output.stdout).unwrap()
 }
 
 #[test]
@@ -69,6 +66,7 @@ fn completions_contain_every_command_and_option() {
 }
 
 #[test]
+#[ignore = "needs bash, zsh and fish: cargo xtask test --only programs"]
 fn shells_accept_the_completions() {
     run("bash", &["-n"], &wirescope(&["completions", "bash"]));
     run("zsh", &["-n"], &wirescope(&["completions", "zsh"]));
@@ -76,6 +74,7 @@ fn shells_accept_the_completions() {
 }
 
 #[test]
+#[ignore = "needs groff: cargo xtask test --only programs"]
 fn the_manual_contains_every_command_and_option() {
     let page = wirescope(&["man"]);
     for command in commands() {
@@ -85,11 +84,12 @@ fn the_manual_contains_every_command_and_option() {
         }
     }
     // Warnings would be on standard error.
-    let Some(shown) = run("groff", &GROFF, &page) else { return };
+    let shown = run("groff", &GROFF, &page);
     assert!(shown.contains("WIRESCOPE GEN"), "{shown}");
 }
 
 #[test]
+#[ignore = "needs groff: cargo xtask test --only programs"]
 fn writes_a_page_for_each_command_to_a_folder() {
     let folder = tempfile::tempdir().unwrap();
     let pages = folder.path().join("man1");

@@ -71,7 +71,8 @@ fn count(protocol: Protocol, bytes: &[u8], options: &Options, chunk: usize) -> S
 }
 
 #[test]
-fn counting_frames_directly_matches_counting_lines() {
+#[ignore = "slow: cargo xtask test --only long"]
+fn slow_counting_frames_directly_matches_counting_lines() {
     for (name, protocol, bytes) in streams() {
         // Small chunks of large frames are slow, and test nothing new.
         let small = if bytes.len() < 10_000 { 7 } else { 4099 };

@@ -49,13 +49,6 @@ pub(super) fn package(ws: &Workspace, node: &Node, module: &Path) -> Result<()> 
     ws.cmd("cargo run --quiet -p web-bindgen --").arg(module).arg(&folder).run()?;
     let wasm = folder.join("broker_codecs_bg.wasm");
     optimise(ws, node, &wasm)?;
-    let bytes = fs::read(&wasm).with_context(|| format!("cannot read {}", wasm.display()))?;
-    let size = gzipped(&bytes)?;
-    println!("the module has {} bytes, {size} gzipped, of at most {MAX_GZIPPED}", bytes.len());
-    ensure!(
-        size <= MAX_GZIPPED,
-        "the module is too large; `cargo xtask web --sizes` lists its largest functions"
-    );
     node.cmd(ws, "tsc --project npm").run()?;
     for name in ["LICENSE-MIT", "LICENSE-APACHE"] {
         let from = ws.root.join(name);
@@ -98,4 +91,17 @@ pub(super) fn page(ws: &Workspace, node: &Node) -> Result<PathBuf> {
     node.cmd(ws, "tsc --project page").run()?;
     node.cmd(ws, "vite build page --emptyOutDir --outDir").arg(&page).run()?;
     Ok(page)
+}
+
+/// Checks the size of the built module. Only the tests do this, because it depends on the compiler.
+pub(super) fn check_size(ws: &Workspace) -> Result<()> {
+    let wasm = ws.root.join(FOLDER).join("npm/wasm/broker_codecs_bg.wasm");
+    let bytes = fs::read(&wasm).with_context(|| format!("cannot read {}", wasm.display()))?;
+    let size = gzipped(&bytes)?;
+    println!("the module has {} bytes, {size} gzipped, of at most {MAX_GZIPPED}", bytes.len());
+    ensure!(
+        size <= MAX_GZIPPED,
+        "the module is too large; `cargo xtask web --sizes` lists its largest functions"
+    );
+    Ok(())
 }

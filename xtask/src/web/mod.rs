@@ -6,6 +6,7 @@ mod sizes;
 
 use std::fs;
 use std::path::{Path, PathBuf};
+use std::sync::OnceLock;
 
 use anyhow::{Context, Result, ensure};
 
@@ -61,31 +62,45 @@ fn browser(ws: &Workspace) -> Option<&'static str> {
     BROWSERS.into_iter().find(|name| ws.cmd(&format!("{name} --version")).succeeds())
 }
 
-/// The step `web`: builds and tests the package and the page, with Node.js and a browser.
+/// Lints the TypeScript and JavaScript files. Building checks their types.
+pub(crate) fn lint(ws: &Workspace) -> Result<()> {
+    Node::ensure(ws)?.cmd(ws, "npm run lint").run()
+}
+
+/// The step `web`: builds the package and the page, and tests the package with Node.js.
 pub(crate) fn check(ws: &Workspace) -> Result<()> {
-    let node = Node::ensure(ws)?;
-    let module = build::module(ws)?;
-    build::package(ws, &node, &module)?;
-    steps::build_programs(ws)?;
-    let test = |folder: &str| -> Result<Cmd> {
-        let cmd = node.cmd(ws, "node --test --test-reporter=spec");
-        let cmd = cmd.hidden_env("WIRESCOPE", ws.target.join("debug/wirescope"));
-        Ok(tests(&ws.root.join(FOLDER).join(folder))?.into_iter().fold(cmd, |cmd, file| cmd.arg(file)))
-    };
-    test("npm/test")?.run()?;
-    let page = build::page(ws, &node)?;
-    let Some(browser) = browser(ws) else {
-        println!("SKIPPED: the tests of the page, because Chromium is missing");
-        return Ok(());
-    };
+    let (test, _) = prepare(ws, "npm/test")?;
+    build::check_size(ws)?;
+    test.run()
+}
+
+/// The step `page`: tests the page in a browser.
+pub(crate) fn check_page(ws: &Workspace) -> Result<()> {
+    let browser = browser(ws).context("Chromium is needed")?;
+    let (test, page) = prepare(ws, "page/test")?;
     let shots = ws.target.join("web-screenshots");
     fs::create_dir_all(&shots).with_context(|| format!("cannot make {}", shots.display()))?;
     println!("pictures go to {}", shots.display());
-    test("page/test")?
-        .hidden_env("BROWSER", browser)
-        .hidden_env("PAGE", &page)
-        .hidden_env("SCREENSHOTS", &shots)
-        .run()
+    test.hidden_env("BROWSER", browser).hidden_env("PAGE", &page).hidden_env("SCREENSHOTS", &shots).run()
+}
+
+/// Builds everything once. Returns the command for the tests in a folder, and the folder of the page.
+fn prepare(ws: &Workspace, folder: &str) -> Result<(Cmd, PathBuf)> {
+    /// The page, once it is built.
+    static PAGE: OnceLock<PathBuf> = OnceLock::new();
+    let node = Node::ensure(ws)?;
+    let page = match PAGE.get() {
+        Some(page) => page,
+        None => {
+            build::package(ws, &node, &build::module(ws)?)?;
+            steps::build_programs(ws)?;
+            let page = build::page(ws, &node)?;
+            PAGE.get_or_init(|| page)
+        }
+    };
+    let cmd = node.cmd(ws, "node --test --test-reporter=spec");
+    let cmd = cmd.hidden_env("WIRESCOPE", ws.target.join("debug/wirescope"));
+    Ok((cmd.args(tests(&ws.root.join(FOLDER).join(folder))?), page.clone()))
 }
 
 /// Returns the test files in a folder.

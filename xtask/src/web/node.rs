@@ -59,7 +59,7 @@ impl Node {
         if fs::read(&installed).is_ok_and(|of| of == lock) {
             return Ok(());
         }
-        self.cmd(ws, "npm ci --no-audit --no-fund").run()?;
+        self.cmd(ws, "npm ci --no-audit --no-fund").install("a package of package-lock.json")?;
         fs::write(&installed, lock).with_context(|| format!("cannot write {}", installed.display()))
     }
 }

@@ -3,7 +3,8 @@
 use super::*;
 
 #[test]
-fn keeps_the_laws_with_a_scripted_client() {
+#[ignore = "slow: cargo xtask test --only long"]
+fn slow_keeps_the_laws_with_a_scripted_client() {
     for seed in 0..100u64 {
         println!("seed {seed}");
         let next = |state: &u64| Some(state.wrapping_mul(6_364_136_223_846_793_005).wrapping_add(1));

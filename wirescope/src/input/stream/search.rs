@@ -185,7 +185,8 @@ mod tests {
     }
 
     #[test]
-    fn all_searches_of_an_input_together_take_linear_time() {
+    #[ignore = "slow: cargo xtask test --only long"]
+    fn slow_all_searches_of_an_input_together_take_linear_time() {
         let bytes = nested(1 << 16);
         let mut search = Search::default();
         for _ in 0..100 {

@@ -1,0 +1,14 @@
+//! Tests that use the generators and oracles, or several crates.
+
+codec_testkit::count_allocations!();
+
+mod bmq_control;
+mod bmq_oracles;
+mod bmq_properties;
+mod bridge_messagex;
+mod bridge_oracles;
+mod fila_oracles;
+mod gobridge_cases;
+mod mx_oracles;
+mod wirescope_oracles;
+mod wirescope_schema;

@@ -1,0 +1,178 @@
+//! Peers that break the rules, on the listener of each protocol. Other clients can still use the broker.
+
+use std::io::{ErrorKind, Read, Write};
+use std::net::TcpStream;
+
+use crate::common::{Broker, bmq, hello};
+use bmq_codec::schema::QueueFlags;
+use bmq_codec::session::client::{ClientEvent, Output};
+
+/// What a client of a protocol can send.
+struct Protocol {
+    name: &'static str,
+    /// The first message of a client. The broker answers it.
+    hello: Vec<u8>,
+    /// A request that can follow, again and again. The broker answers each of them.
+    request: Vec<u8>,
+    /// The start of a long frame.
+    long: [u8; 8],
+}
+
+fn protocols() -> [Protocol; 3] {
+    let queue_delete =
+        br#"{"version":1,"type":"COMMAND","command":"QUEUE_DELETE","requestId":"1","payload":{"queueName":"q"}}"#;
+    [
+        Protocol {
+            name: "bmq",
+            hello: hello("bmq"),
+            // A heartbeat.
+            request: vec![0, 0, 0, 8, 0x4B, 2, 0, 0],
+            long: [4, 0x20, 0, 0, 0x42, 2, 0, 0],
+        },
+        Protocol {
+            name: "fila",
+            hello: hello("fila"),
+            // A `Ping`.
+            request: vec![0, 0, 0, 6, 3, 0, 0, 0, 0, 1],
+            long: [0, 0xFF, 0, 0, 0x10, 0, 0, 0],
+        },
+        Protocol {
+            name: "mx",
+            hello: hello("mx"),
+            // The client is not logged in, so this is refused.
+            request: [&[0, 0, 0, queue_delete.len() as u8], &queue_delete[..]].concat(),
+            long: *b"\0\x10\0\0{   ",
+        },
+    ]
+}
+
+/// Sends a message to a queue and receives it again.
+fn check(broker: &Broker) {
+    bmq::produce(broker, "check", b"hello");
+    assert_eq!(bmq::consume(broker, "check").payload, b"hello");
+}
+
+/// Checks how much more memory the broker uses than before.
+fn check_memory(broker: &Broker, before: Option<usize>, most: usize) {
+    if let (Some(before), Some(after)) = (before, broker.memory()) {
+        assert!(after < before + most, "from {before} KiB to {after} KiB");
+    }
+}
+
+/// Whether the other side closed the connection, perhaps without reading everything.
+fn is_closed(stream: &mut TcpStream) -> bool {
+    match stream.read_to_end(&mut Vec::new()) {
+        Ok(_) => true,
+        Err(error) => error.kind() == ErrorKind::ConnectionReset,
+    }
+}
+
+#[test]
+fn garbage_ends_the_connection() {
+    let broker = Broker::start();
+    let mut random = 1u32;
+    for Protocol { name, hello, .. } in protocols() {
+        for start in [&hello[..], &[]] {
+            let mut stream = broker.connect(name);
+            stream.write_all(&[start, b"GET / HTTP/1.1\r\n\r\n"].concat()).unwrap();
+            assert!(is_closed(&mut stream), "{name}");
+        }
+        for _ in 0..100 {
+            let garbage = std::iter::repeat_with(|| {
+                random = random.wrapping_mul(1_664_525).wrapping_add(1_013_904_223);
+                (random >> 24) as u8
+            });
+            // Often a valid length comes first.
+            let garbage = [0, 0, 0, 100].into_iter().chain(garbage.take(300));
+            let mut stream = broker.connect(name);
+            let _ = stream.write_all(&hello.iter().copied().chain(garbage).collect::<Vec<_>>());
+        }
+        check(&broker);
+    }
+}
+
+#[test]
+fn half_frames_and_large_lengths_cost_nothing() {
+    let broker = Broker::start();
+    check(&broker);
+    for Protocol { name, hello, long, .. } in protocols() {
+        let before = broker.memory();
+        let streams: Vec<_> = (0..100)
+            .map(|index| {
+                let mut stream = broker.connect(name);
+                let start = if index % 2 == 0 { &hello[..index.min(hello.len() - 1)] } else { &long };
+                stream.write_all(start).unwrap();
+                stream
+            })
+            .collect();
+        check(&broker);
+        check_memory(&broker, before, 100 * 100);
+        drop(streams);
+    }
+}
+
+#[test]
+fn a_client_that_sends_one_byte_at_a_time_is_served() {
+    let broker = Broker::start();
+    for Protocol { name, hello, .. } in protocols() {
+        let mut stream = broker.connect(name);
+        for byte in hello {
+            stream.write_all(&[byte]).unwrap();
+        }
+        assert!(stream.read(&mut [0; 8]).unwrap() > 0, "{name}");
+    }
+    check(&broker);
+}
+
+#[test]
+#[ignore = "slow: cargo xtask test --only long"]
+fn slow_a_client_that_reads_no_answers_does_not_fill_the_memory() {
+    let broker = Broker::start();
+    check(&broker);
+    for Protocol { name, hello, request, .. } in protocols() {
+        let before = broker.memory();
+        let mut stream = broker.connect(name);
+        stream.write_all(&hello).unwrap();
+        let requests = request.repeat(65_536 / request.len());
+        // The broker stops reading after some megabytes.
+        let error = (0..4096).find_map(|_| stream.write_all(&requests).err()).expect(name);
+        assert_eq!(error.kind(), ErrorKind::WouldBlock, "{name}");
+        check(&broker);
+        check_memory(&broker, before, 10_000);
+    }
+}
+
+#[test]
+fn a_client_can_send_many_messages_before_it_reads() {
+    let broker = Broker::start();
+    let (payload, count) = (vec![7; 1 << 20], 40);
+    let start = |output: &mut Output, handle| {
+        (0..count).for_each(|_| _ = output.put(handle, &[], &payload).unwrap());
+    };
+    let mut received = 0;
+    bmq::run(&broker, "long", QueueFlags::READ | QueueFlags::WRITE, start, |output, event| {
+        let ClientEvent::Delivered(unconfirmed, _) = event else { return None };
+        output.confirm(unconfirmed);
+        received += 1;
+        (received == count).then_some(())
+    });
+}
+
+#[test]
+fn a_thousand_idle_connections_need_little_memory() {
+    let broker = Broker::start();
+    check(&broker);
+    for Protocol { name, hello, .. } in protocols() {
+        let before = broker.memory();
+        let connect = |_| {
+            let mut stream = broker.connect(name);
+            stream.write_all(&hello).unwrap();
+            assert!(stream.read(&mut [0; 4096]).unwrap() > 0);
+            stream
+        };
+        let streams: Vec<_> = (0..1000).map(connect).collect();
+        check(&broker);
+        check_memory(&broker, before, 1000 * 64);
+        drop(streams);
+    }
+}

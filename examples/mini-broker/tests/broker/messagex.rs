@@ -1,0 +1,251 @@
+//! MessageX clients.
+
+use std::fs;
+use std::io::{Read, Write};
+use std::net::TcpStream;
+
+use crate::common::{Broker, bmq};
+use mx_codec::{FrameDecoder, LIMITS};
+use serde_json::{Value, json};
+
+/// The recordings that do not depend on a wrong password, a short timeout or a database.
+const SESSIONS: [&str; 9] = [
+    "js-session",
+    "js-connect-refused",
+    "js-declare",
+    "js-bodies",
+    "js-consume-empty",
+    "js-deep-body",
+    "js-size-limit",
+    "raw-defaults",
+    "raw-same-request-id",
+];
+
+#[test]
+#[ignore = "needs outside data: cargo xtask test --only recordings"]
+fn outside_recorded_clients_get_the_answers_of_the_official_broker() {
+    let folder = crate::outside::outside("mx/real");
+    for session in SESSIONS {
+        let recorded = |side| texts(&fs::read(folder.join(format!("{session}.{side}.bin"))).unwrap());
+        let (mut commands, expected) = (recorded("c2b"), recorded("b2c"));
+        // The official broker refuses some headers, as its database cannot store them. They come last in their recording.
+        let all = commands.len();
+        commands.retain(|command| !command.contains(r#""headers":{"a":"\u"#));
+        let left_out = all - commands.len();
+        let broker = Broker::start();
+        let mut client = Client::new(&broker);
+        let mut answers = Vec::new();
+        for command in commands {
+            // The client names the ids that it got.
+            let ids = ids(&expected[..answers.len()]).into_iter().zip(ids(&answers));
+            let command = ids.fold(command, |text, (theirs, ours)| text.replace(&theirs, &ours));
+            answers.extend(client.send(&command));
+        }
+        let (ours, theirs) = (comparable(&answers), comparable(&expected));
+        for (ours, theirs) in ours.iter().zip(&theirs) {
+            assert_eq!(ours, theirs, "{session}");
+        }
+        assert_eq!(ours.len() + left_out, theirs.len(), "{session}");
+    }
+}
+
+#[test]
+fn a_message_returns_to_its_queue_until_it_is_delivered_too_often() {
+    let broker = Broker::start();
+    let mut first = Client::logged_in(&broker);
+    first.call("QUEUE_DECLARE", json!({"name": "dead"}));
+    first.call("QUEUE_DECLARE", json!({"name": "q", "maxDeliveryCount": 3, "deadLetterQueue": "dead"}));
+    first.call("EXCHANGE_DECLARE", json!({"name": "e", "type": "fanout"}));
+    first.call("BIND", json!({"exchangeName": "e", "queueName": "q"}));
+    first.call("PUBLISH", json!({"exchangeName": "e", "message": "hello"}));
+    let [delivery, _] = &first.call("CONSUME", json!({"queueName": "q"}))[..] else { panic!() };
+    assert_eq!(delivery["deliveryCount"], 1);
+
+    // The message is free when its consumer has gone.
+    let mut second = Client::logged_in(&broker);
+    second.call("CONSUME", json!({"queueName": "q"}));
+    drop(first);
+    let delivery = second.receive();
+    assert_eq!((&delivery["deliveryCount"], &delivery["body"]), (&json!(2), &json!("hello")));
+
+    let nack = json!({"deliveryTag": delivery["deliveryTag"]});
+    let [delivery, answer] = &second.call("NACK", nack.clone())[..] else { panic!() };
+    assert_eq!((&delivery["deliveryCount"], &answer["destinationQueue"]), (&json!(3), &json!("q")));
+    assert_eq!(second.call("NACK", nack)[0]["code"], "ERR_INVALID_DELIVERY_TAG");
+    let [answer] = &second.call("NACK", json!({"deliveryTag": delivery["deliveryTag"]}))[..] else {
+        panic!()
+    };
+    assert_eq!((&answer["deadLettered"], &answer["destinationQueue"]), (&json!(true), &json!("dead")));
+    let [delivery, _] = &second.call("CONSUME", json!({"queueName": "dead"}))[..] else { panic!() };
+    assert_eq!((&delivery["deliveryCount"], &delivery["body"]), (&json!(1), &json!("hello")));
+}
+
+#[test]
+fn only_active_consumers_count_towards_the_limit() {
+    let broker = Broker::start();
+    for end in [Some("CANCEL"), Some("QUEUE_DELETE"), None] {
+        let mut client = Client::logged_in(&broker);
+        for number in 0..=1000 {
+            let answer = client.call("CONSUME", json!({"queueName": format!("q{number}")})).remove(0);
+            assert_eq!(answer["code"] == "ERR_CONSUME_FAILED", end.is_none() && number == 1000, "{end:?}");
+            if let Some(end) = end {
+                client.call(end, answer);
+            }
+        }
+    }
+}
+
+#[test]
+fn headers_and_arguments_are_compared_as_values() {
+    let broker = Broker::start();
+    let mut client = Client::logged_in(&broker);
+    let binding = |arguments: &Value| json!({"exchangeName": "e", "queueName": "q", "arguments": arguments});
+    client.call("EXCHANGE_DECLARE", json!({"name": "e", "type": "headers"}));
+    client.call("BIND", binding(&json!({"a": 1, "b": [{"x": 2, "y": 3}]})));
+    for (y, is_equal) in [(3.5, false), (3.0, true)] {
+        let values = json!({"b": [{"y": y, "x": 2}], "a": 1.0});
+        let publish = json!({"exchangeName": "e", "message": 0, "headers": values});
+        assert_eq!(client.call("PUBLISH", publish)[0]["routedQueues"], u8::from(is_equal));
+        assert_eq!(client.call("UNBIND", binding(&values))[0]["removed"], is_equal);
+    }
+}
+
+#[test]
+fn a_tag_that_is_not_a_uuid_fails_with_the_code_of_its_command() {
+    let broker = Broker::start();
+    let mut client = Client::logged_in(&broker);
+    for (command, code) in [("ACK", "ERR_ACK_FAILED"), ("NACK", "ERR_NACK_FAILED")] {
+        assert_eq!(client.call(command, json!({"deliveryTag": "x"}))[0]["code"], code);
+    }
+}
+
+#[test]
+fn a_deleted_queue_can_be_consumed_again() {
+    let broker = Broker::start();
+    let mut client = Client::logged_in(&broker);
+    let consumer = client.call("CONSUME", json!({"queueName": "q"})).remove(0);
+    client.call("QUEUE_DELETE", json!({"queueName": "q"}));
+    let cancel = json!({"consumerTag": consumer["consumerTag"]});
+    assert_eq!(client.call("CANCEL", cancel)[0]["code"], "ERR_CONSUMER_NOT_FOUND");
+    client.call("CONSUME", json!({"queueName": "q"}));
+    bmq::produce(&broker, "q", b"hello");
+    assert_eq!(client.receive()["body"], "hello");
+}
+
+#[test]
+fn a_cancelled_consumer_can_settle_its_message() {
+    let broker = Broker::start();
+    let mut client = Client::logged_in(&broker);
+    bmq::produce(&broker, "q", b"first");
+    bmq::produce(&broker, "q", b"second");
+    let [delivery, consumer] = &client.call("CONSUME", json!({"queueName": "q"}))[..] else { panic!() };
+    client.call("CANCEL", json!({"consumerTag": consumer["consumerTag"]}));
+    let ack = json!({"deliveryTag": delivery["deliveryTag"]});
+    assert_eq!(client.call("ACK", ack).len(), 1, "a cancelled consumer gets nothing");
+    let [delivery, _] = &client.call("CONSUME", json!({"queueName": "q"}))[..] else { panic!() };
+    assert_eq!(delivery["body"], "second");
+}
+
+/// A connection on which one command waits for its answer at a time.
+struct Client {
+    stream: TcpStream,
+    frames: FrameDecoder,
+}
+
+impl Client {
+    fn new(broker: &Broker) -> Self {
+        Self { stream: broker.connect("mx"), frames: FrameDecoder::new(LIMITS) }
+    }
+
+    fn logged_in(broker: &Broker) -> Self {
+        let mut client = Self::new(broker);
+        client.call("CONNECT", json!({"clientName": "test"}));
+        client.call("AUTH", json!({"username": "ada", "password": "secret"}));
+        client
+    }
+
+    /// Sends a command, and returns the payloads of all messages up to its answer, or its error.
+    fn call(&mut self, command: &str, payload: Value) -> Vec<Value> {
+        let command = json!({"version": 1, "type": "COMMAND", "command": command, "requestId": "1", "payload": payload});
+        self.send(&command.to_string()).iter().map(|text| content(text)).collect()
+    }
+
+    /// Returns the payload of the next message.
+    fn receive(&mut self) -> Value {
+        content(&self.next())
+    }
+
+    /// Sends a command, and returns all messages up to its answer.
+    fn send(&mut self, command: &str) -> Vec<String> {
+        self.stream.write_all(&u32::try_from(command.len()).unwrap().to_be_bytes()).unwrap();
+        self.stream.write_all(command.as_bytes()).unwrap();
+        let mut answers = vec![self.next()];
+        while !answers.last().unwrap().contains("\"RESPONSE\"") {
+            answers.push(self.next());
+        }
+        answers
+    }
+
+    fn next(&mut self) -> String {
+        loop {
+            if let Some(frame) = self.frames.next().unwrap() {
+                return String::from_utf8(frame.bytes()[4..].to_vec()).unwrap();
+            }
+            let len = self.stream.read(self.frames.space(65_536)).unwrap();
+            assert!(len > 0, "the broker closed the connection");
+            self.frames.advance(len);
+        }
+    }
+}
+
+/// The payload or the error of a message.
+fn content(text: &str) -> Value {
+    let mut message: Value = serde_json::from_str(text).unwrap();
+    let member = if message["success"] == false { "error" } else { "payload" };
+    message[member].take()
+}
+
+/// The texts of all frames in a stream.
+fn texts(stream: &[u8]) -> Vec<String> {
+    let mut decoder = FrameDecoder::new(LIMITS);
+    let mut frames = decoder.frames(stream);
+    let mut texts = Vec::new();
+    while let Some(frame) = frames.next().unwrap() {
+        texts.push(String::from_utf8(frame.bytes()[4..].to_vec()).unwrap());
+    }
+    texts
+}
+
+/// The UUIDs in the texts, in the order in which they first appear.
+fn ids(texts: &[String]) -> Vec<String> {
+    let mut ids: Vec<String> = Vec::new();
+    for text in texts {
+        for part in text.split('"').filter(|part| uuid::Uuid::parse_str(part).is_ok()) {
+            if !ids.iter().any(|id| id == part) {
+                ids.push(part.to_owned());
+            }
+        }
+    }
+    ids
+}
+
+/// The messages with numbers instead of ids, and without times and sentences for people.
+fn comparable(texts: &[String]) -> Vec<Value> {
+    let ids = ids(texts);
+    let mut messages = Vec::new();
+    for text in texts {
+        // serde_json reads neither half of a surrogate pair nor 130 nested lists.
+        let mut text = text.replace("\\ud800", "half").replace("[[[[[[[[[[", "[").replace("]]]]]]]]]]", "]");
+        for (number, id) in ids.iter().enumerate() {
+            text = text.replace(id, &format!("id {number}"));
+        }
+        let mut message: Value = serde_json::from_str(&text).unwrap();
+        for (part, member) in [("payload", "message"), ("payload", "createdAt"), ("error", "message")] {
+            if let Some(text) = message.get_mut(part).and_then(|part| part.get_mut(member)) {
+                assert!(text.take().is_string());
+            }
+        }
+        messages.push(message);
+    }
+    messages
+}

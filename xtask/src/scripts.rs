@@ -1,0 +1,21 @@
+//! The step `scripts`: lints for the files that are not Rust. Their configurations list the exempt files.
+
+use anyhow::Result;
+
+use crate::command::Cmd;
+use crate::workspace::Workspace;
+use crate::{tools, web};
+
+/// Checks Python and TypeScript.
+pub(crate) fn check(ws: &Workspace) -> Result<()> {
+    let tool = |name: &str, package: &str| -> Result<Cmd> {
+        tools::ensure_package(ws, package)?;
+        Ok(Cmd::program(&tools::bin(ws).join(name)).dir(&ws.root))
+    };
+    tool("ruff", "ruff==0.17.8")?.arg("check").run()?;
+    let sources = ws.cmd("git ls-files *.py :!*/tests/*").output()?;
+    if !sources.is_empty() {
+        tool("mypy", "mypy==2.5.0")?.args(sources.lines()).run()?;
+    }
+    web::lint(ws)
+}
