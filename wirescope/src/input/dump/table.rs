@@ -17,7 +17,8 @@ const LONGEST_ROW: usize = 4096;
 const MAX_PREFIX: usize = 32;
 
 /// The maximum number of bytes that rows `*` may add, so that a few characters cannot produce endless input.
-const MAX_REPEATED: u64 = 64 << 20;
+/// The fuzz target bounds memory by the length of its input, and needs a lower limit for that.
+const MAX_REPEATED: u64 = if cfg!(fuzzing) { 4 << 10 } else { 64 << 20 };
 
 /// The bases that offsets can have, the most likely one first.
 const BASES: [u32; 3] = [16, 8, 10];
