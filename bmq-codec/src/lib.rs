@@ -142,6 +142,8 @@ mod options;
 mod padding;
 pub mod properties;
 pub mod schema;
+#[cfg(feature = "serde")]
+mod serde;
 #[cfg(feature = "alloc")]
 pub mod session;
 mod uri;
@@ -172,12 +174,12 @@ pub use inspect::SplitAppData;
 pub use items::{
     AckMessage, AckStatus, Acks, ConfirmMessage, Confirms, Item, Items, ItemsIter, RejectMessage, Rejects,
 };
-#[cfg(feature = "alloc")]
-pub use message::Contents;
 pub use message::{
     AppBytes, AppData, CompressionAlgorithmType, CorrelationId, CrcScope, Dialect, Kind, Message, Messages,
     Push, PushFlags, PushMessage, Put, PutFlags, PutMessage, SchemaId, Strictness,
 };
+#[cfg(feature = "alloc")]
+pub use message::{Contents, owned::OwnedMessage};
 pub use options::{Infos, MessageOption, OptionType, OptionView, Options, Rda, SubQueueInfo, SubQueueInfos};
 #[cfg(feature = "alloc")]
 pub use properties::OwnedProperty;

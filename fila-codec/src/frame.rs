@@ -159,6 +159,7 @@ pub enum Fila {}
 
 impl FrameHeader for Fila {
     const PROTOCOL: &'static str = crate::PROTOCOL;
+    const DEFAULT_LIMITS: Limits = crate::LIMITS;
     type Frame<'a> = Frame<'a>;
 
     #[inline]

@@ -80,6 +80,8 @@ pub mod metadata;
 mod opcode;
 mod operation;
 #[cfg(feature = "alloc")]
+mod owned;
+#[cfg(feature = "alloc")]
 pub mod reassemble;
 mod request_id;
 #[cfg(feature = "alloc")]
@@ -111,6 +113,8 @@ pub use layout::Layout;
 pub use message::Message;
 pub use opcode::{Direction, Opcode, OpcodeInfo};
 pub use operation::Operation;
+#[cfg(feature = "alloc")]
+pub use owned::OwnedMessage;
 #[cfg(feature = "alloc")]
 pub use reassemble::{Reassembler, ReassemblyError};
 pub use request_id::{Originator, RequestId, RequestIds};

@@ -61,6 +61,14 @@ impl<'a, const N: usize> From<&'a str> for Str<'a, N> {
     }
 }
 
+impl<const N: usize> core::ops::Deref for Str<'_, N> {
+    type Target = str;
+
+    fn deref(&self) -> &str {
+        self.as_str()
+    }
+}
+
 impl<const N: usize> PartialEq<str> for Str<'_, N> {
     #[inline]
     fn eq(&self, other: &str) -> bool {
@@ -152,6 +160,12 @@ impl<'a> From<&'a [u8]> for Blob<'a> {
     #[inline]
     fn from(bytes: &'a [u8]) -> Self {
         Self(bytes)
+    }
+}
+
+impl AsRef<[u8]> for Blob<'_> {
+    fn as_ref(&self) -> &[u8] {
+        self.0
     }
 }
 

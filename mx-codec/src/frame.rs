@@ -23,6 +23,7 @@ pub enum Mx {}
 
 impl FrameHeader for Mx {
     const PROTOCOL: &'static str = PROTOCOL;
+    const DEFAULT_LIMITS: Limits = crate::LIMITS;
     type Frame<'a> = Frame<'a>;
 
     #[inline]

@@ -103,6 +103,8 @@ mod limits;
 mod message;
 pub mod names;
 #[cfg(feature = "serde")]
+mod owned;
+#[cfg(feature = "serde")]
 pub mod payload;
 #[cfg(feature = "serde")]
 pub mod session;
@@ -126,6 +128,8 @@ pub use frame::FrameDecoder;
 pub use frame::{Frame, Mx, split_frame};
 pub use limits::{DEFAULT_PORT, LIMITS, MAX_TEXT, VERSION};
 pub use message::{Command, Event, Failure, Message, MessageType, Outcome, Response};
+#[cfg(feature = "serde")]
+pub use owned::OwnedMessage;
 
 /// The examples of the README, compiled and run.
 #[cfg(all(doctest, feature = "serde"))]

@@ -138,6 +138,7 @@ payloads! {
     }
 
     /// The response to [`Auth`].
+    #[derive(Default)]
     AuthOk {
         /// Always true.
         authenticated: bool,
@@ -471,6 +472,7 @@ payloads! {
     /// tag.
     ///
     /// Only `deliveryTag` is required. Missing members are empty, `null` or 0.
+    #[derive(Default)]
     MessageDelivered {
         /// The tag of the subscription. It is unknown before the response to [`Consume`]: find the consumer by `queue_name`.
         #[serde(default)]
@@ -484,7 +486,7 @@ payloads! {
         /// The id of this delivery, for [`Ack`] and [`Nack`].
         delivery_tag: Text<'a>,
         /// The [message](Publish::message), nested to any depth. Read it with [`Raw::deserialize`].
-        #[serde(default = "null")]
+        #[serde(default)]
         body: Raw<'a>,
         /// See [`Publish::headers`]. A dead-letter queue adds headers whose names start with `x-`.
         #[serde(default)]
@@ -560,10 +562,6 @@ pub(crate) fn whole_number<T: FromStr>(value: Raw<'_>) -> Option<T> {
 fn count<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Option<u32>, D::Error> {
     let value = <Raw<'_> as Deserialize>::deserialize(deserializer)?;
     whole_number(value).map(Some).ok_or_else(|| de::Error::custom("must be an unsigned integer of 32 bits"))
-}
-
-const fn null<'a>() -> Raw<'a> {
-    Raw::NULL
 }
 
 const fn requeue() -> bool {

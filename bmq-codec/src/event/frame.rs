@@ -12,6 +12,7 @@ pub enum Bmq {}
 
 impl FrameHeader for Bmq {
     const PROTOCOL: &'static str = crate::PROTOCOL;
+    const DEFAULT_LIMITS: Limits = limits::client();
     type Frame<'a> = Frame<'a>;
 
     #[inline]

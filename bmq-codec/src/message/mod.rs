@@ -3,6 +3,8 @@
 mod contents;
 mod decode;
 mod fields;
+#[cfg(feature = "alloc")]
+pub(crate) mod owned;
 
 #[cfg(feature = "alloc")]
 pub use contents::Contents;

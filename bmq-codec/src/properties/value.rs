@@ -74,6 +74,23 @@ impl fmt::Debug for PropertyValue<'_> {
     }
 }
 
+macro_rules! values_from {
+    ($($variant:ident($type:ty)),*) => {$(
+        impl<'a> From<$type> for PropertyValue<'a> {
+            fn from(value: $type) -> Self {
+                Self::$variant(value)
+            }
+        }
+    )*};
+}
+values_from!(Bool(bool), Char(u8), Short(i16), Int32(i32), Int64(i64), Binary(&'a [u8]));
+
+impl<'a> From<&'a str> for PropertyValue<'a> {
+    fn from(text: &'a str) -> Self {
+        Self::String(text.as_bytes())
+    }
+}
+
 pub(super) static UNKNOWN_TYPE: Rule = Rule("the type of a property is 1 to 7");
 pub(super) static WRONG_SIZE: Rule = Rule("the value must have the length of its type");
 

@@ -55,6 +55,12 @@ pub struct FrameDecoder<H> {
     header: PhantomData<fn() -> H>,
 }
 
+impl<H: FrameHeader> Default for FrameDecoder<H> {
+    fn default() -> Self {
+        Self::new(H::DEFAULT_LIMITS)
+    }
+}
+
 impl<H: FrameHeader> FrameDecoder<H> {
     /// Creates a decoder for a new stream. This does not allocate.
     #[must_use]

@@ -77,6 +77,9 @@ pub trait FrameHeader {
     /// Short name of the protocol, as errors show it: `bmq`, `fila`, `mx`.
     const PROTOCOL: &'static str;
 
+    /// The limits of a decoder that is created with `default`.
+    const DEFAULT_LIMITS: Limits = Limits::new();
+
     /// The type of the returned frames: [`Frame`], or one of the protocol.
     type Frame<'a>: From<Frame<'a>>;
 

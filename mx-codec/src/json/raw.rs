@@ -152,6 +152,13 @@ impl<'a> Raw<'a> {
 }
 
 // Shows no text, because it may be a payload.
+impl Default for Raw<'_> {
+    /// Returns `null`.
+    fn default() -> Self {
+        Raw::NULL
+    }
+}
+
 impl fmt::Debug for Raw<'_> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(f, "<{:?} of {} bytes>", self.kind, self.text.len())

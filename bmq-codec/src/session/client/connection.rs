@@ -70,11 +70,12 @@ impl Link {
     }
 }
 
-/// Properties of the broker, from the negotiation.
+/// Facts about the broker of this connection.
 #[derive(Clone, Copy, Debug, Default)]
 pub(super) struct Broker {
     pub(super) configures_streams: bool,
     pub(super) reads_new_properties: bool,
+    has_answered_disconnect: bool,
 }
 
 impl Output {
@@ -102,6 +103,12 @@ impl Output {
         } else if !self.link.is_leaving() && self.link != Link::Disconnected {
             self.finish();
         }
+    }
+
+    /// Returns true if the broker has answered [`disconnect`](Self::disconnect), so that it has read all confirmations.
+    #[must_use]
+    pub const fn is_disconnect_answered(&self) -> bool {
+        self.broker.has_answered_disconnect
     }
 
     pub(super) fn leave_if_drained(&mut self) {
@@ -246,7 +253,10 @@ impl Output {
         }
         let message = message.control(&mut space)?;
         match message.r_id {
-            Some(id) if self.link == Link::Disconnecting(id) => self.finish(),
+            Some(id) if self.link == Link::Disconnecting(id) => {
+                self.broker.has_answered_disconnect = true;
+                self.finish();
+            }
             Some(id) => self.response(id, &message.choice),
             None => {}
         }
@@ -263,6 +273,7 @@ impl Output {
         self.broker = Broker {
             configures_streams: features.has(Features::SUBSCRIPTIONS, Features::CONFIGURE_STREAM),
             reads_new_properties: features.has(Features::MPS, Features::MESSAGE_PROPERTIES_EX),
+            has_answered_disconnect: false,
         };
         self.link = Link::Open;
         self.events.push_back(ClientEvent::Connected(Identity::decode(&response.broker_identity)));

@@ -63,6 +63,12 @@ impl Output {
         self.listening_queue(message.handle).is_some()
     }
 
+    /// Returns true if the broker has opened a queue as a broadcast queue. That has no flow control, and delivers nothing again.
+    #[must_use]
+    pub fn is_broadcast(&self, handle: Handle) -> bool {
+        self.queues.get(handle).is_some_and(|queue| queue.is_broadcast)
+    }
+
     fn listening_queue(&self, handle: Handle) -> Option<&Queue> {
         let queue = self.queues.get(handle).filter(|queue| queue.flags.contains(QueueFlags::READ))?;
         (self.link.is_up() && matches!(queue.remote.stage, Stage::Accepted | Stage::Ready)).then_some(queue)

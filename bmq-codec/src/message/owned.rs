@@ -1,0 +1,71 @@
+//! A message that outlives the receive buffer.
+
+use super::{Kind, Message};
+use crate::compression::Inflater;
+use crate::debug::Hidden;
+use crate::{DecodeError, MessageGuid, Properties, Property, PropertyValue};
+use bytes::Bytes;
+use core::fmt;
+
+/// The GUID, the properties and the inflated payload of a message. Clones share their bytes.
+#[derive(Clone)]
+pub struct OwnedMessage {
+    guid: MessageGuid,
+    /// The checked layout of the properties, and their bytes.
+    properties: Option<(Properties<'static>, Bytes)>,
+    payload: Bytes,
+}
+
+impl OwnedMessage {
+    /// Copies a message, and inflates it to at most `limit` bytes.
+    ///
+    /// # Errors
+    /// Those of [`Message::contents`].
+    pub fn new<K: Kind>(
+        message: &Message<'_, K>,
+        inflater: &mut Inflater,
+        limit: usize,
+    ) -> Result<Self, DecodeError> {
+        let contents = message.contents(inflater, limit)?;
+        let properties =
+            contents.properties.map(|area| (area.with_bytes(&[]), Bytes::copy_from_slice(area.bytes())));
+        Ok(Self { guid: message.guid(), properties, payload: Bytes::copy_from_slice(contents.payload) })
+    }
+
+    /// Returns the GUID, which stays the same when the message is delivered again.
+    #[must_use]
+    pub const fn guid(&self) -> MessageGuid {
+        self.guid
+    }
+
+    /// Returns the payload.
+    #[must_use]
+    pub const fn payload(&self) -> &Bytes {
+        &self.payload
+    }
+
+    /// Returns the value of a property.
+    #[must_use]
+    pub fn property(&self, name: &str) -> Option<PropertyValue<'_>> {
+        self.area()?.get(name)
+    }
+
+    /// Returns all properties.
+    pub fn properties(&self) -> impl Iterator<Item = Property<'_>> {
+        self.area().into_iter().flatten()
+    }
+
+    fn area(&self) -> Option<Properties<'_>> {
+        self.properties.as_ref().map(|(layout, bytes)| layout.with_bytes(bytes))
+    }
+}
+
+impl fmt::Debug for OwnedMessage {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_struct("OwnedMessage")
+            .field("guid", &self.guid)
+            .field("properties", &self.area())
+            .field("payload", &Hidden(&self.payload))
+            .finish()
+    }
+}

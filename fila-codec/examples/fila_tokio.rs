@@ -1,0 +1,145 @@
+//! Sends 1,000 messages and receives as many, with tokio. It connects again when the connection is lost.
+//!
+//! ```sh
+//! cargo run -p fila-codec --example fila_tokio -- 127.0.0.1:5555
+//! ```
+#![allow(clippy::arithmetic_side_effects, reason = "an example")]
+
+use std::collections::BTreeSet;
+use std::io::{self, Cursor};
+use std::time::Duration;
+
+use bytes::Buf;
+use fila_codec::message::{Consume, CreateQueue, Enqueue, EnqueueMessage};
+use fila_codec::session::Error;
+use fila_codec::session::client::{ClientEvent, Input, Output, Settings, connect};
+use fila_codec::{Message, OwnedMessage, RequestId};
+use tokio::io::{AsyncReadExt, AsyncWriteExt};
+use tokio::net::TcpStream;
+use tokio::time::{Instant, sleep, sleep_until};
+
+type Result<T> = std::result::Result<T, Box<dyn std::error::Error>>;
+
+const QUEUE: &str = "greetings";
+const COUNT: usize = 1000;
+
+#[tokio::main(flavor = "current_thread")]
+async fn main() -> Result<()> {
+    let arguments: Vec<_> = std::env::args().skip(1).collect();
+    let Ok([address]) = <[String; 1]>::try_from(arguments) else {
+        return Err("usage: fila_tokio ADDRESS".into());
+    };
+    let settings = Settings { api_key: std::env::var("FILA_API_KEY").ok(), ..Settings::default() };
+    println!("received {} messages", run(&address, settings).await?.len());
+    Ok(())
+}
+
+pub(crate) async fn run(address: &str, settings: Settings) -> Result<Vec<OwnedMessage>> {
+    let (start, mut work) = (Instant::now(), Work::default());
+    let (mut input, mut output) = connect(settings, start.elapsed());
+    loop {
+        match serve(address, &mut input, &mut output, start, &mut work).await {
+            Err(error) if error.is::<io::Error>() || error.downcast_ref().is_some_and(Error::is_fatal) => {
+                eprintln!("no connection: {error}")
+            }
+            result => result?,
+        }
+        if work.is_done() {
+            return Ok(work.received);
+        }
+        sleep(Duration::from_millis(500)).await;
+        input.reconnect(start.elapsed(), &mut output);
+    }
+}
+
+/// Uses one connection.
+async fn serve(
+    address: &str,
+    input: &mut Input,
+    output: &mut Output,
+    start: Instant,
+    work: &mut Work,
+) -> Result<()> {
+    let stream = TcpStream::connect(address).await?;
+    stream.set_nodelay(true)?;
+    let (mut reader, mut writer) = stream.into_split();
+    let mut unwritten = Cursor::new(Vec::new());
+    while !output.has_ended() {
+        work.send(output)?;
+        if !unwritten.has_remaining() {
+            unwritten = Cursor::new(output.transmit());
+        }
+        let deadline = start + output.deadline().unwrap_or(start.elapsed() + Duration::from_secs(60));
+        let mut is_closed = false;
+        // Read while writing: the peer may read nothing until its own bytes were read.
+        tokio::select! {
+            len = writer.write_buf(&mut unwritten), if unwritten.has_remaining() => len.map(drop)?,
+            len = reader.read(input.space()) => match len? {
+                0 => is_closed = true,
+                len => input.received(len, start.elapsed(), output),
+            },
+            () = sleep_until(deadline) => output.timed_out(start.elapsed()),
+        }
+        while let Some(event) = input.next(output)? {
+            work.handle(event, output)?;
+        }
+        if is_closed {
+            break;
+        }
+    }
+    Ok(())
+}
+
+#[derive(Default)]
+struct Work {
+    /// The last request that prepares the queue. After it has succeeded, the session restores the consumer.
+    consume: Option<RequestId>,
+    unanswered: BTreeSet<RequestId>,
+    stored: usize,
+    received: Vec<OwnedMessage>,
+}
+
+impl Work {
+    fn is_done(&self) -> bool {
+        self.stored == COUNT && self.received.len() >= COUNT
+    }
+
+    fn send(&mut self, output: &mut Output) -> Result<()> {
+        let queue = QUEUE.into();
+        if self.consume.is_none() {
+            output.send(&CreateQueue { name: queue, ..CreateQueue::default() })?;
+            self.consume = Some(output.send(&Consume { queue, credit: 100, ..Consume::default() })?);
+        }
+        let messages = [EnqueueMessage { queue, payload: b"hello"[..].into(), ..EnqueueMessage::default() }];
+        while self.stored + self.unanswered.len() < COUNT && !output.is_full() {
+            self.unanswered.insert(output.send(&Enqueue { messages: messages[..].into() })?);
+        }
+        if self.is_done() {
+            output.disconnect();
+        }
+        Ok(())
+    }
+
+    fn handle(&mut self, event: ClientEvent<'_>, output: &mut Output) -> Result<()> {
+        match event {
+            ClientEvent::Delivered(unsettled, message) => {
+                self.received.push(message.into());
+                output.ack(unsettled);
+            }
+            ClientEvent::Response(id, Ok(Message::EnqueueResult(answer))) => {
+                if let Some(item) = answer.results.iter().find(|item| !item.error_code.is_ok()) {
+                    Err(format!("the server answered {}", item.error_code))?;
+                }
+                self.stored += usize::from(self.unanswered.remove(&id));
+            }
+            ClientEvent::Response(_, Err(error))
+                if error.error_code == fila_codec::ErrorCode::QueueAlreadyExists => {}
+            ClientEvent::Refused(error) | ClientEvent::Response(_, Err(error)) => Err(error)?,
+            ClientEvent::Unanswered(id) if self.consume == Some(id) => self.consume = None,
+            // Sending it again can cause a duplicate, unless `was_never_sent` is true.
+            ClientEvent::Unanswered(id) => _ = self.unanswered.remove(&id),
+            _ => {}
+        }
+        Ok(())
+    }
+}
