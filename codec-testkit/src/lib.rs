@@ -10,11 +10,6 @@ pub mod oracle;
 pub mod packets;
 pub mod seeds;
 
-/// Compiles the examples of the project's README.
-#[cfg(doctest)]
-#[doc = include_str!("../../README.md")]
-struct Readme;
-
 #[cfg(doctest)]
 #[doc = include_str!("../../fuzz/README.md")]
 struct FuzzReadme;

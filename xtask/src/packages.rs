@@ -9,10 +9,11 @@ use crate::command::Cmd;
 use crate::workspace::Workspace;
 
 /// The libraries that the small program uses.
-const LIBRARIES: &[&str] = &["codec-common", "bmq-codec", "fila-codec", "mx-codec", "bridge-codec"];
+const LIBRARIES: &[&str] =
+    &["codec-common", "bmq-codec", "fila-codec", "mx-codec", "bridge-codec", "bmq-tokio", "mini-broker"];
 
 /// The small program. It prints `hello`.
-const PROGRAM: &str = include_str!("../user/main.rs");
+const PROGRAM: &str = "bmq-tokio/examples/hello.rs";
 
 /// Packages the workspace, and uses the result. The git URL gives the last commit.
 pub(crate) fn check(ws: &Workspace) -> Result<()> {
@@ -62,9 +63,10 @@ fn use_crates(ws: &Workspace, folder: &Path, source: &str, inspector: &[&str]) -
         cmd.hidden_env("CARGO_PROFILE_DEV_DEBUG", "false").hidden_env("CARGO_INCREMENTAL", "0")
     };
     let mut manifest = String::from("[package]\nname = 'user'\nedition = '2024'\n[dependencies]\n");
+    manifest += "tokio = { version = '1', features = ['macros', 'rt-multi-thread'] }\n";
     manifest.extend(LIBRARIES.iter().map(|name| format!("{name} = {source}\n")));
     write(&folder.join("user/Cargo.toml"), &manifest)?;
-    write(&folder.join("user/src/main.rs"), PROGRAM)?;
+    write(&folder.join("user/src/main.rs"), &fs::read_to_string(ws.root.join(PROGRAM))?)?;
     let printed = cargo("cargo run --manifest-path user/Cargo.toml").output()?;
     ensure!(printed == "hello\n", "the program printed {printed:?}");
 

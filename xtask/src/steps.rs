@@ -46,7 +46,7 @@ pub(crate) const STEPS: &[Step] = &[
     Step::new("no-std", "tests of the core crates pass without std, and without alloc", no_std),
     Step::new("programs", "Wireshark, shells and other programs work with wirescope", programs),
     Step::new("recordings", "the codecs agree with data of other projects", recordings),
-    Step::new("sessions", "the official BlazingMQ client works with mini-broker", sessions),
+    Step::new("sessions", "the official BlazingMQ client works with mini-broker and bmq-tokio", sessions),
     Step::new("peers", "Mosquitto, RabbitMQ, Proton and moto accept what bridge-codec sends", bridge_peers),
     Step::new("i686", "tests of the core crates pass on a 32-bit processor", i686),
     Step::new("docs", "the documentation builds without a warning", docs),
@@ -91,7 +91,7 @@ const CLIPPY: &str = "cargo clippy --workspace --all-targets --all-features -- -
 pub(crate) const TESTS: &str = "cargo test --all-features";
 
 /// Runs the tests of the other members. Each selection of packages is a build of its own, so there are only these two.
-const TOOL_TESTS: &str = "cargo test --all-features -p codec-testkit -p wirescope-web -p xtask -p benches";
+const TOOL_TESTS: &str = "cargo test --all-features -p codec-testkit -p wirescope-web -p xtask -p benches -p mqtt-bridge -p tls-client";
 
 /// Builds mini-broker and wirescope with the features that `tests` uses, so that nothing is compiled twice.
 pub(crate) fn build_programs(ws: &Workspace) -> Result<()> {
@@ -167,6 +167,9 @@ fn sessions(ws: &Workspace) -> Result<()> {
     build_programs(ws)?;
     let client = || Cmd::program(&python).dir(&ws.root).arg("examples/mini-broker/tests/official_client.py");
     let (broker, wirescope) = (ws.target.join("debug/mini-broker"), ws.target.join("debug/wirescope"));
+    ws.cmd(&format!("{TESTS} --test client -- --ignored official_client"))
+        .hidden_env("PEERS_PYTHON", &python)
+        .run()?;
     client().arg(&broker).run()?;
     client().arg("--proxy").arg(wirescope).arg(broker).run()
 }

@@ -6,6 +6,7 @@
 mod amqp;
 #[path = "../../../bridge-codec/tests/laws/awkward.rs"]
 mod awkward;
+mod mosquitto;
 mod mqtt;
 mod process;
 mod rabbitmq;

@@ -1,6 +1,7 @@
 //! Tests with the broker mosquitto and the client Paho.
 
-use super::process::{Running, free_port, program, run, script};
+use super::mosquitto::broker;
+use super::process::{Running, run, script};
 use super::raw_mqtt::RawMqtt;
 use super::{NOW, awkward_messages, envelope, new_id};
 use bridge_codec::{
@@ -9,32 +10,8 @@ use bridge_codec::{
 };
 use codec_testkit::fixtures::to_hex;
 use serde_json::{Value, json};
-use std::fs;
 use std::io::BufRead;
 use std::num::NonZeroU16;
-use std::process::Stdio;
-
-/// A broker on a free port.
-struct Broker {
-    port: u16,
-    _running: Running,
-    _folder: tempfile::TempDir,
-}
-
-fn broker() -> Broker {
-    let port = free_port();
-    let folder = tempfile::tempdir().unwrap();
-    let config = folder.path().join("mosquitto.conf");
-    fs::write(
-        &config,
-        format!("listener {port} 127.0.0.1\nallow_anonymous true\npersistence false\nuser root\n"),
-    )
-    .unwrap();
-    let mut running =
-        Running::start(program("/usr/sbin", "mosquitto").arg("-c").arg(config).stderr(Stdio::null()));
-    running.wait_for_port(port);
-    Broker { port, _running: running, _folder: folder }
-}
 
 /// Paho receives an envelope as the table "MQTT out of the envelope" describes.
 #[test]

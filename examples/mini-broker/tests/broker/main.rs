@@ -7,6 +7,7 @@ mod outside;
 
 mod bmq_wire;
 mod crossing;
+mod examples;
 mod fila;
 mod hostile;
 mod messagex;

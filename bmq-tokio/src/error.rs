@@ -1,0 +1,53 @@
+//! The errors of all calls.
+
+use std::io;
+use std::sync::Arc;
+
+use bmq_codec::{DecodeError, session};
+
+use crate::{MessageGuid, PutError, Refusal};
+
+/// The reason why a call failed or a connection ended.
+#[derive(Clone, Debug, thiserror::Error)]
+#[non_exhaustive]
+pub enum Error {
+    /// The address is malformed.
+    #[error("invalid address: {0}; expected host:port or tcp://host:port")]
+    Address(&'static str),
+    /// The transport failed.
+    #[error("{0}")]
+    Io(Arc<io::Error>),
+    /// The function of [`Options::credentials`](crate::Options::credentials) failed.
+    #[error("cannot get credentials: {0}")]
+    Credentials(Arc<dyn std::error::Error + Send + Sync>),
+    /// The broker refused the client or its credentials.
+    #[error("the broker refused the login: {0}")]
+    Login(Refusal),
+    /// The broker refused to open or configure a queue, or did not answer.
+    #[error("the request for the queue failed: {0}")]
+    Queue(Refusal),
+    /// A URI, an expression or a message is invalid, or the broker is silent or breaks the protocol.
+    #[error(transparent)]
+    Session(#[from] session::Error),
+    /// A client can open each URI only once.
+    #[error("the queue is already open; clone its handle, or use `Client::open` to send and receive")]
+    AlreadyOpen,
+    /// A message was not stored, or its result is unknown.
+    #[error(transparent)]
+    Put(#[from] PutError),
+    /// A delivered message is damaged or too long. It stays unconfirmed, and the consumer continues.
+    #[error("cannot read message {0}: {1}")]
+    Unreadable(MessageGuid, DecodeError),
+    /// A slow consumer of a broadcast queue has lost this many messages. It continues with later ones.
+    #[error("the consumer was too slow, and lost {0} broadcast messages")]
+    Lagged(u64),
+    /// The queue or the client is closed.
+    #[error("the queue or the client is closed")]
+    Closed,
+}
+
+impl From<io::Error> for Error {
+    fn from(error: io::Error) -> Self {
+        Self::Io(Arc::new(error))
+    }
+}

@@ -1,0 +1,34 @@
+#![doc = include_str!("../README.md")]
+
+mod client;
+mod consumer;
+mod driver;
+mod error;
+mod inbox;
+mod options;
+mod producer;
+mod queue;
+mod shared;
+mod transport;
+
+pub use bmq_codec::session::client::{PutError, Refusal};
+pub use bmq_codec::session::{Credentials, Fill, Identity, Subscription};
+pub use bmq_codec::{self, MessageGuid, NewProperty, OwnedMessage, PropertyValue};
+pub use client::{Client, State};
+pub use consumer::{Consumer, Message};
+pub use error::Error;
+pub use options::Options;
+pub use producer::{Producer, Receipt};
+
+/// Connects to `host:port` or `tcp://host:port` with the default [`Options`].
+///
+/// # Errors
+/// If the address is invalid, or the broker cannot be reached or refuses the client.
+pub async fn connect(address: impl ToString) -> Result<Client, Error> {
+    Options::new().connect(address).await
+}
+
+/// Runs the examples of the project's README.
+#[cfg(doctest)]
+#[doc = include_str!("../../README.md")]
+struct Readme;

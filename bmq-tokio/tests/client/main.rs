@@ -1,0 +1,82 @@
+//! The client with mini-broker, or with the broker in `BMQ_BROKER`.
+
+codec_testkit::count_allocations!();
+
+mod load;
+mod queues;
+mod timers;
+
+use std::sync::{Arc, Mutex};
+use std::time::Duration;
+
+use bmq_tokio::{Client, Consumer, Options};
+use mini_broker::MiniBroker;
+use tokio::net::TcpStream;
+
+const PRIORITY: &str = "bmq.test.persistent.priority";
+const FANOUT: &str = "bmq.test.persistent.fanout";
+const BROADCAST: &str = "bmq.test.mem.broadcast";
+
+fn uri(domain: &str) -> String {
+    format!("bmq://{domain}/scenario-{:x}", getrandom::u64().unwrap())
+}
+
+struct Broker {
+    address: String,
+    sockets: Arc<Mutex<Vec<std::net::TcpStream>>>,
+    _embedded: MiniBroker,
+}
+
+impl Broker {
+    fn new() -> Self {
+        let embedded = MiniBroker::start().unwrap();
+        let address = std::env::var("BMQ_BROKER").unwrap_or(embedded.bmq_address().to_string());
+        Self {
+            address: address.trim_start_matches("tcp://").into(),
+            sockets: Arc::default(),
+            _embedded: embedded,
+        }
+    }
+
+    async fn client(&self) -> Client {
+        bmq_tokio::connect(format!("tcp://{}", self.address)).await.unwrap()
+    }
+
+    /// Returns a client whose connections `cut` ends, with any broker.
+    async fn client_with(&self, options: Options) -> Client {
+        let (address, sockets) = (self.address.clone(), self.sockets.clone());
+        let open = move || {
+            let (address, sockets) = (address.clone(), sockets.clone());
+            async move {
+                let stream = TcpStream::connect(address).await?.into_std()?;
+                stream.set_nodelay(true)?;
+                sockets.lock().unwrap().push(stream.try_clone()?);
+                TcpStream::from_std(stream)
+            }
+        };
+        options.backoff(Duration::from_millis(1), Duration::from_millis(50)).connect_with(open).await.unwrap()
+    }
+
+    /// Returns the number of connections that ended.
+    fn cut(&self) -> usize {
+        self.sockets
+            .lock()
+            .unwrap()
+            .drain(..)
+            .filter(|socket| socket.shutdown(std::net::Shutdown::Both).is_ok())
+            .count()
+    }
+}
+
+/// Turns a hang into a failure.
+async fn soon<T>(future: impl Future<Output = T>) -> T {
+    tokio::time::timeout(Duration::from_secs(120), future).await.unwrap()
+}
+
+/// Receives and confirms a message.
+async fn text(consumer: &mut Consumer) -> String {
+    let message = soon(consumer.receive()).await.unwrap();
+    let text = String::from_utf8(message.payload().to_vec()).unwrap();
+    message.confirm();
+    text
+}

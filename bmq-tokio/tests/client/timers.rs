@@ -1,0 +1,190 @@
+//! Timers, with a paused clock and a broker in memory that can misbehave.
+
+use std::io;
+use std::sync::{Arc, Mutex, MutexGuard};
+use std::time::Duration;
+
+use bmq_codec::schema::StatusCategory;
+use bmq_codec::session::broker::{AcceptOptions, BrokerEvent, Settings, accept};
+use bmq_tokio::*;
+use tokio::io::{AsyncReadExt, AsyncWriteExt, BufWriter, DuplexStream};
+use tokio::time::{Instant, sleep};
+
+const SECOND: Duration = Duration::from_secs(1);
+
+#[derive(Clone, Copy, Default, PartialEq)]
+enum Mood {
+    #[default]
+    Fine,
+    Down,
+    Silent,
+    RefusesLogin,
+    RefusesQueues,
+}
+
+#[derive(Default)]
+struct Script {
+    mood: Mood,
+    attempts: Vec<Instant>,
+    logins: Vec<String>,
+}
+
+#[derive(Clone, Default)]
+struct Peer(Arc<Mutex<Script>>);
+
+impl Peer {
+    fn script(&self) -> MutexGuard<'_, Script> {
+        self.0.lock().unwrap()
+    }
+
+    /// The credentials are the seconds since this call.
+    async fn connect(&self, options: Options) -> Result<Client, Error> {
+        let (peer, start) = (self.clone(), Instant::now());
+        let login = move || async move {
+            Ok(Credentials { mechanism: "BASIC".into(), data: start.elapsed().as_secs().to_string().into() })
+        };
+        let open = move || {
+            peer.script().attempts.push(Instant::now());
+            // With tiny buffers, a client hangs unless it flushes, and reads while it writes.
+            let (ours, theirs) = tokio::io::duplex(64);
+            tokio::spawn(peer.clone().serve(theirs));
+            async { Ok(BufWriter::new(ours)) }
+        };
+        options.credentials(login).connect_with(open).await
+    }
+
+    async fn serve(self, mut stream: DuplexStream) -> io::Result<()> {
+        let start = Instant::now();
+        let (mut input, mut output) = accept(Settings::new([9; 6]), Duration::ZERO);
+        while let len @ 1.. = stream.read(input.space()).await? {
+            let mood = self.script().mood;
+            match mood {
+                Mood::Down => break,
+                Mood::Silent => continue,
+                _ => input.received(len, start.elapsed(), &mut output),
+            }
+            while let Some(event) = input.next(&mut output).map_err(io::Error::other)? {
+                match (event, mood) {
+                    (BrokerEvent::Authenticate(request, _), Mood::RefusesLogin)
+                    | (BrokerEvent::Open(request, _), Mood::RefusesQueues) => {
+                        output.refuse(request, StatusCategory::E_REFUSED, "not today")
+                    }
+                    (BrokerEvent::Authenticate(request, credentials), _) => {
+                        self.script().logins.push(String::from_utf8(credentials.data).unwrap());
+                        output.accept_with(request, &AcceptOptions::new().lifetime(SECOND * 100));
+                    }
+                    (
+                        BrokerEvent::Connect(request, _)
+                        | BrokerEvent::Open(request, _)
+                        | BrokerEvent::Configure(request, _),
+                        _,
+                    ) => output.accept(request),
+                    (BrokerEvent::Put(put, _), _) => output.ack(put, bmq_codec::AckStatus::SUCCESS),
+                    _ => {}
+                }
+            }
+            stream.write_all(&output.transmit()).await?;
+        }
+        Ok(())
+    }
+
+    async fn be(&self, mood: Mood, seconds: u32) {
+        self.script().mood = mood;
+        sleep(SECOND * seconds).await;
+    }
+}
+
+async fn connected(options: Options) -> (Peer, Client, Producer, Consumer) {
+    let peer = Peer::default();
+    let client = peer.connect(options).await.unwrap();
+    let (producer, consumer) = client.open("bmq://d/q").await.unwrap();
+    (peer, client, producer, consumer)
+}
+
+#[tokio::test(start_paused = true)]
+async fn an_idle_client_stays_connected_and_renews_with_fresh_credentials() {
+    let (peer, _, producer, _) = connected(Options::new()).await;
+    peer.be(Mood::Fine, 200).await;
+    for _ in 0..1000 {
+        drop(producer.post(&[], "a").await.unwrap());
+    }
+    producer.send("b").await.unwrap();
+    assert_eq!(peer.script().logins, ["0", "60", "140"]);
+    assert_eq!(peer.script().attempts.len(), 1);
+}
+
+#[tokio::test(start_paused = true)]
+async fn the_first_attempt_reports_a_refusal_or_silence() {
+    for (mood, cause, seconds) in
+        [(Mood::RefusesLogin, "not today", 0), (Mood::Silent, "does not respond", 10)]
+    {
+        let (peer, start) = (Peer::default(), Instant::now());
+        peer.script().mood = mood;
+        assert!(peer.connect(Options::new()).await.unwrap_err().to_string().contains(cause));
+        assert_eq!(start.elapsed().as_secs(), seconds);
+    }
+    let error =
+        Options::new().connect_with(std::future::pending::<io::Result<DuplexStream>>).await.unwrap_err();
+    assert_eq!(error.to_string(), "connecting took too long");
+}
+
+#[tokio::test(start_paused = true)]
+async fn waits_double_up_to_their_limit_and_vary() {
+    let (peer, client, producer, mut consumer) =
+        connected(Options::new().backoff(SECOND, SECOND * 32).max_reconnects(12)).await;
+    peer.script().mood = Mood::Down;
+    assert!(matches!(producer.send("a").await, Err(Error::Put(PutError::Unknown))));
+    assert!(matches!(consumer.receive().await, Err(Error::Io(_))));
+    assert!(matches!(*client.state().borrow(), State::Closed(Err(_))));
+    let waits: Vec<_> = peer.script().attempts.windows(2).map(|pair| pair[1] - pair[0]).collect();
+    for (index, wait) in waits.iter().enumerate() {
+        let full = SECOND * (1 << index.min(5));
+        assert!((full / 2..=full + SECOND / 100).contains(wait), "{waits:?}");
+    }
+    assert!(waits.len() == 12 && waits[6..].iter().any(|wait| *wait != waits[5]));
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_send_survives_a_silent_broker_and_refused_logins() {
+    let (peer, client, producer, _) = connected(Options::new()).await;
+    let receipt = producer.post(&[], "a").await.unwrap();
+    peer.be(Mood::Silent, 40).await;
+    assert!(matches!(*client.state().borrow(), State::Reconnecting(Error::Session(_))));
+    peer.be(Mood::RefusesLogin, 40).await;
+    assert!(matches!(*client.state().borrow(), State::Reconnecting(Error::Login(_))));
+    peer.script().mood = Mood::Fine;
+    tokio::try_join!(receipt, producer.send("b")).unwrap();
+    assert!(peer.script().logins[1].parse::<u32>().unwrap() >= 80);
+    assert!(matches!(*client.state().borrow(), State::Connected));
+}
+
+#[tokio::test(start_paused = true)]
+async fn in_a_long_outage_sent_messages_expire_and_closing_fails_the_others() {
+    let (peer, client, producer, _) = connected(Options::new().max_unacknowledged_bytes(1)).await;
+    let start = Instant::now();
+    peer.script().mood = Mood::Down;
+    assert!(matches!(producer.send("a").await, Err(Error::Put(PutError::Unknown))));
+    let results = tokio::join!(producer.send("stored"), producer.send("waits for room"), client.close());
+    assert!(matches!(results, (Err(Error::Put(PutError::NeverSent)), Err(Error::Closed), Err(_))));
+    assert_eq!(start.elapsed().as_secs(), 300);
+}
+
+#[tokio::test(start_paused = true)]
+async fn closing_gives_up_on_a_silent_broker() {
+    let (peer, client, producer, _) = connected(Options::new().close_timeout(SECOND * 2)).await;
+    let start = Instant::now();
+    peer.script().mood = Mood::Silent;
+    let results = tokio::join!(producer.send("a"), client.close());
+    assert!(matches!(results, (Err(Error::Put(PutError::Unknown)), Err(_))));
+    assert_eq!(start.elapsed().as_secs(), 4);
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_queue_that_is_not_restored_tells_its_handles_why() {
+    let (peer, _, producer, mut consumer) = connected(Options::new()).await;
+    peer.be(Mood::Down, 10).await;
+    peer.script().mood = Mood::RefusesQueues;
+    assert!(matches!(consumer.receive().await, Err(Error::Queue(_))));
+    assert!(matches!(consumer.receive().await, Err(Error::Closed)));
+    assert!(matches!(producer.send("a").await, Err(Error::Queue(_))));
+}

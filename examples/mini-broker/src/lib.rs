@@ -1,0 +1,41 @@
+//! A message broker in memory for clients of BlazingMQ, Fila and MessageX. Start one in each test:
+//!
+//! ```
+//! let broker = mini_broker::MiniBroker::start()?;
+//! let stream = std::net::TcpStream::connect(broker.bmq_address())?;
+//! broker.cut_connections();
+//! # Ok::<(), std::io::Error>(())
+//! ```
+
+mod bmq;
+mod connection;
+mod embedded;
+mod exchanges;
+mod fila;
+mod listen;
+mod message;
+mod mx;
+mod queues;
+mod routing;
+
+use std::sync::{LazyLock, Mutex, MutexGuard, PoisonError};
+use std::time::Instant;
+
+use connection::Connection;
+pub use embedded::MiniBroker;
+pub use listen::{Protocol, serve};
+
+/// The time 0 of all sessions.
+static START: LazyLock<Instant> = LazyLock::new(Instant::now);
+
+/// The start of the URIs of Fila and MessageX queues, which have only a name in their protocols.
+const DOMAIN: &str = "bmq://bmq.test.mem.priority/";
+
+/// Returns the URI of a Fila or MessageX queue.
+fn uri(name: &str) -> String {
+    format!("{DOMAIN}{name}")
+}
+
+fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
+    mutex.lock().unwrap_or_else(PoisonError::into_inner)
+}
