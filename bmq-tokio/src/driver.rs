@@ -115,7 +115,8 @@ impl Driver {
                     0 => return Err(lost("the broker closed the connection")),
                     len => received = len,
                 },
-                () = self.shared.called.notified() => {}
+                // Further tasks get their turn first, so that their messages share one write.
+                () = self.shared.called.notified() => tokio::task::yield_now().await,
                 () = &mut self.timer => {}
                 fresh = &mut renewal => {
                     renewal = self.renewal(None);
