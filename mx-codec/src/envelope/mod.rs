@@ -10,6 +10,11 @@ mod tests;
 
 use core::fmt;
 
+#[cfg(not(feature = "std"))]
+use core::str::from_utf8;
+#[cfg(feature = "std")]
+use simdutf8::compat::from_utf8;
+
 use codec_common::{Buffer, DecodeError, EncodeReason, FieldRef, Limits, Reason, Rule, frame::PREFIX};
 
 use crate::{
@@ -97,7 +102,7 @@ impl<'a> Envelope<'a> {
         if bytes.len() > limit {
             return Err(DecodeError::too_long(bytes.len(), limit, base, &fields::ENVELOPE));
         }
-        let text = core::str::from_utf8(bytes).map_err(|error| {
+        let text = from_utf8(bytes).map_err(|error| {
             let offset = base.saturating_add(error.valid_up_to());
             DecodeError::new(Reason::InvalidUtf8, offset, &fields::ENVELOPE)
         })?;

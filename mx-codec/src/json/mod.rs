@@ -10,6 +10,8 @@
 //! are not converted, and repeated names and lone surrogates are allowed, because JSON parsers disagree about
 //! them. The scanner makes one pass, without recursion or allocation.
 
+#[cfg(feature = "serde")]
+pub(crate) mod checked;
 mod grammar;
 mod object;
 mod plain;

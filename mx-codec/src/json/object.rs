@@ -50,6 +50,7 @@ impl<'a> Object<'a> {
 
     /// Returns the members in order, including those with repeated names.
     #[must_use]
+    #[inline]
     pub fn members(&self) -> Members<'a> {
         // The text was scanned before, so this cannot fail.
         let mut scanner = Scanner::new(self.raw.as_str(), usize::MAX, 0, &fields::VALUE);
@@ -131,6 +132,7 @@ pub struct Members<'a> {
 impl<'a> Iterator for Members<'a> {
     type Item = Member<'a>;
 
+    #[inline]
     fn next(&mut self) -> Option<Member<'a>> {
         let member = self.scanner.member(self.first, 1).ok()?;
         self.first = false;

@@ -89,6 +89,7 @@ impl<'a> Text<'a> {
 
     /// Returns true if the text contains half of a surrogate pair, which is not a character.
     #[must_use]
+    #[inline]
     pub fn has_lone_surrogate(&self) -> bool {
         let mut chars = self.chars();
         self.escaped && core::iter::from_fn(|| chars.step()).any(|char| char.is_err())

@@ -5,6 +5,7 @@ use alloc::string::ToString;
 use serde::{Deserialize, Deserializer, Serialize, Serializer, de, ser};
 use serde_json::value::RawValue;
 
+use super::checked::{Checked, raw_text};
 use super::{Kind, Object, Raw, RawBuf, Text};
 
 /// An error of serde_json: the value and the Rust type do not match.
@@ -23,7 +24,9 @@ impl<'a> Raw<'a> {
     /// # Errors
     /// The type does not accept the value, or has more than 127 levels of nesting. Fields of the type `Raw` can have any depth.
     pub fn deserialize<T: Deserialize<'a>>(&self) -> Result<T, Error> {
-        serde_json::from_str(self.as_str())
+        // Only serde_json knows the line and column of an error.
+        T::deserialize(Checked { raw: *self, is_split: crate::payload::is_payload })
+            .or_else(|_| serde_json::from_str(self.as_str()))
     }
 }
 
@@ -48,8 +51,9 @@ impl RawBuf {
 
 /// Borrows from the text, and works with serde_json only.
 impl<'de: 'a, 'a> Deserialize<'de> for Raw<'a> {
+    #[inline]
     fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
-        let text = <&RawValue>::deserialize(deserializer)?.get();
+        let text = raw_text(deserializer)?;
         Ok(match text.as_bytes() {
             [b'"', ..] => Self::of_string(text, text.contains('\\')),
             [b'{', ..] => Self::of(text, Kind::Object),
@@ -62,6 +66,7 @@ impl<'de: 'a, 'a> Deserialize<'de> for Raw<'a> {
 }
 
 impl<'de: 'a, 'a> Deserialize<'de> for Object<'a> {
+    #[inline]
     fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
         let raw = <Raw<'_> as Deserialize>::deserialize(deserializer)?;
         raw.as_object().ok_or_else(|| de::Error::custom("must be an object"))
@@ -69,6 +74,7 @@ impl<'de: 'a, 'a> Deserialize<'de> for Object<'a> {
 }
 
 impl<'de: 'a, 'a> Deserialize<'de> for Text<'a> {
+    #[inline]
     fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
         let raw = <Raw<'_> as Deserialize>::deserialize(deserializer)?;
         raw.as_text().ok_or_else(|| de::Error::custom("must be a string"))

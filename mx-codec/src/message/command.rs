@@ -61,6 +61,7 @@ impl Body for Command<'_> {
         &fields::COMMAND
     }
 
+    #[inline]
     fn is_utf8(&self) -> bool {
         !self.command.has_lone_surrogate() && !self.request_id.has_lone_surrogate()
     }

@@ -42,6 +42,7 @@ impl Body for Event<'_> {
         &fields::EVENT
     }
 
+    #[inline]
     fn is_utf8(&self) -> bool {
         !self.event.has_lone_surrogate()
     }

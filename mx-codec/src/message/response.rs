@@ -114,6 +114,7 @@ impl Body for Response<'_> {
         &fields::RESPONSE
     }
 
+    #[inline]
     fn is_utf8(&self) -> bool {
         let error = match self.outcome {
             Outcome::Success { .. } => false,

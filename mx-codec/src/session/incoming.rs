@@ -20,18 +20,24 @@ impl Incoming {
     }
 
     pub(super) fn space(&mut self) -> &mut [u8] {
-        let unread = self.unread().bytes().len();
-        self.handled = 0;
+        self.discard_handled();
+        space(&mut self.frames)
+    }
+
+    fn discard_handled(&mut self) {
+        let unread = self.frames.buffered().saturating_sub(core::mem::take(&mut self.handled));
         // A call on the empty decoder releases the memory of a long frame.
         while (unread == 0 || self.frames.buffered() > unread) && matches!(self.frames.next(), Ok(Some(_))) {}
-        space(&mut self.frames)
     }
 
     pub(super) fn received(&mut self, len: usize) {
         self.frames.advance(len);
     }
 
-    pub(super) const fn unread(&mut self) -> Unread<'_> {
+    pub(super) fn unread(&mut self) -> Unread<'_> {
+        if self.handled == self.frames.buffered() {
+            self.discard_handled();
+        }
         Unread { frames: &self.frames, handled: &mut self.handled }
     }
 }

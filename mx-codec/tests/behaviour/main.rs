@@ -31,6 +31,8 @@ mod session;
 #[path = "../simulation/mod.rs"]
 mod simulation;
 mod strictness;
+#[cfg(feature = "serde")]
+mod with_serde_json;
 
 use mx_codec::{Message, Outcome};
 

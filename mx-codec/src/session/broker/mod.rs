@@ -45,13 +45,12 @@ use serde::Serialize;
 
 use super::error::{Error, Fatal};
 use super::incoming::{Incoming, Unread};
-use super::lenient;
 use crate::json::{RawBuf, Text};
 use crate::payload::{
     Ack, Auth, Bind, Cancel, Connect, ConnectOk, Consume, ExchangeDeclare, ExchangeDelete, MessageDelivered,
     Nack, Publish, QueueDeclare, QueueDelete, Request, Unbind, trim_name,
 };
-use crate::{Command, Encode, EncodeError, EncodeReason, LIMITS, Message, Response, VERSION, fields, names};
+use crate::{Command, Encode, EncodeError, LIMITS, Message, Response, VERSION, names};
 
 /// The maximum number of bytes that wait for the answer to `AUTH`.
 const MAX_HELD: usize = 4 << 20;
@@ -103,11 +102,11 @@ macro_rules! events {
         }
 
         impl<'i> BrokerEvent<'i> {
-            fn read(command: &Command<'i>) -> Option<Self> {
-                let (request_id, is_auth) = (command.request_id.to_string(), command.command == names::AUTH);
+            fn read(command: &Command<'i>, members: &rules::Members<'i>) -> Option<Self> {
+                let (request_id, is_auth) = (command.request_id.to_cow().into(), command.command == names::AUTH);
                 match &*command.command.to_cow() {
                     $(names::$command => {
-                        let payload = lenient::read(command.payload.raw()).ok()?;
+                        let payload = members.read()?;
                         Some(Self::$payload(Unanswered { request_id, is_auth, command: PhantomData }, payload))
                     })*
                     _ => None,
@@ -243,11 +242,7 @@ impl Output {
     /// # Errors
     /// `too_long` if the message does not fit into a frame. The official broker then treats it as a dead letter.
     pub fn deliver(&mut self, message: &MessageDelivered<'_>) -> Result<(), EncodeError> {
-        let payload = RawBuf::serialize(message)
-            .map_err(|_| EncodeError::new(EncodeReason::Utf8, &fields::EVENT_PAYLOAD))?;
-        crate::Event::new(names::MESSAGE_DELIVERED, payload.as_raw())
-            .encode(&mut self.outgoing.0, &LIMITS)?;
-        Ok(())
+        message.encode(&mut self.outgoing.0).map(drop)
     }
 
     /// Returns true after an error of [`Input::next`]. Close the connection.
@@ -341,7 +336,6 @@ impl Output {
             });
         }
         if is(names::CONNECT) {
-            rules::check(command)?;
             return self.connect(command).map(|()| None);
         }
         if is(names::AUTH) {
@@ -354,8 +348,7 @@ impl Output {
         } else if self.login != Login::Done {
             return Err(Refusal { code: names::ERR_AUTH_REQUIRED, message: "log in first" });
         }
-        rules::check(command)?;
-        let event = checked(BrokerEvent::read(command))?;
+        let event = checked(BrokerEvent::read(command, &rules::check(command)?))?;
         if is(names::AUTH) {
             self.login = Login::Checking;
         }
@@ -363,7 +356,7 @@ impl Output {
     }
 
     fn connect(&mut self, command: &Command<'_>) -> Result<(), Refusal> {
-        let connect: Connect<'_> = checked(lenient::read(command.payload.raw()).ok())?;
+        let connect: Connect<'_> = checked(rules::check(command)?.read())?;
         let name = trim_name(&connect.client_name.to_cow()).to_string();
         if self.client_name.as_ref().is_some_and(|known| *known != name) {
             return Err(Refusal {

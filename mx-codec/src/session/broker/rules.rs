@@ -2,8 +2,11 @@
 
 use alloc::collections::BTreeSet;
 
+use serde::Deserialize;
+
 use super::Refusal;
-use crate::json::{Kind, Object, Raw, Text};
+use crate::json::checked::from_members;
+use crate::json::{Kind, Member, Object, Raw, Text};
 use crate::payload::{trim_name, whole_number};
 use crate::{Command, names};
 
@@ -93,13 +96,32 @@ fn checks(command: &str) -> &'static [Check] {
     }
 }
 
-/// Checks the payload of a command.
-pub(super) fn check(command: &Command<'_>) -> Result<(), Refusal> {
-    let checks = checks(&command.command.to_cow());
-    match checks.iter().find(|(member, rule, ..)| !rule.accepts(command.payload.get(member))) {
-        Some((_, _, code, message)) => Err(Refusal { code, message }),
-        None => Ok(()),
+/// The members of a payload that have passed their rules. `QUEUE_DECLARE` has the most.
+pub(super) struct Members<'a>([Option<Member<'a>>; 6]);
+
+impl<'a> Members<'a> {
+    pub(super) fn read<T: Deserialize<'a>>(&self) -> Option<T> {
+        from_members(self.0.iter().flatten().copied()).ok()
     }
+}
+
+/// Checks the payload of a command in one pass. As in JavaScript, the last of repeated members counts.
+pub(super) fn check<'a>(command: &Command<'a>) -> Result<Members<'a>, Refusal> {
+    let (checks, mut members) = (checks(&command.command.to_cow()), Members(Default::default()));
+    debug_assert!(checks.len() <= members.0.len());
+    for member in command.payload.members() {
+        if let Some((_, slot)) =
+            checks.iter().zip(&mut members.0).find(|((name, ..), _)| member.name == *name)
+        {
+            *slot = Some(member);
+        }
+    }
+    for ((_, rule, code, message), member) in checks.iter().zip(&members.0) {
+        if !rule.accepts(member.map(|member| member.value)) {
+            return Err(Refusal { code, message });
+        }
+    }
+    Ok(members)
 }
 
 impl Rule {
@@ -111,10 +133,10 @@ impl Rule {
             |check: fn(&Text<'_>, usize) -> bool, max| value.as_text().is_some_and(|text| check(&text, max));
         match self {
             Self::Name(max) | Self::OptionalName(max) => {
-                is_text(|text, max| !is_blank(text) && units(text) <= max, max)
+                is_text(|text, max| !is_blank(text) && fits(text, max), max)
             }
             Self::Text => is_text(|text, _| !text.is_empty(), 0),
-            Self::Key => is_text(|text, max| units(text) <= max, 255),
+            Self::Key => is_text(fits, 255),
             Self::Flag => value.as_bool().is_some(),
             Self::Count => whole_number::<i32>(value).is_some_and(|count| count > 0),
             Self::ExchangeType => {
@@ -127,9 +149,9 @@ impl Rule {
     }
 }
 
-/// Returns the length as JavaScript counts it.
-fn units(text: &Text<'_>) -> usize {
-    text.chars().map(char::len_utf16).fold(0, usize::saturating_add)
+/// Checks the length as JavaScript counts it, which is at most the number of bytes.
+fn fits(text: &Text<'_>, max: usize) -> bool {
+    text.source().len() <= max || text.chars().map(char::len_utf16).fold(0, usize::saturating_add) <= max
 }
 
 fn is_blank(text: &Text<'_>) -> bool {

@@ -1,6 +1,6 @@
 //! Commands from the call to the result.
 
-use alloc::string::{String, ToString};
+use alloc::string::String;
 use alloc::vec::Vec;
 
 use codec_common::Secret;
@@ -48,7 +48,7 @@ pub(super) struct Stored {
 impl Stored {
     pub(super) fn new<R: Request>(id: CommandId, request: &R) -> Result<Self, EncodeError> {
         let mut frame = Vec::new();
-        request.encode(&id.0.to_string(), &mut frame)?;
+        request.encode(itoa::Buffer::new().format(id.0), &mut frame)?;
         // Any type can be a request, so only the frame shows its members.
         let member = |name| match Envelope::decode(&frame, &LIMITS).ok()?.message() {
             Message::Command(command) => name_in(command.payload.raw(), name),

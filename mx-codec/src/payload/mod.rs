@@ -46,13 +46,15 @@
 //! - Any command except `CONNECT` and `AUTH` can fail with `ERR_AUTH_REQUIRED`. The errors that a command can cause are listed
 //!   in the order in which the broker checks them.
 
+mod write;
+
 use alloc::string::ToString;
 use core::{fmt, str::FromStr};
 
 use serde::{Deserialize, Deserializer, Serialize, de};
 
 use crate::{
-    Buffer, Command, Encode, EncodeError, EncodeReason, LIMITS, MAX_TEXT, fields,
+    Buffer, Command, Encode, EncodeError, EncodeReason, Event, LIMITS, MAX_TEXT, fields,
     json::{Kind, Object, Raw, Text},
     message::OBJECT,
     names,
@@ -102,8 +104,22 @@ macro_rules! payloads {
         $(impl Request for $name<'_> {
             const COMMAND: &'static str = names::$command;
             type Response<'r> = $response<'r>;
+
+            fn encode<B: Buffer>(&self, request_id: &str, out: &mut B) -> Result<usize, EncodeError> {
+                let command = Command::new(Self::COMMAND, request_id, Object::EMPTY);
+                write::frame(command, self, &fields::COMMAND_PAYLOAD, out)
+            }
         })?
-    )*};
+
+        write::value!([$($command)?] $name $($field)*);
+    )*
+
+        /// Returns true for the name of a type in this module.
+        #[inline]
+        pub(crate) fn is_payload(name: &str) -> bool {
+            matches!(name, $(stringify!($name))|*)
+        }
+    };
 }
 
 payloads! {
@@ -510,6 +526,16 @@ pub struct Heartbeat {}
 impl Request for Heartbeat {
     const COMMAND: &'static str = names::HEARTBEAT;
     type Response<'r> = core::convert::Infallible;
+}
+
+impl MessageDelivered<'_> {
+    /// Appends the event `MESSAGE_DELIVERED` to `out` as a frame, and returns the length of the frame.
+    ///
+    /// # Errors
+    /// `too_long` and `utf8`, as for [`Request::encode`].
+    pub fn encode<B: Buffer>(&self, out: &mut B) -> Result<usize, EncodeError> {
+        write::frame(Event::new(names::MESSAGE_DELIVERED, Object::EMPTY), self, &fields::EVENT_PAYLOAD, out)
+    }
 }
 
 impl Publish<'_> {

@@ -1,0 +1,138 @@
+//! Passes checked JSON to serde. A `Raw` member is handed over as it is, and serde_json reads all other types.
+
+use core::fmt;
+
+use serde::de::value::{BorrowedStrDeserializer, CowStrDeserializer, MapAccessDeserializer, MapDeserializer};
+use serde::de::{self, Deserialize, DeserializeSeed, Deserializer, MapAccess, Visitor};
+use serde_json::value::RawValue;
+
+use super::{Error, Member, Raw};
+
+/// The name by which [`raw_text`] and [`Checked`] recognise each other.
+const TOKEN: &str = "$mx_codec::Raw";
+
+pub(super) struct Checked<'a> {
+    pub(super) raw: Raw<'a>,
+    /// Selects the structs that are read member by member. That is slower unless their large members are `Raw`.
+    pub(super) is_split: fn(&str) -> bool,
+}
+
+impl<'a> Checked<'a> {
+    fn parse<T>(self, read: impl FnOnce(&mut Parser<'a>) -> Result<T, Error>) -> Result<T, Error> {
+        let mut parser = Parser::from_str(self.raw.as_str());
+        let value = read(&mut parser)?;
+        parser.end().map(|()| value)
+    }
+}
+
+type Parser<'a> = serde_json::Deserializer<serde_json::de::StrRead<'a>>;
+
+macro_rules! parsed {
+    ($($method:ident($($argument:ident: $type:ty),*))*) => {$(
+        fn $method<V: Visitor<'a>>(self, $($argument: $type,)* visitor: V) -> Result<V::Value, Error> {
+            self.parse(|parser| parser.$method($($argument,)* visitor))
+        }
+    )*};
+}
+
+impl<'a> Deserializer<'a> for Checked<'a> {
+    type Error = Error;
+
+    #[inline]
+    fn deserialize_newtype_struct<V: Visitor<'a>>(
+        self,
+        name: &'static str,
+        visitor: V,
+    ) -> Result<V::Value, Error> {
+        if name != TOKEN {
+            return self.parse(|parser| parser.deserialize_newtype_struct(name, visitor));
+        }
+        let entry = (BorrowedStrDeserializer::new(TOKEN), BorrowedStrDeserializer::new(self.raw.as_str()));
+        visitor.visit_map(MapDeserializer::new(core::iter::once(entry)))
+    }
+
+    #[inline]
+    fn deserialize_struct<V: Visitor<'a>>(
+        self,
+        name: &'static str,
+        fields: &'static [&'static str],
+        visitor: V,
+    ) -> Result<V::Value, Error> {
+        match self.raw.as_object().filter(|_| (self.is_split)(name)) {
+            Some(object) => visitor.visit_map(Entries { rest: object.members(), value: Raw::NULL }),
+            None => self.parse(|parser| parser.deserialize_struct(name, fields, visitor)),
+        }
+    }
+
+    parsed! {
+        deserialize_any() deserialize_bool() deserialize_char() deserialize_f32() deserialize_f64()
+        deserialize_i8() deserialize_i16() deserialize_i32() deserialize_i64() deserialize_i128()
+        deserialize_u8() deserialize_u16() deserialize_u32() deserialize_u64() deserialize_u128()
+        deserialize_str() deserialize_string() deserialize_bytes() deserialize_byte_buf()
+        deserialize_option() deserialize_unit() deserialize_seq() deserialize_map()
+        deserialize_identifier() deserialize_ignored_any() deserialize_unit_struct(name: &'static str)
+        deserialize_tuple(len: usize) deserialize_tuple_struct(name: &'static str, len: usize)
+        deserialize_enum(name: &'static str, variants: &'static [&'static str])
+    }
+}
+
+/// Reads a struct from its members.
+pub(crate) fn from_members<'a, T: Deserialize<'a>>(
+    members: impl Iterator<Item = Member<'a>>,
+) -> Result<T, Error> {
+    T::deserialize(MapAccessDeserializer::new(Entries { rest: members, value: Raw::NULL }))
+}
+
+struct Entries<'a, I> {
+    rest: I,
+    /// The value for the name that was read last.
+    value: Raw<'a>,
+}
+
+impl<'a, I: Iterator<Item = Member<'a>>> MapAccess<'a> for Entries<'a, I> {
+    type Error = Error;
+
+    #[inline]
+    fn next_key_seed<K: DeserializeSeed<'a>>(&mut self, seed: K) -> Result<Option<K::Value>, Error> {
+        let Some(Member { name, value }) = self.rest.next() else { return Ok(None) };
+        if name.has_lone_surrogate() {
+            return Err(de::Error::custom("half of a surrogate pair in a name"));
+        }
+        self.value = value;
+        seed.deserialize(CowStrDeserializer::new(name.to_cow())).map(Some)
+    }
+
+    #[inline]
+    fn next_value_seed<V: DeserializeSeed<'a>>(&mut self, seed: V) -> Result<V::Value, Error> {
+        // serde_json limits the depth of the rest.
+        seed.deserialize(Checked { raw: self.value, is_split: |_| false })
+    }
+}
+
+/// Returns the text of a value, from [`Checked`] or from serde_json.
+#[inline]
+pub(super) fn raw_text<'a, D: Deserializer<'a>>(deserializer: D) -> Result<&'a str, D::Error> {
+    deserializer.deserialize_newtype_struct(TOKEN, RawText)
+}
+
+struct RawText;
+
+impl<'a> Visitor<'a> for RawText {
+    type Value = &'a str;
+
+    fn expecting(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str("any valid JSON value")
+    }
+
+    fn visit_newtype_struct<D: Deserializer<'a>>(self, deserializer: D) -> Result<&'a str, D::Error> {
+        <&RawValue>::deserialize(deserializer).map(RawValue::get)
+    }
+
+    #[inline]
+    fn visit_map<A: MapAccess<'a>>(self, mut map: A) -> Result<&'a str, A::Error> {
+        match map.next_entry()? {
+            Some((TOKEN, text)) => Ok(text),
+            _ => Err(de::Error::invalid_type(de::Unexpected::Map, &self)),
+        }
+    }
+}
