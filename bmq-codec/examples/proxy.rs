@@ -29,6 +29,7 @@ fn main() -> Result<(), Box<dyn Error>> {
 
 pub(crate) fn serve(client: &TcpStream, broker: &str) -> Result<(), Box<dyn Error>> {
     let broker = TcpStream::connect(broker)?;
+    client.set_nodelay(true).and(broker.set_nodelay(true))?;
     thread::scope(|scope| {
         scope.spawn(|| {
             let copied = io::copy(&mut &broker, &mut &*client);
@@ -92,7 +93,7 @@ fn rewrite(
     };
     match message.compression() {
         CompressionAlgorithmType::NONE => PutBuilder::new(out).push(&put)?,
-        _ => _ = PutBuilder::new(out).push_compressed(&put, deflater)?,
+        _ => PutBuilder::new(out).push_compressed(&put, deflater)?,
     }
     Ok(())
 }

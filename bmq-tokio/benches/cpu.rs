@@ -15,7 +15,7 @@ use mini_broker::MiniBroker;
 type Result<T> = std::result::Result<T, Box<dyn std::error::Error>>;
 
 const URI: &str = "bmq://bmq.test.mem.priority/load";
-const PAYLOAD: [u8; 100] = [b'1'; 100];
+const PAYLOAD: &[u8] = &[b'1'; 100];
 const IN_FLIGHT: usize = 100;
 
 /// Runs a number of batches, and returns the seconds of CPU time.
@@ -54,7 +54,7 @@ async fn tokio(address: SocketAddr, batches: usize) -> Result<f64> {
         for receipt in receipts.drain(..) {
             receipt.await?;
             let message = consumer.receive().await?;
-            assert_eq!(message.payload()[..], PAYLOAD);
+            assert_eq!(message.payload(), PAYLOAD);
             message.confirm();
         }
     }
@@ -68,7 +68,7 @@ fn bare(address: SocketAddr, batches: usize) -> Result<f64> {
     let queue = output.open(URI, QueueFlags::READ | QueueFlags::WRITE, &[Default::default()])?;
     let cpu = ThreadTime::now();
     for _ in 0..batches {
-        (0..IN_FLIGHT).try_for_each(|_| output.put(queue, &[], &PAYLOAD).map(drop))?;
+        (0..IN_FLIGHT).try_for_each(|_| output.put(queue, &[], PAYLOAD).map(drop))?;
         let mut missing = 2 * IN_FLIGHT;
         while missing > 0 {
             buffer.clear();

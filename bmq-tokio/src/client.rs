@@ -129,6 +129,7 @@ impl Client {
 
 impl fmt::Debug for Client {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.debug_tuple("Client").field(&*self.shared().state.borrow()).finish()
+        // The text of a refused login may repeat the credentials.
+        f.debug_struct("Client").finish_non_exhaustive()
     }
 }

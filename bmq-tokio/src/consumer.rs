@@ -13,7 +13,7 @@ use futures_core::Stream;
 
 use crate::inbox::Delivery;
 use crate::queue::{self, Queue};
-use crate::{Error, OwnedMessage, Subscription};
+use crate::{Error, MessageGuid, OwnedMessage, Subscription};
 
 /// A stream of the messages of a queue. Each message goes to one of the clones.
 ///
@@ -51,9 +51,19 @@ impl Consumer {
     /// still happen.
     ///
     /// # Errors
-    /// If an expression is invalid, the broker refuses, or the queue is closed. The old subscriptions then remain.
+    /// If an expression is invalid, the broker refuses, a later call replaces this one, or the queue is closed.
     pub async fn configure(&self, subscriptions: &[Subscription]) -> Result<(), Error> {
         queue::configure(self.queue.shared(), self.queue.handle, subscriptions).await
+    }
+
+    /// Confirms a message that was reported as [`Error::Unreadable`], so that the broker deletes it.
+    pub fn discard(&self, guid: MessageGuid) {
+        self.queue.shared().call(|session| {
+            let Some(slot) = session.queues.get_mut(&self.queue.handle) else { return };
+            for message in slot.inbox.unreadable.extract_if(.., |message| message.guid() == guid) {
+                session.output.confirm(message);
+            }
+        });
     }
 
     /// Closes the queue for all its handles. Confirm your messages first.
@@ -82,9 +92,17 @@ impl Consumer {
 
     fn read(&mut self, (unconfirmed, bytes): Delivery) -> Result<Message, Error> {
         let message = PushMessage::decode(&bytes)
-            .and_then(|message| OwnedMessage::new(&message, &mut self.inflater, limits::PAYLOAD_SOFT_MAX))
-            .map_err(|error| Error::Unreadable(unconfirmed.guid(), error))?;
-        Ok(Message { message, unconfirmed, queue: self.queue.clone() })
+            .and_then(|message| OwnedMessage::new(&message, &mut self.inflater, limits::PAYLOAD_SOFT_MAX));
+        match message {
+            Ok(message) => Ok(Message { message, unconfirmed, queue: self.queue.clone() }),
+            Err(error) => {
+                let guid = unconfirmed.guid();
+                if let Ok(slot) = self.queue.shared().lock().slot(self.queue.handle) {
+                    slot.inbox.set_aside(unconfirmed);
+                }
+                Err(Error::Unreadable(guid, error))
+            }
+        }
     }
 }
 

@@ -7,7 +7,7 @@ use std::pin::{Pin, pin};
 use std::sync::Arc;
 use std::time::Duration;
 
-use bmq_codec::session::client::{ClientEvent, Input};
+use bmq_codec::session::client::{Ack, ClientEvent, Input};
 use tokio::io::{AsyncRead, AsyncReadExt, AsyncWrite, AsyncWriteExt};
 use tokio::time::{Instant, Sleep, sleep, timeout};
 
@@ -18,6 +18,9 @@ use crate::{Error, State, transport};
 /// The longest sleep, so that no sum of times overflows.
 const IDLE: Duration = Duration::from_secs(3600);
 
+/// The age at which a connection counts as working, even without an acknowledgement.
+const STABLE: Duration = Duration::from_secs(1);
+
 pub(crate) struct Driver {
     input: Input,
     shared: Arc<Shared>,
@@ -25,6 +28,8 @@ pub(crate) struct Driver {
     timer: Pin<Box<Sleep>>,
     /// The failed attempts since the last login; `None` before the first one.
     failures: Option<u32>,
+    /// The waits since a connection last worked. A broker may accept each login, and then close.
+    waits: u32,
     /// The result of `Client::close` if the task ends now.
     result: Result<(), Error>,
 }
@@ -38,6 +43,7 @@ impl Driver {
             start,
             timer,
             failures: None,
+            waits: 0,
             result: Err(lost("the task of the client was stopped")),
         }
     }
@@ -68,7 +74,9 @@ impl Driver {
             let Some(failures) = self.failures.filter(may_retry) else { return };
             self.failures = Some(failures.saturating_add(1));
             shared.state.send_replace(State::Reconnecting(error));
-            if self.offline(sleep(shared.options.delay(failures))).await.is_err() {
+            let delay = shared.options.delay(self.waits);
+            self.waits = self.waits.saturating_add(1);
+            if self.offline(sleep(delay)).await.is_err() {
                 return;
             }
         }
@@ -91,7 +99,11 @@ impl Driver {
         let too_slow = |_| io::Error::new(ErrorKind::TimedOut, "connecting took too long");
         let mut stream = pin!(self.offline(opening).await?.map_err(too_slow)??);
         self.restart(&mut shared.lock());
+        let opened = Instant::now();
         let result = self.online(&mut stream).await;
+        if self.failures == Some(0) && opened.elapsed() >= STABLE {
+            self.waits = 0;
+        }
         // TLS announces the end. A dead peer must not delay the next attempt.
         let _ = timeout(Duration::ZERO, stream.shutdown()).await;
         result
@@ -153,8 +165,10 @@ impl Driver {
         let mut session = shared.lock();
         self.input.received(received, now, &mut session.output);
         let has_logged_in = self.handle_events(&mut session)?;
+        let Session { outbox, output, .. } = &mut *session;
+        outbox.proceed(output);
         if let Some(buffer) = buffer {
-            session.output.transmit_into(buffer);
+            output.transmit_into(buffer);
         }
         let deadline = self.start + session.output.deadline().unwrap_or(Duration::MAX).min(now + IDLE);
         drop(session);
@@ -184,7 +198,12 @@ impl Driver {
                     has_logged_in = true;
                 }
                 Ok(Some(ClientEvent::Refused(refusal))) => break Error::Login(refusal),
-                Ok(Some(event)) => _ = session.dispatch(event, &self.shared.options),
+                Ok(Some(event)) => {
+                    if matches!(event, ClientEvent::Ack(Ack { status: Some(_), .. })) {
+                        self.waits = 0;
+                    }
+                    session.dispatch(event, &self.shared.options);
+                }
                 Err(error) if error.is_fatal() => break error.into(),
                 Err(error) => tracing::warn!(%error, "skipped an event"),
             }
@@ -221,8 +240,7 @@ impl Drop for Driver {
     fn drop(&mut self) {
         let shared = self.shared.clone();
         let mut session = shared.lock();
-        let end = session.end.get_or_insert(self.result.clone().err().unwrap_or(Error::Closed)).clone();
-        session.queues.values_mut().for_each(|slot| slot.finish(end.clone()));
+        session.finish(self.result.clone().err().unwrap_or(Error::Closed));
         self.restart(&mut session);
         let _ = self.handle_events(&mut session);
         drop(session);

@@ -35,7 +35,8 @@ pub enum Error {
     /// A message was not stored, or its result is unknown.
     #[error(transparent)]
     Put(#[from] PutError),
-    /// A delivered message is damaged or too long. It stays unconfirmed, and the consumer continues.
+    /// A delivered message is damaged or too long. The consumer continues, but the message counts towards the
+    /// subscription's limit until you [`discard`](crate::Consumer::discard) it.
     #[error("cannot read message {0}: {1}")]
     Unreadable(MessageGuid, DecodeError),
     /// A slow consumer of a broadcast queue has lost this many messages. It continues with later ones.

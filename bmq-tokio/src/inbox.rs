@@ -18,6 +18,8 @@ pub(crate) struct Inbox {
     is_broadcast: bool,
     /// The number of dropped messages that the consumer does not know of.
     lost: u64,
+    /// Messages that the application can only discard.
+    pub(crate) unreadable: Vec<Unconfirmed>,
     /// The clones of the consumer.
     pub(crate) readers: BTreeMap<u64, Option<Waker>>,
 }
@@ -51,7 +53,14 @@ impl Inbox {
     pub(crate) fn discard_repeatable(&mut self) {
         if !self.is_broadcast {
             self.deliveries.clear();
+            self.unreadable.clear();
             self.bytes = 0;
+        }
+    }
+
+    pub(crate) fn set_aside(&mut self, message: Unconfirmed) {
+        if !self.is_broadcast {
+            self.unreadable.push(message);
         }
     }
 

@@ -73,7 +73,7 @@ impl Options {
         self
     }
 
-    /// Compresses payloads of 1 KiB or more. Off by default.
+    /// Compresses payloads of 1 KiB or more. Off by default. Other calls of the client wait during the compression.
     pub fn compress(mut self, compress: bool) -> Self {
         self.settings.compresses = compress;
         self

@@ -4,11 +4,12 @@ use std::pin::Pin;
 use std::sync::Arc;
 use std::task::{Context, Poll};
 
-use bmq_codec::session;
 use tokio::sync::oneshot;
 
+use crate::outbox::Waiting;
 use crate::queue::Queue;
-use crate::{Error, MessageGuid, NewProperty, PutError};
+use crate::shared::Shared;
+use crate::{Bytes, Error, MessageGuid, NewProperty, PutError};
 
 /// Sends messages to a queue, in the order in which the calls are first polled.
 #[derive(Clone, Debug)]
@@ -19,40 +20,48 @@ impl Producer {
     ///
     /// # Errors
     /// Those of [`post`](Self::post), and [`Error::Put`].
-    pub async fn send(&self, payload: impl AsRef<[u8]>) -> Result<MessageGuid, Error> {
+    pub async fn send(&self, payload: impl Into<Bytes>) -> Result<MessageGuid, Error> {
         self.post(&[], payload).await?.await
     }
 
     /// Sends a message with properties, and returns a future for its acknowledgement. Many can be in flight.
     ///
-    /// This waits only while the client is [full](crate::Options::max_unacknowledged_bytes). If you drop the future
-    /// in that time, nothing is sent.
+    /// This waits only while the client is [full](crate::Options::max_unacknowledged_bytes). Dropping the future
+    /// withdraws a message that still waits for room.
     ///
     /// # Errors
     /// If the message is empty or invalid, or the queue is closed. Nothing is sent then.
     pub async fn post(
         &self,
         properties: &[NewProperty<'_>],
-        payload: impl AsRef<[u8]>,
+        payload: impl Into<Bytes>,
     ) -> Result<Receipt, Error> {
-        let (shared, handle, payload) = (self.0.shared(), self.0.handle, payload.as_ref());
-        let _first = shared.sending.lock().await;
-        let mut was_full = false;
-        let put = shared.retry(|session| {
+        let (shared, handle, payload) = (self.0.shared(), self.0.handle, payload.into());
+        let started = shared.call(|session| {
             session.slot(handle)?;
-            // Asking is cheaper than building the message again.
-            if std::mem::replace(&mut was_full, true) && session.output.is_full() {
-                return Ok(None);
+            if session.outbox.waiting.is_empty()
+                && let Some(result) = session.outbox.put(&mut session.output, handle, properties, &payload)
+            {
+                return result.map(Started::Accepted);
             }
-            let number = match session.output.put(handle, properties, payload) {
-                Err(session::Error::Full) => return Ok(None),
-                result => result?,
-            };
-            let (sender, receiver) = oneshot::channel();
-            session.receipts.insert(number, sender);
-            Ok(Some(Receipt(receiver)))
+            let (accepted, answer) = oneshot::channel();
+            let properties = properties.iter().map(|property| (*property).into()).collect();
+            Ok(Started::Waiting(
+                session.outbox.wait(Waiting { handle, properties, payload, accepted }),
+                answer,
+            ))
         });
-        put.await
+        match started? {
+            Started::Accepted(receipt) => {
+                // A loop of sends must give the driver its turns.
+                tokio::task::coop::consume_budget().await;
+                Ok(receipt)
+            }
+            Started::Waiting(ticket, answer) => {
+                let _place = Place(shared, ticket);
+                answer.await.unwrap_or(Err(Error::Closed))
+            }
+        }
     }
 
     /// Closes the queue for all its handles, after its messages have their results.
@@ -61,10 +70,24 @@ impl Producer {
     }
 }
 
+enum Started {
+    Accepted(Receipt),
+    Waiting(u64, oneshot::Receiver<Result<Receipt, Error>>),
+}
+
+/// Withdraws a waiting send when its future is dropped.
+struct Place<'s>(&'s Shared, u64);
+
+impl Drop for Place<'_> {
+    fn drop(&mut self) {
+        self.0.lock().outbox.waiting.remove(&self.1);
+    }
+}
+
 /// A future for the GUID of a stored message, or [`Error::Put`]. Dropping it does not affect the message.
 #[derive(Debug)]
 #[must_use = "only the receipt says whether the message was stored"]
-pub struct Receipt(oneshot::Receiver<Result<MessageGuid, PutError>>);
+pub struct Receipt(pub(crate) oneshot::Receiver<Result<MessageGuid, PutError>>);
 
 impl Future for Receipt {
     type Output = Result<MessageGuid, Error>;

@@ -8,7 +8,7 @@ use bmq_codec::session::client::QueueState;
 use tokio::sync::oneshot;
 
 use crate::shared::{Session, Shared, Slot};
-use crate::{Client, Error, Subscription};
+use crate::{Client, Error, Refusal, Subscription};
 
 /// Keeps a queue and its client open. Producers, consumers and messages share it.
 #[derive(Debug)]
@@ -48,10 +48,17 @@ impl Queue {
     }
 
     pub(crate) async fn close(&self) {
-        self.shared().call(|session| self.start_closing(session));
+        self.shared().call(|session| {
+            session.outbox.waiting.retain(|_, send| send.handle != self.handle);
+            self.start_closing(session);
+        });
         let is_closed =
             |session: &mut Session| Ok((!session.closing.contains_key(&self.handle)).then_some(()));
         let _ = self.shared().retry(is_closed).await;
+        // A client that is closing takes no further calls, and waits for the acknowledgements itself.
+        if self.shared().lock().end.is_some() {
+            let _ = self.client.close().await;
+        }
     }
 
     fn start_closing(&self, session: &mut Session) {
@@ -78,9 +85,16 @@ pub(crate) async fn configure(
     handle: Handle,
     subscriptions: &[Subscription],
 ) -> Result<(), Error> {
+    let number = shared.lock().slot(handle).map(|slot| {
+        slot.configurations += 1;
+        slot.configurations
+    })?;
     loop {
         let request = shared.retry(|session| {
-            session.slot(handle)?;
+            if session.slot(handle)?.configurations != number {
+                let message = "a later call replaced the subscriptions".into();
+                return Err(Error::Queue(Refusal { category: StatusCategory::E_CANCELED, message }));
+            }
             if session.output.queue_state(handle) == Some(QueueState::Configuring) {
                 return Ok(None);
             }

@@ -1,6 +1,6 @@
 //! The session, and the calls that wait for its events. Handles call it directly, and then wake the driver.
 
-use std::collections::{BTreeMap, HashMap, VecDeque};
+use std::collections::{BTreeMap, VecDeque};
 use std::sync::{Mutex, MutexGuard, PoisonError};
 
 use bmq_codec::session::Handle;
@@ -8,7 +8,8 @@ use bmq_codec::session::client::{ClientEvent, Output};
 use tokio::sync::{Notify, oneshot, watch};
 
 use crate::inbox::Inbox;
-use crate::{Error, MessageGuid, Options, PutError, Refusal, State};
+use crate::outbox::Outbox;
+use crate::{Error, Options, Refusal, State};
 
 pub(crate) struct Shared {
     session: Mutex<Session>,
@@ -18,15 +19,13 @@ pub(crate) struct Shared {
     pub(crate) called: Notify,
     /// Wakes waiting calls after a turn of the driver.
     pub(crate) changed: Notify,
-    /// Keeps sends in order, and lets only the first one wait for room.
-    pub(crate) sending: tokio::sync::Mutex<()>,
     /// Handles can be dropped outside the runtime.
     pub(crate) runtime: tokio::runtime::Handle,
 }
 
 pub(crate) struct Session {
     pub(crate) output: Output,
-    pub(crate) receipts: HashMap<u64, oneshot::Sender<Result<MessageGuid, PutError>>>,
+    pub(crate) outbox: Outbox,
     /// The queues that have handles.
     pub(crate) queues: BTreeMap<Handle, Slot>,
     /// The URIs that cannot be opened again yet.
@@ -40,6 +39,8 @@ pub(crate) struct Slot {
     pub(crate) uri: String,
     pub(crate) opened: Option<oneshot::Sender<Result<(), Refusal>>>,
     pub(crate) configured: VecDeque<oneshot::Sender<Result<(), Refusal>>>,
+    /// The number of calls of `configure`.
+    pub(crate) configurations: u64,
     pub(crate) inbox: Inbox,
     /// The error for all further calls.
     pub(crate) end: Option<Error>,
@@ -47,14 +48,13 @@ pub(crate) struct Slot {
 
 impl Shared {
     pub(crate) fn new(output: Output, options: Options) -> Self {
-        let (receipts, queues, closing, end) = Default::default();
+        let (outbox, queues, closing, end) = Default::default();
         Self {
-            session: Mutex::new(Session { output, receipts, queues, closing, end }),
+            session: Mutex::new(Session { output, outbox, queues, closing, end }),
             options,
             state: watch::Sender::new(State::Connecting),
             called: Notify::new(),
             changed: Notify::new(),
-            sending: tokio::sync::Mutex::new(()),
             runtime: tokio::runtime::Handle::current(),
         }
     }
@@ -91,21 +91,28 @@ impl Shared {
 impl Session {
     pub(crate) fn slot(&mut self, handle: Handle) -> Result<&mut Slot, Error> {
         let slot = self.queues.get_mut(&handle).ok_or(Error::Closed)?;
-        match slot.end.as_ref().or(self.end.as_ref()) {
+        match &slot.end {
             Some(error) => Err(error.clone()),
             None => Ok(slot),
         }
     }
 
     pub(crate) fn disconnect(&mut self) {
-        self.end.get_or_insert(Error::Closed);
+        self.finish(Error::Closed);
+    }
+
+    /// Ends all consumers at once, because their further messages could not be confirmed.
+    pub(crate) fn finish(&mut self, error: Error) {
+        let error = self.end.get_or_insert(error);
+        self.queues.values_mut().for_each(|slot| slot.finish(error.clone()));
+        self.outbox.waiting.clear();
         self.output.disconnect();
     }
 
     /// Passes an event to the call or the consumer that waits for it, unless that was dropped.
     pub(crate) fn dispatch(&mut self, event: ClientEvent<'_>, options: &Options) -> Option<()> {
         match event {
-            ClientEvent::Ack(ack) => self.receipts.remove(&ack.number)?.send(self.output.outcome(&ack)).ok(),
+            ClientEvent::Ack(ack) => self.outbox.acknowledge(&ack, &self.output),
             ClientEvent::Delivered(unconfirmed, message) => {
                 let handle = unconfirmed.handle();
                 let limit = self.output.is_broadcast(handle).then_some(options.max_broadcast_bytes);

@@ -123,7 +123,11 @@ impl Work {
     fn handle(&mut self, event: ClientEvent<'_>, output: &mut Output) -> Result<()> {
         match event {
             ClientEvent::Delivered(unsettled, message) => {
-                self.received.push(message.into());
+                let message = OwnedMessage::from(message);
+                // A message arrives again if its acknowledgement was lost.
+                if self.received.iter().all(|known| known.message_id != message.message_id) {
+                    self.received.push(message);
+                }
                 output.ack(unsettled);
             }
             ClientEvent::Response(id, Ok(Message::EnqueueResult(answer))) => {

@@ -91,10 +91,10 @@ fn twenty_megabytes_for_an_idle_consumer_need_little_memory() {
         let client = broker.client_with(options).await;
         let (producer, _idle) = client.open(&uri(BROADCAST)).await.unwrap();
         for _ in 0..10_000 {
-            drop(soon(producer.post(&[], [7; 2000])).await.unwrap());
+            drop(soon(producer.post(&[], vec![7; 2000])).await.unwrap());
         }
         client.close().await.unwrap();
     };
     let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build().unwrap();
-    codec_testkit::alloc_count::at_most("the client", 4 << 20, || runtime.block_on(work));
+    crate::alloc_count::at_most("the client", 4 << 20, || runtime.block_on(work));
 }

@@ -23,7 +23,7 @@ async fn a_compressed_message_arrives_with_its_properties_and_is_confirmed_by_an
     let (broker, uri, payload) = (Broker::new(), uri(PRIORITY), "secret".repeat(1000));
     let client = shareable(broker.client_with(Options::new().compress(true)).await);
     let (producer, mut consumer) = shareable(client.open(&uri).await.unwrap());
-    let receipt = producer.post(&properties(), &payload).await.unwrap();
+    let receipt = producer.post(&properties(), payload.clone()).await.unwrap();
     assert!(client.fill().stored_bytes < 1000);
     let message = consumer.receive().await.unwrap();
     assert_eq!((message.guid(), &message.payload()[..]), (receipt.await.unwrap(), payload.as_bytes()));
@@ -189,4 +189,31 @@ async fn the_official_client_reads_and_returns_our_messages() {
         message.confirm();
     }
     assert!(python.wait().unwrap().success());
+}
+
+#[tokio::test]
+async fn a_waiting_send_that_is_parked_or_dropped_blocks_no_other() {
+    let broker = Broker::new();
+    let client = broker.client_with(Options::new().max_unacknowledged_bytes(1)).await;
+    let (producer, mut consumer) = client.open(&uri(PRIORITY)).await.unwrap();
+    let mut sends = Vec::from(["first", "parked", "dropped"].map(|text| Box::pin(producer.send(text))));
+    for send in &mut sends {
+        tokio::select! { biased; _ = send => panic!(), () = async {} => {} }
+    }
+    sends.pop();
+    soon(producer.send("last")).await.unwrap();
+    for expected in ["first", "parked", "last"] {
+        assert_eq!(text(&mut consumer).await, expected);
+    }
+}
+
+#[tokio::test]
+async fn a_closing_client_hands_out_no_further_messages() {
+    let broker = Broker::new();
+    let client = broker.client().await;
+    let (producer, mut consumer) = client.open(&uri(PRIORITY)).await.unwrap();
+    for payload in ["a", "b"] {
+        producer.send(payload).await.unwrap();
+    }
+    assert!(matches!(tokio::join!(client.close(), consumer.receive()), (Ok(()), Err(Error::Closed))));
 }

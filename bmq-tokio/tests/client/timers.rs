@@ -5,7 +5,7 @@ use std::sync::{Arc, Mutex, MutexGuard};
 use std::time::Duration;
 
 use bmq_codec::schema::StatusCategory;
-use bmq_codec::session::broker::{AcceptOptions, BrokerEvent, Settings, accept};
+use bmq_codec::session::broker::{AcceptOptions, BrokerEvent, Delivery, Settings, accept};
 use bmq_tokio::*;
 use tokio::io::{AsyncReadExt, AsyncWriteExt, BufWriter, DuplexStream};
 use tokio::time::{Instant, sleep};
@@ -20,6 +20,8 @@ enum Mood {
     Silent,
     RefusesLogin,
     RefusesQueues,
+    ClosesAfterLogin,
+    DeliversDamage,
 }
 
 #[derive(Default)]
@@ -27,6 +29,7 @@ struct Script {
     mood: Mood,
     attempts: Vec<Instant>,
     logins: Vec<String>,
+    confirmed: Vec<MessageGuid>,
 }
 
 #[derive(Clone, Default)]
@@ -65,6 +68,23 @@ impl Peer {
             }
             while let Some(event) = input.next(&mut output).map_err(io::Error::other)? {
                 match (event, mood) {
+                    (BrokerEvent::Open(..), Mood::ClosesAfterLogin) => return Ok(()),
+                    (BrokerEvent::Confirm(_, guid), _) => self.script().confirmed.push(guid),
+                    (BrokerEvent::Put(put, message), Mood::DeliversDamage) => {
+                        let mut bytes = message.bytes().to_vec();
+                        // The plain payload now counts as compressed.
+                        bytes[7] |= 0x20;
+                        let to = Delivery {
+                            handle: put.handle(),
+                            subscription: 1,
+                            guid: put.guid(),
+                            is_redelivery: false,
+                        };
+                        assert!(
+                            output.deliver(&to, &bmq_codec::PutMessage::decode(&bytes).unwrap()).unwrap()
+                        );
+                        output.ack(put, bmq_codec::AckStatus::SUCCESS);
+                    }
                     (BrokerEvent::Authenticate(request, _), Mood::RefusesLogin)
                     | (BrokerEvent::Open(request, _), Mood::RefusesQueues) => {
                         output.refuse(request, StatusCategory::E_REFUSED, "not today")
@@ -187,4 +207,25 @@ async fn a_queue_that_is_not_restored_tells_its_handles_why() {
     assert!(matches!(consumer.receive().await, Err(Error::Queue(_))));
     assert!(matches!(consumer.receive().await, Err(Error::Closed)));
     assert!(matches!(producer.send("a").await, Err(Error::Queue(_))));
+}
+
+#[tokio::test(start_paused = true)]
+async fn waits_also_grow_if_the_broker_closes_after_each_login() {
+    let (peer, _, _producer, _) = connected(Options::new()).await;
+    peer.be(Mood::Down, 4).await;
+    peer.be(Mood::ClosesAfterLogin, 60).await;
+    assert!((10..25).contains(&peer.script().attempts.len()));
+}
+
+#[tokio::test(start_paused = true)]
+async fn an_unreadable_message_is_confirmed_only_if_it_is_discarded() {
+    let (peer, client, producer, mut consumer) = connected(Options::new()).await;
+    peer.script().mood = Mood::DeliversDamage;
+    let (kept, discarded) = tokio::try_join!(producer.send("a"), producer.send("b")).unwrap();
+    for sent in [kept, discarded] {
+        assert!(matches!(consumer.receive().await, Err(Error::Unreadable(guid, _)) if guid == sent));
+    }
+    consumer.discard(discarded);
+    client.close().await.unwrap();
+    assert_eq!(peer.script().confirmed, [discarded]);
 }

@@ -12,7 +12,7 @@ use crate::listen::{self, Cut, Protocol};
 
 /// A broker for all protocols on free loopback ports. Dropping it closes its ports and connections.
 ///
-/// It has its own thread, so it works with any runtime or none.
+/// It has its own thread, so it works with any runtime or none. It uses the real clock, so do not pause tokio's.
 #[derive(Debug)]
 pub struct MiniBroker {
     addresses: Vec<SocketAddr>,

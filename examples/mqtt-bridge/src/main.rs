@@ -15,7 +15,7 @@ use bridge_codec::{
     BmqMessage, BmqSender, Identity, MqttPublish, MqttReceiver, envelope_to_bmq, mqtt_to_envelope,
 };
 use rumqttc::v5::mqttbytes::QoS;
-use rumqttc::v5::mqttbytes::v5::{Packet, Publish, SubscribeReasonCode};
+use rumqttc::v5::mqttbytes::v5::{Filter, Packet, Publish, RetainForwardRule, SubscribeReasonCode};
 use rumqttc::v5::{AsyncClient, Event, EventLoop, MqttOptions};
 use tokio::sync::mpsc::{Receiver, Sender, channel};
 
@@ -29,13 +29,15 @@ async fn main() -> Result<()> {
         bail!("usage: mqtt-bridge MQTT_HOST MQTT_PORT TOPIC BMQ_ADDRESS QUEUE_URI")
     };
     let producer = bmq_tokio::connect(address).await?.producer(uri).await?;
-    let mut options = MqttOptions::new(format!("bridge to {uri}"), host, port.parse()?);
+    let mut options = MqttOptions::new(format!("{topic} to {uri}"), host, port.parse()?);
     options.set_manual_acks(true).set_clean_start(false).set_session_expiry_interval(Some(86_400));
     options.set_receive_maximum(Some(WINDOW)).set_max_packet_size(Some(64 << 20));
     let (mqtt, events) = AsyncClient::new(options, WINDOW.into());
-    mqtt.subscribe(topic, QoS::AtLeastOnce).await?;
+    // A restart must not forward the retained messages again.
+    let retain_forward_rule = RetainForwardRule::OnNewSubscribe;
+    mqtt.subscribe_many([Filter { retain_forward_rule, ..Filter::new(topic, QoS::AtLeastOnce) }]).await?;
 
-    // The MQTT connection needs its pings while BlazingMQ is away.
+    // The MQTT connection needs its pings while BlazingMQ is away. Only messages of QoS 0 can fill the channel.
     let (arrived, waiting) = channel(WINDOW.into());
     tokio::try_join!(receive(events, arrived), forward(waiting, &producer, uri, &mqtt)).map(drop)
 }
@@ -61,7 +63,9 @@ async fn forward(
 ) -> Result<()> {
     while let Some(publish) = waiting.recv().await {
         match convert(publish.clone(), uri) {
-            Ok(message) => _ = producer.post(&message.new_properties(), &*message.payload).await?.await?,
+            Ok(message) => {
+                _ = producer.post(&message.new_properties(), message.payload.to_vec()).await?.await?
+            }
             // Another attempt would fail too, and block the bridge for good.
             Err(error) => println!("dropped a message of {:?}: {error}", publish.topic),
         }
