@@ -16,6 +16,13 @@ pub fn crc32c(bytes: &[u8]) -> u32 {
 #[inline]
 pub(crate) fn crc32c_append(crc: u32, bytes: &[u8]) -> u32 {
     use crc_fast::{CrcAlgorithm, Digest};
+    // For these lengths, the set-up of crc-fast costs more than it saves, unless it has its widest instructions.
+    #[cfg(target_arch = "x86_64")]
+    if (257..=1280).contains(&bytes.len())
+        && !(std::is_x86_feature_detected!("vpclmulqdq") && std::is_x86_feature_detected!("avx512vl"))
+    {
+        return ::crc32c::crc32c_append(crc, bytes);
+    }
     if crc == 0 {
         return crc_fast::crc32_iscsi(bytes);
     }

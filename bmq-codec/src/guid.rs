@@ -21,6 +21,7 @@ impl MessageGuid {
 
     /// Returns true if all bytes are 0.
     #[must_use]
+    #[inline]
     pub fn is_unset(&self) -> bool {
         self.0 == [0; 16]
     }
@@ -55,6 +56,7 @@ impl MessageGuid {
     /// Creates a GUID of version 1; `None` for a counter of more than 22 bits or a tick of more than 56. A generator keeps the
     /// lower bits of both.
     #[must_use]
+    #[inline]
     pub const fn from_fields(counter: u32, timer_tick: u64, client_id: [u8; 6]) -> Option<Self> {
         let ([0, a @ 0..=0x3F, b, c], [0, t0, t1, t2, t3, t4, t5, t6]) =
             (counter.to_be_bytes(), timer_tick.to_be_bytes())

@@ -249,8 +249,11 @@ where
         data: &[u8],
     ) -> Result<(), EncodeError> {
         let mut fault = FirstError::new();
-        let options_len = options_len(message.options, &mut fault);
-        let app_len = area_len(properties, &mut fault).saturating_add(data.len());
+        // Most messages have neither options nor properties, and the calls would cost more than their payload.
+        let options_len =
+            if message.options.is_empty() { 0 } else { options_len(message.options, &mut fault) };
+        let area_len = if properties.is_empty() { 0 } else { area_len(properties, &mut fault) };
+        let app_len = area_len.saturating_add(data.len());
         fault.check_len(app_len, limits::PAYLOAD_SOFT_MAX, &at::APP_DATA);
         fault.result()?;
         let padding = word_padding(app_len);
@@ -273,12 +276,16 @@ where
         let buffer = &mut self.buffer;
         let start = buffer.written().len();
         buffer.put(header.get(..K::HEADER_LEN).unwrap_or_default());
-        write_options(message.options, buffer);
+        if options_len > 0 {
+            write_options(message.options, buffer);
+        }
         let area = buffer.written().len();
-        write_area(properties, style, buffer);
+        if area_len > 0 {
+            write_area(properties, style, buffer);
+        }
         if K::CRC.len != 0 {
             // `data` is read here and not in the buffer, where it was just written: that takes longer.
-            let crc = crc::crc32c(buffer.written().get(area..).unwrap_or_default());
+            let crc = buffer.written().get(area..).filter(|area| !area.is_empty()).map_or(0, crc::crc32c);
             let crc = crc::crc32c_append(crc, data);
             let crc = match self.dialect {
                 Dialect::Official => crc,

@@ -97,7 +97,7 @@ impl<T: Item> Build for T {
     const EVENT_TYPE: EventType = <T as Item>::EVENT_TYPE;
     const PREFIX: &'static [u8] = &ITEMS_HEADER;
 
-    #[inline]
+    #[inline(always)]
     fn push<B: Buffer>(event: &mut EventBuilder<B, T>, message: &T) -> Result<(), EncodeError> {
         let bytes = message.to_bytes()?;
         event.grow(bytes.len())?;
@@ -136,7 +136,7 @@ impl<B: Buffer, M: Build> EventBuilder<B, M> {
     /// # Errors
     /// `full` if the message belongs into the next event: see [`EncodeError::is_full`]. `too_long` or `buffer_too_small` if it
     /// fits no event. Other errors name a field that cannot be written, or that the official library refuses.
-    #[inline]
+    #[inline(always)]
     pub fn push(&mut self, message: &M::New<'_>) -> Result<(), EncodeError> {
         M::push(self, message)
     }

@@ -318,6 +318,7 @@ impl<'a> Event<'a> {
     ///
     /// # Errors
     /// Errors before the first message. The iterators report the errors of messages.
+    #[inline]
     pub fn body_with(&self, strictness: Strictness) -> Result<Body<'a>, DecodeError> {
         let (bytes, offset) = (self.body_bytes(), self.body_offset());
         Ok(match self.header.event_type {

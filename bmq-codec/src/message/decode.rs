@@ -142,7 +142,11 @@ impl<'a, K: Kind> Message<'a, K> {
     ///
     /// The checks are those of the official library (docs/blazingmq-wire-format.md#s4.10), in its order.
     #[inline(always)]
-    fn decode_first(rest: &'a [u8], offset: usize, strictness: Strictness) -> Result<Self, DecodeError> {
+    pub(super) fn decode_first(
+        rest: &'a [u8],
+        offset: usize,
+        strictness: Strictness,
+    ) -> Result<Self, DecodeError> {
         let Some(&[a, b, c, d, e, f, g, h]) = rest.first_chunk::<MIN_HEADER>() else {
             return Err(DecodeError::truncated(MIN_HEADER, rest.len(), offset, K::HEADER));
         };

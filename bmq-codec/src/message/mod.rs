@@ -1,6 +1,8 @@
 //! PUT and PUSH messages (docs/blazingmq-wire-format.md#s4): one layout with two headers.
 
 mod contents;
+#[cfg(feature = "alloc")]
+pub(crate) mod cursor;
 mod decode;
 mod fields;
 #[cfg(feature = "alloc")]

@@ -83,18 +83,27 @@ impl<'a> Options<'a> {
     /// Errors in any option.
     #[inline]
     pub fn sub_queue_info(self) -> Result<SubQueueInfo, DecodeError> {
+        match self.only_sub_queue_info() {
+            Some(info) => Ok(info),
+            None => self.find_sub_queue_info(),
+        }
+    }
+
+    /// Returns the subscription if the options contain nothing else, in one of the usual forms.
+    #[inline]
+    pub(crate) fn only_sub_queue_info(&self) -> Option<SubQueueInfo> {
         match *self.rest {
-            [] => Ok(SubQueueInfo::DEFAULT),
+            [] => Some(SubQueueInfo::DEFAULT),
             // One id: the usual form for clients.
             [0x04, 0, 0, 2, a, b, c, d] if self.seen == 0 => {
-                Ok(SubQueueInfo { id: u32::from_be_bytes([a, b, c, d]), rda: Rda::UNLIMITED })
+                Some(SubQueueInfo { id: u32::from_be_bytes([a, b, c, d]), rda: Rda::UNLIMITED })
             }
             // One packed entry, or one whole entry: the usual forms between brokers.
-            [0x0E, 0, 0, rda] if self.seen == 0 => Ok(SubQueueInfo { id: 0, rda: Rda(rda) }),
+            [0x0E, 0, 0, rda] if self.seen == 0 => Some(SubQueueInfo { id: 0, rda: Rda(rda) }),
             [0x0C, 0x40, 0, 3, a, b, c, d, rda, _, _, _] if self.seen == 0 => {
-                Ok(SubQueueInfo { id: u32::from_be_bytes([a, b, c, d]), rda: Rda(rda) })
+                Some(SubQueueInfo { id: u32::from_be_bytes([a, b, c, d]), rda: Rda(rda) })
             }
-            _ => self.find_sub_queue_info(),
+            _ => None,
         }
     }
 

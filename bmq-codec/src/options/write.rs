@@ -61,6 +61,7 @@ fn packed(option: &MessageOption<'_>) -> Option<Rda> {
     }
 }
 
+#[inline]
 fn option_len(option: &MessageOption<'_>) -> usize {
     match option {
         MessageOption::SubQueueInfosPacked(_) => 4,

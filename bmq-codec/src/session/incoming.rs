@@ -3,7 +3,6 @@
 use super::Error;
 use crate::{FrameDecoder, Limits, Split, split_frame};
 use codec_common::session::space;
-use core::ops::Range;
 
 /// The receive buffer, and the position in its first event.
 ///
@@ -63,10 +62,10 @@ impl Incoming {
         }
     }
 
-    /// Returns bytes of the first event.
-    pub(super) fn bytes(&self, range: Range<usize>) -> &[u8] {
-        debug_assert!(range.end <= self.frames.pending().len());
-        self.frames.pending().get(range).unwrap_or_default()
+    /// Returns the bytes from the start of the first event.
+    #[inline]
+    pub(super) fn bytes(&self) -> &[u8] {
+        self.frames.pending()
     }
 
     /// Removes the first event from the buffer.

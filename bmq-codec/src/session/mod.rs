@@ -196,6 +196,7 @@ impl Guids {
     const TICKS: u128 = 1 << 56;
 
     /// Returns the GUID of the message with this number.
+    #[inline]
     fn make(&self, number: u64, now: Duration) -> MessageGuid {
         let counter = u32::try_from(number % Self::COUNTERS).unwrap_or_default();
         // Each round of the counter adds a tick, so that GUIDs differ even if the clock does not advance.

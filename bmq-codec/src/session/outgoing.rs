@@ -29,12 +29,14 @@ impl Outgoing {
     }
 
     /// Returns a builder that adds messages to the last event if it has their type, and otherwise to a new one.
+    #[inline]
     pub(super) fn messages<M: Build>(&mut self) -> EventBuilder<&mut Vec<u8>, M> {
         let start = self.start(M::EVENT_TYPE);
         EventBuilder::resume(&mut self.buffer.0, start)
     }
 
     /// Adds the messages of a PUT event.
+    #[inline]
     pub(super) fn put(&mut self, event: &[u8]) {
         let start = self.start(EventType::PUT);
         let bytes = &mut self.buffer.0;
@@ -45,6 +47,7 @@ impl Outgoing {
     }
 
     /// Returns the start of the event to which the next message of this type is added.
+    #[inline]
     fn start(&mut self, event_type: EventType) -> usize {
         let end = self.buffer.0.len();
         let start = match self.last {

@@ -21,4 +21,6 @@ mod interbroker;
 mod outcome;
 #[path = "../../../codec-testkit/src/fixtures/outside.rs"]
 mod outside;
+#[cfg(feature = "serde")]
+mod serialising;
 mod tolerance;

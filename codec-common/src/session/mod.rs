@@ -47,6 +47,7 @@ pub fn space<H: FrameHeader>(frames: &mut FrameDecoder<H>) -> &mut [u8] {
 }
 
 /// Moves the bytes to send to the end of `buffer`. An empty buffer is exchanged, which copies nothing.
+#[inline]
 pub fn transmit_into(outgoing: &mut Vec<u8>, buffer: &mut Vec<u8>) {
     if buffer.is_empty() && !outgoing.is_empty() {
         mem::swap(outgoing, buffer);
@@ -95,11 +96,13 @@ impl Heartbeat {
 
     /// Returns the time at which to call [`ask`](Self::ask).
     #[must_use]
+    #[inline]
     pub fn deadline(&self) -> Option<Duration> {
         if self.is_dead() { None } else { Some(self.since.saturating_add(self.interval?)) }
     }
 
     /// Returns true if a heartbeat request is due.
+    #[inline]
     pub fn ask(&mut self, now: Duration) -> bool {
         if self.deadline().is_none_or(|deadline| deadline > now) {
             return false;

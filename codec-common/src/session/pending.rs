@@ -1,7 +1,7 @@
 //! Requests that wait for their answers, with their deadlines.
 
 use super::IdMap;
-use alloc::collections::BinaryHeap;
+use alloc::collections::{BinaryHeap, VecDeque};
 use alloc::vec::Vec;
 use core::cmp::Reverse;
 use core::hash::Hash;
@@ -13,30 +13,95 @@ use core::time::Duration;
 /// [`start`](Self::start), and the [`deadline`](Self::deadline) is due until then.
 #[derive(Debug)]
 pub struct Pending<K, V> {
-    /// Each value has the serial number of its timer. Timers of removed values are discarded later.
-    values: IdMap<K, (u64, V)>,
-    unstarted: Vec<Timer<K>>,
-    running: BinaryHeap<Reverse<Timer<K>>>,
+    /// The slot of each value. Keeping values and timers out of the table keeps it small enough for the caches.
+    index: IdMap<K, usize>,
+    slots: Vec<Option<Slot<K, V>>>,
+    free: Vec<usize>,
+    /// Timers of removed values are discarded later.
+    unstarted: Vec<Timer>,
+    running: Running,
     last_serial: u64,
 }
 
+#[derive(Debug)]
+struct Slot<K, V> {
+    /// Distinguishes the value from earlier ones in its slot.
+    serial: u64,
+    id: K,
+    value: V,
+}
+
 #[derive(Debug, PartialEq, Eq, PartialOrd, Ord)]
-struct Timer<K> {
+struct Timer {
     /// The timeout until the timer starts, then the deadline.
     time: Duration,
     serial: u64,
-    id: K,
+    slot: usize,
 }
 
-impl<K: Eq + Hash> Timer<K> {
-    fn is_live<V>(&self, values: &IdMap<K, (u64, V)>) -> bool {
-        values.get(&self.id).is_some_and(|(serial, _)| *serial == self.serial)
+impl Timer {
+    /// Returns the id of the value, unless that was removed.
+    fn id<K: Copy, V>(&self, slots: &[Option<Slot<K, V>>]) -> Option<K> {
+        Some(slots.get(self.slot)?.as_ref().filter(|slot| slot.serial == self.serial)?.id)
+    }
+}
+
+/// Timers by their deadlines. Most have the same timeout, so they arrive in order and need no heap.
+#[derive(Debug, Default)]
+struct Running {
+    in_order: VecDeque<Timer>,
+    others: BinaryHeap<Reverse<Timer>>,
+}
+
+impl Running {
+    fn len(&self) -> usize {
+        self.in_order.len().saturating_add(self.others.len())
+    }
+
+    #[inline]
+    fn push(&mut self, timer: Timer) {
+        match self.in_order.back() {
+            Some(last) if last.time > timer.time => self.others.push(Reverse(timer)),
+            _ => self.in_order.push_back(timer),
+        }
+    }
+
+    /// Returns the earliest timer, if that is in the heap.
+    #[inline]
+    fn overtaker(&self) -> Option<&Timer> {
+        Some(&self.others.peek()?.0).filter(|other| self.in_order.front().is_none_or(|first| *other < first))
+    }
+
+    #[inline]
+    fn peek(&self) -> Option<&Timer> {
+        self.overtaker().or(self.in_order.front())
+    }
+
+    #[inline]
+    fn pop(&mut self) {
+        if self.overtaker().is_some() {
+            self.others.pop();
+        } else {
+            self.in_order.pop_front();
+        }
+    }
+
+    fn retain(&mut self, keeps: impl Fn(&Timer) -> bool) {
+        self.in_order.retain(&keeps);
+        self.others.retain(|timer| keeps(&timer.0));
+    }
+
+    #[inline]
+    fn clear(&mut self) {
+        self.in_order.clear();
+        self.others.clear();
     }
 }
 
 impl<K: Ord, V> Default for Pending<K, V> {
     fn default() -> Self {
-        Self { values: IdMap::default(), unstarted: Vec::new(), running: BinaryHeap::new(), last_serial: 0 }
+        let (index, slots, free, unstarted, running, last_serial) = Default::default();
+        Self { index, slots, free, unstarted, running, last_serial }
     }
 }
 
@@ -45,51 +110,57 @@ impl<K: Copy + Ord + Hash, V> Pending<K, V> {
     #[inline]
     pub fn insert(&mut self, id: K, value: V, timeout: Duration) {
         self.last_serial = self.last_serial.wrapping_add(1);
-        self.values.insert(id, (self.last_serial, value));
+        let slot = *self.index.entry(id).or_insert_with(|| self.free.pop().unwrap_or(self.slots.len()));
+        let filled = Some(Slot { serial: self.last_serial, id, value });
+        match self.slots.get_mut(slot) {
+            Some(place) => *place = filled,
+            None => self.slots.push(filled),
+        }
         if timeout.is_zero() {
             return;
         }
-        self.unstarted.push(Timer { time: timeout, serial: self.last_serial, id });
+        self.unstarted.push(Timer { time: timeout, serial: self.last_serial, slot });
         // Cleaning up only if most timers are stale keeps the average cost constant.
-        if self.unstarted.len().saturating_add(self.running.len()) / 4 > self.values.len() {
-            self.unstarted.retain(|timer| timer.is_live(&self.values));
-            self.running.retain(|timer| timer.0.is_live(&self.values));
+        if self.unstarted.len().saturating_add(self.running.len()) / 4 > self.index.len() {
+            self.unstarted.retain(|timer| timer.id(&self.slots).is_some());
+            self.running.retain(|timer| timer.id(&self.slots).is_some());
         }
     }
 
     /// Removes a value and stops its timer.
     #[inline]
     pub fn remove(&mut self, id: K) -> Option<V> {
-        let (_, value) = self.values.remove(&id)?;
-        if self.values.is_empty() {
+        let slot = self.index.remove(&id)?;
+        self.free.push(slot);
+        if self.index.is_empty() {
             self.unstarted.clear();
             self.running.clear();
         }
-        Some(value)
+        Some(self.slots.get_mut(slot)?.take()?.value)
     }
 
     /// Returns a value.
     pub fn get(&self, id: K) -> Option<&V> {
-        self.values.get(&id).map(|(_, value)| value)
+        Some(&self.slots.get(*self.index.get(&id)?)?.as_ref()?.value)
     }
 
     /// Returns the number of values.
     #[must_use]
     pub fn len(&self) -> usize {
-        self.values.len()
+        self.index.len()
     }
 
     /// Returns true if nothing waits.
     #[must_use]
     pub fn is_empty(&self) -> bool {
-        self.values.is_empty()
+        self.index.is_empty()
     }
 
     /// Starts the timeouts of new values.
     #[inline]
     pub fn start(&mut self, now: Duration) {
         for timer in self.unstarted.drain(..) {
-            self.running.push(Reverse(Timer { time: now.saturating_add(timer.time), ..timer }));
+            self.running.push(Timer { time: now.saturating_add(timer.time), ..timer });
         }
     }
 
@@ -97,24 +168,24 @@ impl<K: Copy + Ord + Hash, V> Pending<K, V> {
     /// if a value was removed since the last `expire`.
     #[must_use]
     pub fn deadline(&self, now: Duration) -> Option<Duration> {
-        if self.unstarted.is_empty() { self.running.peek().map(|timer| timer.0.time) } else { Some(now) }
+        if self.unstarted.is_empty() { self.running.peek().map(|timer| timer.time) } else { Some(now) }
     }
 
     /// Removes the value with the earliest deadline, if that has passed.
     #[inline]
     pub fn expire(&mut self, now: Duration) -> Option<(K, V)> {
-        while !self.running.peek()?.0.is_live(&self.values) {
+        while self.running.peek()?.id(&self.slots).is_none() {
             self.running.pop();
         }
-        let id = self.running.peek().filter(|timer| timer.0.time <= now)?.0.id;
+        let id = self.running.peek().filter(|timer| timer.time <= now)?.id(&self.slots)?;
         Some((id, self.remove(id)?))
     }
 
     /// Removes all values, and returns them in the order in which they were added.
     pub fn drain(&mut self) -> impl Iterator<Item = (K, V)> + use<K, V> {
-        let mut values: Vec<_> = core::mem::take(self).values.into_iter().collect();
-        values.sort_unstable_by_key(|(_, (serial, _))| *serial);
-        values.into_iter().map(|(id, (_, value))| (id, value))
+        let mut slots: Vec<_> = core::mem::take(self).slots.into_iter().flatten().collect();
+        slots.sort_unstable_by_key(|slot| slot.serial);
+        slots.into_iter().map(|slot| (slot.id, slot.value))
     }
 }
 

@@ -63,7 +63,9 @@ impl Incoming {
     /// message.
     pub(super) fn next(&mut self) -> Result<Option<Result<(), Error>>, Error> {
         self.message.body.clear();
-        self.message.body.shrink_to(KEPT);
+        if self.message.body.capacity() > KEPT {
+            self.message.body = Vec::new();
+        }
         loop {
             let frame = match self.frames.next() {
                 Ok(Some(frame)) => frame,

@@ -96,14 +96,14 @@ impl Output {
     /// Counts a request that the application has to answer.
     pub(super) fn ask(&mut self, kind: RequestKind) -> Unanswered {
         self.unanswered = self.unanswered.saturating_add(1);
-        Unanswered { kind }
+        Unanswered { kind: kind.into() }
     }
 
     /// Counts a request as answered, and returns the work that remains.
     fn settle(&mut self, request: Unanswered) -> RequestKind {
         debug_assert!(self.unanswered > 0, "the request belongs to this session");
         self.unanswered = self.unanswered.saturating_sub(1);
-        if self.has_ended() { RequestKind::Settled } else { request.kind }
+        if self.has_ended() { RequestKind::Settled } else { *request.kind }
     }
 
     /// Sends the response to a control message.

@@ -1,8 +1,8 @@
 //! Messages in both directions: PUT and ACK, PUSH and CONFIRM.
 
 use super::output::{Client, Output};
-use super::{BrokerEvent, DeliverOptions, Found, Unacknowledged};
-use crate::message::{Message, Messages};
+use super::{DeliverOptions, Found, Unacknowledged};
+use crate::message::{Message, cursor::Cursor};
 use crate::schema::ClientType;
 use crate::session::{Error, Handle};
 use crate::{
@@ -31,6 +31,7 @@ impl Output {
     ///
     /// The client gets an acknowledgement if it asked for one, or if the message failed.
     /// It gets none after it has closed the queue or disconnected: that would crash the official client.
+    #[inline]
     pub fn ack(&mut self, put: Unacknowledged, status: AckStatus) {
         let is_needed = put.is_wanted || status != AckStatus::SUCCESS;
         if is_needed && self.queues.get(put.handle).is_some_and(|queue| Some(queue.grant) == put.grant) {
@@ -38,6 +39,7 @@ impl Output {
         }
     }
 
+    #[inline(always)]
     fn send_ack(&mut self, put: &Unacknowledged, status: AckStatus) {
         let status = match (self.client().map(|client| client.dialect), status) {
             (Some(Dialect::NodeSdk), AckStatus::STORAGE_FAILURE) => AckStatus(3),
@@ -128,54 +130,52 @@ impl Output {
         Ok(true)
     }
 
-    /// Finds the next confirmation of a consumer.
-    pub(super) fn confirm(&self, confirms: &Confirms<'_>, position: &mut usize) -> Option<Found> {
-        confirms.iter().skip(*position).find_map(|confirm| {
+    /// Reads further confirmations of consumers. A limited number at a time keeps the list short.
+    pub(super) fn read_confirms(&mut self, confirms: &Confirms<'_>, position: &mut usize) -> Option<Found> {
+        let start = *position;
+        for confirm in confirms.iter().skip(start).take(128) {
             *position = position.saturating_add(1);
             let handle = Handle { queue_id: confirm.queue_id, sub_queue_id: confirm.sub_queue_id };
-            self.queues.consumer(handle).map(|_| Found::Event(BrokerEvent::Confirm(handle, confirm.guid)))
-        })
+            if self.queues.consumer(handle).is_some() {
+                self.unread_confirms.push_back((handle, confirm.guid));
+            }
+        }
+        (*position > start).then_some(Found::Messages)
     }
 
-    /// Finds the next message that belongs to an open queue, and refuses those before it.
-    pub(super) fn put(
-        &mut self,
-        client: Client,
-        event: &Event<'_>,
-        position: &mut usize,
-        rebuilt: &mut Vec<u8>,
-    ) -> Result<Option<Found>, Error> {
+    /// Starts to read a PUT event.
+    pub(super) fn begin_puts(&mut self, client: Client, event: &Event<'_>) -> Result<(), DecodeError> {
         let strictness = match client.dialect {
             Dialect::Official => Strictness::Official,
             Dialect::NodeSdk => Strictness::Lenient,
         };
-        if *position >= event.bytes().len() {
-            return Ok(None);
-        }
-        let start = (*position).max(event.body_offset());
-        debug_assert!(start <= event.bytes().len(), "the body is inside the event");
-        let rest = event.bytes().get(start..).unwrap_or_default();
-        for message in Messages::<Put>::new(rest, start, strictness) {
-            let message = message?;
-            let range = message.offset()..message.offset().saturating_add(message.bytes().len());
-            *position = range.end;
+        self.unread_puts = Cursor::new::<Put>(event, strictness)?;
+        Ok(())
+    }
+
+    /// Finds the next message that belongs to an open queue, and refuses those before it.
+    #[inline(always)]
+    pub(super) fn next_put(
+        &mut self,
+        client: Client,
+        event: &[u8],
+        rebuilt: &mut Vec<u8>,
+    ) -> Result<Option<Unacknowledged>, DecodeError> {
+        while let Some(message) = self.unread_puts.next(event)? {
             let put = self.unacknowledged(client, &message);
             let is_valid = match client.dialect {
-                Dialect::Official => message.app().is_ok(),
+                Dialect::Official => !message.has_properties() || message.app().is_ok(),
                 Dialect::NodeSdk => rebuild(&message, rebuilt).is_ok(),
             };
-            if put.grant.is_none() || !is_valid {
-                self.send_ack(&put, AckStatus::UNKNOWN);
-                continue;
+            if put.grant.is_some() && is_valid {
+                return Ok(Some(put));
             }
-            return Ok(Some(match client.dialect {
-                Dialect::Official => Found::Put(put, range),
-                Dialect::NodeSdk => Found::RebuiltPut(put),
-            }));
+            self.send_ack(&put, AckStatus::UNKNOWN);
         }
         Ok(None)
     }
 
+    #[inline(always)]
     fn unacknowledged(&mut self, client: Client, message: &PutMessage<'_>) -> Unacknowledged {
         self.puts = self.puts.wrapping_add(1);
         let handle = Handle { queue_id: message.queue_id(), sub_queue_id: 0 };

@@ -45,13 +45,13 @@ pub use output::Output;
 use super::incoming::Incoming;
 use super::{Credentials, Error, Handle, Identity, Subscription};
 use crate::schema::{ClientType, QueueFlags};
-use crate::{CorrelationId, EncodingType, MessageGuid, PutMessage, limits};
+use crate::{CorrelationId, Dialect, EncodingType, MessageGuid, PutMessage, limits};
 use alloc::borrow::ToOwned;
+use alloc::boxed::Box;
 use alloc::collections::BTreeSet;
 use alloc::string::String;
 use alloc::vec::Vec;
 use codec_common::Secret;
-use core::ops::Range;
 use core::time::Duration;
 use output::{Client, State};
 use queues::{Grant, Users};
@@ -145,14 +145,15 @@ pub enum BrokerEvent<'i> {
 #[derive(Debug)]
 #[must_use = "the client waits for an answer"]
 pub struct Unanswered {
-    kind: RequestKind,
+    // The box keeps all events small.
+    kind: Box<RequestKind>,
 }
 
 impl Unanswered {
     /// Returns the type of the client if the request is `Connect`. A proxy has `E_TCPBROKER`.
     #[must_use]
     pub const fn client_type(&self) -> Option<ClientType> {
-        if let RequestKind::Connect(client) = &self.kind { Some(client.client_type) } else { None }
+        if let RequestKind::Connect(client) = &*self.kind { Some(client.client_type) } else { None }
     }
 }
 
@@ -253,27 +254,33 @@ impl Input {
         if !output.resume()? {
             return Ok(None);
         }
-        if output.client().is_some() {
-            self.incoming.set_limits(limits::broker());
-        }
-        let rebuilt = &mut self.rebuilt.0;
-        let found = self.incoming.next(|event, position| output.take(event, position, rebuilt));
-        Ok(match found.map_err(|error| output.failed(error))? {
-            None => None,
-            Some(Found::Event(event)) => Some(event),
-            Some(Found::Put(put, range)) => {
-                Some(BrokerEvent::Put(put, PutMessage::decode(self.incoming.bytes(range))?))
+        loop {
+            if let Some(client) = output.client() {
+                if let Some(put) = output.next_put(client, self.incoming.bytes(), &mut self.rebuilt.0)? {
+                    let message = match client.dialect {
+                        Dialect::Official => output.unread_puts.current(self.incoming.bytes()),
+                        Dialect::NodeSdk => PutMessage::decode(&self.rebuilt.0)?,
+                    };
+                    return Ok(Some(BrokerEvent::Put(put, message)));
+                }
+                if let Some((handle, guid)) = output.unread_confirms.pop_front() {
+                    return Ok(Some(BrokerEvent::Confirm(handle, guid)));
+                }
+                self.incoming.set_limits(limits::broker());
             }
-            Some(Found::RebuiltPut(put)) => Some(BrokerEvent::Put(put, PutMessage::decode(&self.rebuilt.0)?)),
-        })
+            let found = self.incoming.next(|event, position| output.take(event, position));
+            match found.map_err(|error| output.failed(error))? {
+                None => return Ok(None),
+                Some(Found::Event(event)) => return Ok(Some(event)),
+                Some(Found::Messages) => {}
+            }
+        }
     }
 }
 
 /// The next event, without references to the receive buffer.
 enum Found {
     Event(BrokerEvent<'static>),
-    /// A message in the current event, at this range.
-    Put(Unacknowledged, Range<usize>),
-    /// A message in `Input::rebuilt`.
-    RebuiltPut(Unacknowledged),
+    /// Those in `Output::unread_puts` or `Output::unread_confirms`.
+    Messages,
 }

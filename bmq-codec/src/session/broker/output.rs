@@ -4,10 +4,12 @@ use super::queues::Queues;
 use super::{Found, Settings};
 use crate::build::{HEARTBEAT_REQ, HEARTBEAT_RSP};
 use crate::compression::Inflater;
+use crate::message::cursor::Cursor;
 use crate::schema::{ClientType, QueueFlags};
 use crate::session::outgoing::Outgoing;
 use crate::session::{Error, Guids, Handle};
-use crate::{Body, Dialect, EncodingType, Event};
+use crate::{Body, Dialect, EncodingType, Event, MessageGuid};
+use alloc::collections::VecDeque;
 use alloc::vec::Vec;
 use codec_common::session::Heartbeat;
 use core::time::Duration;
@@ -32,6 +34,8 @@ pub struct Output {
     pub(super) guids: Guids,
     /// The number of messages received.
     pub(super) puts: u64,
+    pub(super) unread_puts: Cursor,
+    pub(super) unread_confirms: VecDeque<(Handle, MessageGuid)>,
     /// The last time that the session was given.
     pub(super) now: Duration,
     // Created on demand, because few connections need it.
@@ -82,6 +86,8 @@ impl Output {
             max_untransmitted: 256 << 20,
             expires: None,
             puts: 0,
+            unread_puts: Cursor::default(),
+            unread_confirms: VecDeque::new(),
             now,
             inflater: None,
         }
@@ -135,6 +141,7 @@ impl Output {
 
     /// Returns true if you can deliver messages to this subscription.
     #[must_use]
+    #[inline]
     pub fn is_subscribed(&self, handle: Handle, subscription: u32) -> bool {
         self.queues.consumer(handle).is_some_and(|consumer| consumer.subscriptions.contains(&subscription))
     }
@@ -193,6 +200,7 @@ impl Output {
     }
 
     /// Returns whether the session reads input now, or the error that ended it.
+    #[inline]
     pub(super) fn resume(&mut self) -> Result<bool, Error> {
         self.has_held_input = false;
         if let State::Refused(reason) = self.state
@@ -217,16 +225,17 @@ impl Output {
     }
 
     /// Returns the next event for the application. `position` is 0 if the bytes are new.
-    pub(super) fn take(
-        &mut self,
-        bytes: &[u8],
-        position: &mut usize,
-        rebuilt: &mut Vec<u8>,
-    ) -> Result<Option<Found>, Error> {
+    pub(super) fn take(&mut self, bytes: &[u8], position: &mut usize) -> Result<Option<Found>, Error> {
         let event = Event::decode(bytes)?;
         let request = match (event.body()?, self.state) {
-            (Body::Put(_), State::Connected(client)) => return self.put(client, &event, position, rebuilt),
-            (Body::Confirm(confirms), State::Connected(_)) => return Ok(self.confirm(&confirms, position)),
+            (Body::Put(_), State::Connected(client)) if *position == 0 => {
+                *position = 1;
+                self.begin_puts(client, &event)?;
+                return Ok(Some(Found::Messages));
+            }
+            (Body::Confirm(confirms), State::Connected(_)) => {
+                return Ok(self.read_confirms(&confirms, position));
+            }
             _ if *position > 0 => self.close_next(),
             (Body::Authentication(message), State::Introducing | State::Connected(_)) => {
                 self.authentication(&message)?

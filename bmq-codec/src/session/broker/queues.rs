@@ -77,10 +77,12 @@ pub(super) enum Closed {
 }
 
 impl Queues {
+    #[inline]
     pub(super) fn get(&self, handle: Handle) -> Option<&Queue> {
         self.slots.get(&handle)?.open.as_ref()
     }
 
+    #[inline]
     pub(super) fn consumer(&self, handle: Handle) -> Option<&Consumer> {
         self.get(handle)?.consumer.as_ref()
     }

@@ -1,43 +1,38 @@
 //! Receiving and confirming messages.
 
+use super::Unconfirmed;
 use super::output::Output;
 use super::queue::{Queue, Stage};
-use super::{Found, Unconfirmed};
-use crate::message::Messages;
+use crate::message::cursor::Cursor;
 use crate::schema::QueueFlags;
 use crate::session::Handle;
-use crate::{ConfirmMessage, DecodeError, Event, MessageGuid, MessageOption, Push, PushMessage, Strictness};
+use crate::{ConfirmMessage, DecodeError, MessageOption, Options, Push};
 use alloc::collections::VecDeque;
-use core::ops::Range;
 
-/// The message that is being delivered. The broker sends it once for all applications of a connection.
+/// The PUSH event that is being delivered. The broker sends a message once for all applications of a connection.
 #[derive(Debug, Default)]
 pub(super) struct Delivering {
-    queue_id: u32,
-    guid: MessageGuid,
-    /// The position in the current event.
-    range: Range<usize>,
-    /// The subscriptions that have yet to get it.
+    pub(super) messages: Cursor,
+    /// The subscriptions that have yet to get the current message.
     wire_ids: VecDeque<u32>,
 }
 
 impl Delivering {
-    fn start(&mut self, message: &PushMessage<'_>) -> Result<(), DecodeError> {
-        let first = message.options().sub_queue_info()?.id;
-        (self.queue_id, self.guid) = (message.queue_id(), message.guid());
-        self.range = message.offset()..message.offset().saturating_add(message.bytes().len());
-        self.wire_ids.push_back(first);
+    /// Returns the first subscription of a message, and keeps the others.
+    #[inline(never)]
+    fn subscriptions(&mut self, options: Options<'_>) -> Result<u32, DecodeError> {
+        let first = options.clone().sub_queue_info().inspect_err(|_| self.messages.stop())?.id;
         let mut list = None;
-        for option in message.options() {
+        for option in options {
             match option?.value()? {
-                MessageOption::SubQueueInfosPacked(_) => return Ok(()),
+                MessageOption::SubQueueInfosPacked(_) => return Ok(first),
                 MessageOption::SubQueueInfos(infos) => list = Some(infos),
                 MessageOption::SubQueueIdsOld(infos) => list = list.or(Some(infos)),
                 _ => {}
             }
         }
         self.wire_ids.extend(list.iter().flat_map(|list| list.iter().skip(1)).map(|info| info.id));
-        Ok(())
+        Ok(first)
     }
 }
 
@@ -45,6 +40,7 @@ impl Output {
     /// Confirms a processed message. The broker then deletes it, and does not answer.
     ///
     /// This does nothing for a broadcast queue, or unless [`can_settle`](Self::can_settle) is true.
+    #[inline]
     pub fn confirm(&mut self, message: Unconfirmed) {
         if self.listening_queue(message.handle).is_some_and(|queue| !queue.is_broadcast) {
             let Handle { queue_id, sub_queue_id } = message.handle;
@@ -69,36 +65,30 @@ impl Output {
         self.queues.get(handle).is_some_and(|queue| queue.is_broadcast)
     }
 
+    #[inline]
     fn listening_queue(&self, handle: Handle) -> Option<&Queue> {
         let queue = self.queues.get(handle).filter(|queue| queue.flags.contains(QueueFlags::READ))?;
         (self.link.is_up() && matches!(queue.remote.stage, Stage::Accepted | Stage::Ready)).then_some(queue)
     }
 
-    /// Finds the next consumer of the current message.
-    pub(super) fn next_consumer(&mut self) -> Option<Found> {
-        let Delivering { queue_id, guid, ref range, ref mut wire_ids } = self.delivering;
+    /// Finds the next consumer of the current message, or of a later one in its event.
+    #[inline(always)]
+    pub(super) fn next_delivery(&mut self, event: &[u8]) -> Result<Option<Unconfirmed>, DecodeError> {
+        let delivering = &mut self.delivering;
         loop {
-            if let Some((handle, subscription)) = self.routes.get(queue_id, wire_ids.pop_front()?) {
-                return Some(Found::Delivered(Unconfirmed { handle, guid, subscription }, range.clone()));
+            let (message, wire_id) = match delivering.wire_ids.pop_front() {
+                Some(wire_id) => (delivering.messages.current(event), wire_id),
+                None => {
+                    let Some(message) = delivering.messages.next::<Push>(event)? else { return Ok(None) };
+                    match message.options().only_sub_queue_info() {
+                        Some(info) => (message, info.id),
+                        None => (message, delivering.subscriptions(message.options())?),
+                    }
+                }
+            };
+            if let Some((handle, subscription)) = self.routes.get(message.queue_id(), wire_id) {
+                return Ok(Some(Unconfirmed { handle, guid: message.guid(), subscription }));
             }
         }
-    }
-
-    /// Finds the next message of a PUSH event that has a consumer.
-    pub(super) fn push(
-        &mut self,
-        event: &Event<'_>,
-        position: &mut usize,
-    ) -> Result<Option<Found>, DecodeError> {
-        let start = (*position).max(event.body_offset());
-        let rest = event.bytes().get(start..).unwrap_or_default();
-        for message in Messages::<Push>::new(rest, start, Strictness::Official) {
-            self.delivering.start(&message?)?;
-            *position = self.delivering.range.end;
-            if let Some(found) = self.next_consumer() {
-                return Ok(Some(found));
-            }
-        }
-        Ok(None)
     }
 }

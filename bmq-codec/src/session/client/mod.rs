@@ -64,9 +64,8 @@ pub use queue::QueueState;
 
 use super::incoming::Incoming;
 use super::{Credentials, Error, Identity};
-use crate::{EncodingType, PushMessage, limits};
+use crate::{EncodingType, limits};
 use connection::Link;
-use core::ops::Range;
 use core::time::Duration;
 
 /// The settings of a client.
@@ -153,12 +152,12 @@ impl Input {
                 Link::Refused | Link::Disconnected => return Ok(None),
                 _ => {}
             }
+            if let Some(unconfirmed) = output.next_delivery(self.incoming.bytes())? {
+                let message = output.delivering.messages.current(self.incoming.bytes());
+                return Ok(Some(ClientEvent::Delivered(unconfirmed, message)));
+            }
             match self.incoming.next(|event, position| output.take(event, position)) {
-                Ok(Some(Found::Events)) => {}
-                Ok(Some(Found::Delivered(unconfirmed, range))) => {
-                    let message = PushMessage::decode(self.incoming.bytes(range))?;
-                    return Ok(Some(ClientEvent::Delivered(unconfirmed, message)));
-                }
+                Ok(Some(())) => {}
                 Ok(None) => {
                     output.run_timers();
                     if output.events.is_empty() && !output.link.is_over() {
@@ -177,12 +176,4 @@ impl Input {
         self.incoming = Incoming::new(limits::client());
         output.reconnect(now);
     }
-}
-
-/// The next event, without references to the receive buffer.
-enum Found {
-    /// One of `Output::events`.
-    Events,
-    /// A message in the current event, at this range.
-    Delivered(Unconfirmed, Range<usize>),
 }

@@ -6,12 +6,13 @@ use super::options::Timeouts;
 use super::queues::Queues;
 use super::routes::Routes;
 use super::unacknowledged::Unacknowledged;
-use super::{ClientEvent, Found, Refusal, Settings, Timeout};
+use super::{ClientEvent, Refusal, Settings, Timeout};
 use crate::build::{HEARTBEAT_REQ, HEARTBEAT_RSP};
 use crate::compression::Deflater;
+use crate::message::cursor::Cursor;
 use crate::session::outgoing::Outgoing;
 use crate::session::{Error, Fill, Guids, Handle};
-use crate::{Body, Event};
+use crate::{Body, Event, Push, Strictness};
 use alloc::collections::{BTreeSet, VecDeque};
 use alloc::vec::Vec;
 use codec_common::session::{Heartbeat, IdMap, Pending};
@@ -240,11 +241,9 @@ impl Output {
         }
     }
 
-    /// Returns the next event for the application. `position` is 0 if the bytes are new.
-    pub(super) fn take(&mut self, bytes: &[u8], position: &mut usize) -> Result<Option<Found>, Error> {
-        if let Some(found) = self.next_consumer() {
-            return Ok(Some(found));
-        }
+    /// Handles an event if `position` is 0. It stays in the buffer until the next call, for its messages.
+    #[inline(never)]
+    pub(super) fn take(&mut self, bytes: &[u8], position: &mut usize) -> Result<Option<()>, Error> {
         if *position >= bytes.len() {
             return Ok(None);
         }
@@ -255,12 +254,12 @@ impl Output {
             Body::HeartbeatReq => self.send_heartbeat(&HEARTBEAT_RSP),
             Body::HeartbeatRsp => {}
             _ if self.link.is_starting() => return Err(Error::NoNegotiation),
-            Body::Push(_) => return Ok(self.push(&event, position)?),
+            Body::Push(_) => self.delivering.messages = Cursor::new::<Push>(&event, Strictness::Official)?,
             Body::Ack(acks) => acks.iter().for_each(|ack| self.acknowledged(&ack)),
             // Event types that brokers do not send to clients.
             _ => {}
         }
         *position = bytes.len();
-        Ok(Some(Found::Events))
+        Ok(Some(()))
     }
 }

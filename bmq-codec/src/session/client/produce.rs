@@ -97,6 +97,7 @@ impl Output {
         }
     }
 
+    #[inline]
     fn send_first_time(&mut self, id: MessageGuid, mut message: Message, deduplication: Duration) {
         self.outgoing.put(&message.event.0);
         message.transmission = Some(self.transmission);
@@ -143,6 +144,7 @@ impl Output {
         self.queues.get_mut(handle).map_or_else(Vec::new, |queue| queue.backlog.ids(&self.unacknowledged))
     }
 
+    #[inline]
     pub(super) fn acknowledged(&mut self, ack: &AckMessage) {
         let id = ack.correlation_id.map_or(ack.guid, Into::into);
         let (guid, status) = (ack.guid, Some(ack.status));
@@ -185,6 +187,7 @@ impl Output {
     }
 
     /// Reports the result of a message. Returns its queue if that waited for it in order to close.
+    #[inline]
     fn report(&mut self, message: Message, guid: MessageGuid, status: Option<AckStatus>) -> Option<Handle> {
         let Message { handle, number, event, .. } = message;
         self.unacknowledged.recycle(event.0);

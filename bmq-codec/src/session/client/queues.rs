@@ -20,15 +20,18 @@ pub(super) struct Queues {
 }
 
 impl Queues {
+    #[inline]
     pub(super) fn get(&self, handle: Handle) -> Option<&Queue> {
         self.queues.get(&handle)
     }
 
+    #[inline]
     pub(super) fn get_mut(&mut self, handle: Handle) -> Option<&mut Queue> {
         self.queues.get_mut(&handle)
     }
 
     /// Returns a queue that the application has not closed.
+    #[inline]
     pub(super) fn wanted(&mut self, handle: Handle) -> Result<&mut Queue, Error> {
         let queue = self.get_mut(handle).filter(|queue| queue.goal == Goal::Open);
         queue.ok_or(Error::Usage("the queue is not open"))

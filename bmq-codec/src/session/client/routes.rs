@@ -6,8 +6,8 @@ use codec_common::session::IdMap;
 
 #[derive(Debug, Default)]
 pub(super) struct Routes {
-    /// The consumer and its own id of the subscription, by queue id and the id on the wire.
-    targets: IdMap<(u32, u32), (Handle, u32)>,
+    /// The sub-queue id of the consumer and its own id of the subscription, by queue id and the id on the wire.
+    targets: IdMap<(u32, u32), (u32, u32)>,
     /// The configurations of each consumer for which messages can arrive, oldest first.
     configurations: IdMap<Handle, Vec<Configuration>>,
 }
@@ -20,8 +20,11 @@ struct Configuration {
 }
 
 impl Routes {
+    #[inline]
     pub(super) fn get(&self, queue_id: u32, wire_id: u32) -> Option<(Handle, u32)> {
-        self.targets.get(&(queue_id, wire_id)).copied()
+        self.targets
+            .get(&(queue_id, wire_id))
+            .map(|&(sub_queue_id, id)| (Handle { queue_id, sub_queue_id }, id))
     }
 
     /// Adds the ids of a request. Messages can overtake its answer.
@@ -58,9 +61,10 @@ impl Routes {
         for Configuration { ids, is_accepted } in all.iter() {
             for &(wire_id, id) in ids {
                 // A broker without `configureStream` uses one id for all configurations.
-                let target = self.targets.entry((handle.queue_id, wire_id)).or_insert((handle, id));
+                let target =
+                    self.targets.entry((handle.queue_id, wire_id)).or_insert((handle.sub_queue_id, id));
                 if *is_accepted {
-                    *target = (handle, id);
+                    *target = (handle.sub_queue_id, id);
                 }
             }
         }

@@ -65,11 +65,13 @@ impl Unacknowledged {
     }
 
     /// Returns true if an event of `len` bytes fits. The first one always fits.
+    #[inline]
     pub(super) fn has_room(&self, len: usize, max_bytes: usize) -> bool {
         self.messages.len() < MAX_MESSAGES && (self.bytes == 0 || self.bytes.saturating_add(len) <= max_bytes)
     }
 
     /// Returns the id of the next message.
+    #[inline]
     pub(super) fn next_id(&mut self, now: Duration) -> MessageGuid {
         if let Some(guids) = &self.guids {
             return guids.make(self.next_number, now);
@@ -95,6 +97,7 @@ impl Unacknowledged {
     }
 
     /// Stores a message. It never expires if the timeout is 0.
+    #[inline]
     pub(super) fn insert(&mut self, id: MessageGuid, mut message: Message, timeout: Duration) {
         let len = message.event.0.len();
         // A small message must not occupy the buffer of a large one, which the limit would not count.
@@ -103,6 +106,7 @@ impl Unacknowledged {
         self.messages.insert(id, message, timeout);
     }
 
+    #[inline]
     pub(super) fn remove(&mut self, id: MessageGuid) -> Option<Message> {
         self.messages.remove(id).inspect(|message| self.subtract(message))
     }
@@ -132,12 +136,14 @@ impl Unacknowledged {
     }
 
     /// Returns an empty buffer for an event.
+    #[inline]
     pub(super) fn buffer(&mut self) -> Vec<u8> {
         let Secret(buffer) = self.spare.pop().unwrap_or_default();
         self.spare_bytes = self.spare_bytes.saturating_sub(buffer.capacity());
         buffer
     }
 
+    #[inline]
     pub(super) fn recycle(&mut self, mut buffer: Vec<u8>) {
         let bytes = self.spare_bytes.saturating_add(buffer.capacity());
         if bytes <= MAX_SPARE_BYTES {
@@ -161,6 +167,7 @@ impl Backlog {
         self.len == 0
     }
 
+    #[inline]
     pub(super) fn push(&mut self, id: MessageGuid, number: u64, store: &Unacknowledged) {
         if self.entries.len() / 4 > self.len {
             self.clean(store);
@@ -170,6 +177,7 @@ impl Backlog {
     }
 
     /// Records that one of the messages has left the store.
+    #[inline]
     pub(super) fn removed(&mut self) {
         debug_assert!(self.len > 0);
         self.len = self.len.saturating_sub(1);

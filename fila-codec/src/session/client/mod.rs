@@ -33,6 +33,7 @@
 
 mod answers;
 mod connection;
+mod held;
 mod input;
 mod output;
 mod settle;

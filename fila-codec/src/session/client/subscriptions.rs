@@ -1,21 +1,18 @@
 //! Subscriptions and their credit.
 
+use super::held::Held;
 use crate::message::{Consume, DeliveredMessage};
 use crate::session::incoming::Stored;
 use crate::{RequestId, Uuid};
-use alloc::collections::btree_map::{BTreeMap, Entry};
+use alloc::collections::BTreeMap;
 use alloc::sync::Arc;
 use alloc::vec::Vec;
-
-/// The maximum number of messages whose credit can return. It limits the memory for those that are never settled.
-const MAX_HELD: usize = 1 << 20;
 
 /// The subscriptions that the application wants. Those that the server has not accepted yet are also pending requests.
 #[derive(Debug, Default)]
 pub(super) struct Subscriptions {
     wanted: BTreeMap<RequestId, Subscription>,
-    /// The credit that each unsettled message has used on this connection. A message can be delivered more than once.
-    held: BTreeMap<(Uuid, RequestId), u32>,
+    held: Held,
     /// The credit to send.
     grants: BTreeMap<RequestId, u32>,
     /// The subscription of a server that allows only one.
@@ -45,7 +42,7 @@ impl Subscriptions {
     pub(super) fn remove(&mut self, id: RequestId) -> bool {
         let existed = self.wanted.remove(&id).is_some();
         if existed {
-            self.held.retain(|(_, subscription), _| *subscription != id);
+            self.held.remove_all(id);
             self.grants.remove(&id);
             self.exclusive.take_if(|exclusive| *exclusive == id);
         }
@@ -72,12 +69,7 @@ impl Subscriptions {
     ) -> Arc<str> {
         let subscription = self.wanted.get(&id);
         if has_credit && subscription.is_some_and(|subscription| subscription.is_limited) {
-            if self.held.len() == MAX_HELD {
-                // Ids begin with the time, so this is the oldest message.
-                self.held.pop_first();
-            }
-            let count = self.held.entry((message.message_id, id)).or_default();
-            *count = count.saturating_add(1);
+            self.held.add(message.message_id, id);
         }
         match subscription {
             Some(Subscription { queue, .. }) if message.queue == **queue => queue.clone(),
@@ -87,19 +79,14 @@ impl Subscriptions {
 
     /// Returns the credit of a message, once for each delivery.
     pub(super) fn settled(&mut self, message: Uuid, id: RequestId) {
-        let Entry::Occupied(mut held) = self.held.entry((message, id)) else { return };
-        match held.get().saturating_sub(1) {
-            0 => held.remove(),
-            rest => held.insert(rest),
-        };
-        self.grant(id, 1);
+        if self.held.remove(message, id) {
+            self.grant(id, 1);
+        }
     }
 
     /// Returns the credit of a message whose subscription is unknown.
     pub(super) fn settled_anywhere(&mut self, message: Uuid) {
-        if let Some((&(_, id), _)) =
-            self.held.range((message, RequestId(0))..=(message, RequestId(u32::MAX))).next()
-        {
+        if let Some(id) = self.held.subscription(message) {
             self.settled(message, id);
         }
     }

@@ -1,0 +1,77 @@
+//! The unsettled messages that have used credit on this connection.
+
+use crate::{RequestId, Uuid};
+use alloc::collections::btree_map::{BTreeMap, Entry};
+use codec_common::session::IdMap;
+
+/// The maximum number of messages whose credit can return. It limits the memory for those that are never settled.
+const MAX_HELD: usize = 1 << 20;
+
+/// The size of the hash table. It limits the harm of a server that chooses colliding ids.
+const MAX_HASHED: usize = 4096;
+
+#[derive(Debug, Default)]
+pub(super) struct Held {
+    /// Unlike a tree, this does not allocate while messages come and go.
+    hashed: IdMap<Uuid, RequestId>,
+    /// The number of further deliveries: those of the same message, and those that do not fit into the table.
+    further: BTreeMap<(Uuid, RequestId), u32>,
+}
+
+impl Held {
+    pub(super) fn add(&mut self, message: Uuid, subscription: RequestId) {
+        if self.hashed.len() < MAX_HASHED && self.hashed.try_insert(message, subscription).is_ok() {
+            return;
+        }
+        if self.further.len() == MAX_HELD {
+            // Ids begin with the time, so this is the oldest message.
+            self.further.pop_first();
+        }
+        let count = self.further.entry((message, subscription)).or_default();
+        *count = count.saturating_add(1);
+    }
+
+    /// Removes one delivery. Returns true if it existed.
+    pub(super) fn remove(&mut self, message: Uuid, subscription: RequestId) -> bool {
+        if self.hashed.get(&message) == Some(&subscription) {
+            return self.hashed.remove(&message).is_some();
+        }
+        let Entry::Occupied(mut count) = self.further.entry((message, subscription)) else { return false };
+        match count.get().saturating_sub(1) {
+            0 => count.remove(),
+            rest => count.insert(rest),
+        };
+        true
+    }
+
+    pub(super) fn remove_all(&mut self, subscription: RequestId) {
+        self.hashed.retain(|_, id| *id != subscription);
+        self.further.retain(|(_, id), _| *id != subscription);
+    }
+
+    /// Returns a subscription that has received a message.
+    pub(super) fn subscription(&self, message: Uuid) -> Option<RequestId> {
+        let mut further = self.further.range((message, RequestId(0))..=(message, RequestId(u32::MAX)));
+        self.hashed.get(&message).or(further.next().map(|((_, id), _)| id)).copied()
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn each_delivery_is_removed_once_in_and_beyond_the_table() {
+        let (mut held, [a, b, c]) = (Held::default(), [1, 2, 3].map(RequestId));
+        let ids = (0..5000).map(Uuid::from_u128);
+        ids.clone().for_each(|id| [a, a, b, c].into_iter().for_each(|to| held.add(id, to)));
+        held.remove_all(c);
+        for id in ids {
+            assert_eq!([c, a, a, a].map(|to| held.remove(id, to)), [false, true, true, false]);
+            assert_eq!(
+                (held.subscription(id), held.remove(id, b), held.subscription(id)),
+                (Some(b), true, None)
+            );
+        }
+    }
+}
