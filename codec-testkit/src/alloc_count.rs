@@ -90,6 +90,13 @@ pub fn uncounted<R>(work: impl FnOnce() -> R) -> R {
     result
 }
 
+/// Drops a value, and returns the number of bytes that this frees.
+pub fn owned_by<T>(value: T) -> u64 {
+    let before = COUNTERS.get().live;
+    drop(black_box(value));
+    held(before - COUNTERS.get().live)
+}
+
 /// Returns true if this program counts its allocations.
 #[must_use]
 pub fn is_counting() -> bool {

@@ -1,8 +1,8 @@
-//! `cargo xtask bench`: runs the benchmarks, and optionally records their medians.
+//! `cargo xtask bench`: prints the table of all workloads, and optionally records it.
 
-use std::time::SystemTime;
+use std::fs;
 
-use anyhow::Result;
+use anyhow::{Context, Result};
 
 use crate::record;
 use crate::workspace::Workspace;
@@ -12,7 +12,7 @@ use crate::workspace::Workspace;
 pub(crate) struct Args {
     /// Run only benchmarks whose names match this regular expression
     filter: Option<String>,
-    /// Write the medians to a file in benches/record, named by date and processor
+    /// Update the rows and the plot of docs/performance.md
     #[arg(long, conflicts_with = "filter")]
     record: bool,
     /// Record the results of the last run, without a new one
@@ -22,16 +22,15 @@ pub(crate) struct Args {
 
 /// Runs the benchmarks.
 pub(crate) fn run(ws: &Workspace, args: &Args) -> Result<()> {
-    let mut since = SystemTime::now();
-    if args.no_run {
-        since = SystemTime::UNIX_EPOCH;
-    } else {
-        let cmd = ws.cmd("cargo bench -p benches");
-        args.filter.iter().fold(cmd, |cmd, filter| cmd.arg("--").arg(filter)).run()?;
+    let saved = ws.target.join("bench.md");
+    if !args.no_run {
+        let cmd = ws.cmd("cargo bench -p benches --bench workloads -- --table");
+        fs::write(&saved, cmd.arg(args.filter.as_deref().unwrap_or(".")).output()?)?;
     }
+    let table = fs::read_to_string(&saved).context("there is no earlier run")?;
+    print!("{table}");
     if args.record {
-        let path = record::write(ws, &ws.target.join("criterion"), since)?;
-        println!("recorded in {}", path.strip_prefix(&ws.root).unwrap_or(&path).display());
+        record::write(ws, &table)?;
     }
     Ok(())
 }

@@ -57,7 +57,7 @@ enum Task {
     Missing,
     /// Run the fuzz targets
     Fuzz(fuzz::Args),
-    /// Run the benchmarks
+    /// Print a table of the benchmarks
     Bench(bench::Args),
     /// Time wirescope next to that of another commit
     Compare(compare::Args),

@@ -1,166 +1,78 @@
-//! Records benchmark results: a text file with the medians that criterion computed.
+//! Copies the results of the benchmarks to the rows that `docs/performance.md` lists, and plots their ratios.
 
-use std::fmt::Write as _;
 use std::fs;
-use std::path::{Path, PathBuf};
-use std::time::SystemTime;
 
-use anyhow::{Context, Result, ensure};
-use serde_json::Value;
+use anyhow::{Context, Result};
 
 use crate::workspace::Workspace;
 
-/// The result of a benchmark.
-#[derive(Debug, PartialEq)]
-struct Row {
-    /// The full name.
-    name: String,
-    /// The median time of an iteration, in nanoseconds.
-    median: f64,
-    /// The work of an iteration, and its unit.
-    throughput: Option<(f64, &'static str)>,
-}
+/// The first words of the names of workloads.
+const KINDS: [&str; 4] = ["| codec ", "| session ", "| growth ", "| bridge "];
 
-/// Writes a record with today's date. It contains the results that were written after `since`. Returns the
-/// path.
-pub(crate) fn write(ws: &Workspace, results: &Path, since: SystemTime) -> Result<PathBuf> {
-    let rows = collect(results, since)?;
-    ensure!(!rows.is_empty(), "no results in {}", results.display());
+/// The start of the line that names the machine.
+const MACHINE: &str = "Measured on ";
 
-    let date = ws.cmd("date +%F").output()?.trim().to_owned();
+/// Updates the document and its plot.
+pub(crate) fn write(ws: &Workspace, table: &str) -> Result<()> {
+    let cpu = fs::read_to_string("/proc/cpuinfo").unwrap_or_default();
+    let cpu = cpu.lines().find_map(|line| line.strip_prefix("model name")?.split(':').nth(1));
     let compiler = ws.cmd("rustc --version").output()?;
-    let processor = processor(&fs::read_to_string("/proc/cpuinfo").unwrap_or_default());
-    let text = format!("{date}\n{processor}\n{}\n\n{}", compiler.trim(), table(&rows));
-
-    let folder = ws.root.join("benches/record");
-    fs::create_dir_all(&folder)?;
-    let path = folder.join(format!("{date}-{}.txt", slug(&processor)));
-    fs::write(&path, text).with_context(|| format!("cannot write {}", path.display()))?;
-    Ok(path)
+    let machine = format!("{} with {}.", cpu.unwrap_or(std::env::consts::ARCH).trim(), compiler.trim());
+    let path = ws.root.join("docs/performance.md");
+    let document = update(&fs::read_to_string(&path)?, table, &machine)?;
+    fs::write(ws.root.join("docs/pictures/performance.svg"), plot(&document)?)?;
+    Ok(fs::write(path, document)?)
 }
 
-/// Returns the results in a folder, sorted by name.
-fn collect(results: &Path, since: SystemTime) -> Result<Vec<Row>> {
-    let mut rows = Vec::new();
-    let mut folders = vec![results.to_owned()];
-    while let Some(folder) = folders.pop() {
-        let entries = fs::read_dir(&folder).with_context(|| format!("cannot read {}", folder.display()))?;
-        for entry in entries {
-            let path = entry?.path();
-            if !path.ends_with("new") {
-                folders.extend(path.is_dir().then_some(path));
-            } else if fs::metadata(path.join("estimates.json"))?.modified()? >= since {
-                rows.push(
-                    read_row(&path)
-                        .with_context(|| format!("cannot read the results in {}", path.display()))?,
-                );
-            }
+/// Returns the cells of a workload's row.
+fn cells(line: &str) -> Option<Vec<&str>> {
+    let is_row = KINDS.iter().any(|kind| line.starts_with(kind));
+    is_row.then(|| line.trim_matches('|').split('|').map(str::trim).collect())
+}
+
+/// Returns the document with new figures.
+fn update(document: &str, table: &str, machine: &str) -> Result<String> {
+    let update = |line: &str| match cells(line) {
+        Some(old) => {
+            let new = table.lines().filter_map(cells).find(|new| new[0] == old[0]);
+            Ok(format!("| {} |\n", new.with_context(|| format!("no result for `{}`", old[0]))?.join(" | ")))
         }
+        None if line.starts_with(MACHINE) => Ok(format!("{MACHINE}{machine}\n")),
+        None => Ok(format!("{line}\n")),
+    };
+    document.lines().map(update).collect()
+}
+
+/// Returns an SVG with a bar for each ratio, and a line at 1.
+fn plot(document: &str) -> Result<String> {
+    let (mut bars, mut y) = (String::new(), 30);
+    for row in document.lines().filter_map(cells) {
+        let (name, ratio) = (row[0], row.get(3).context("a row has no ratio")?.parse::<f64>()?);
+        let (width, colour) = (ratio.min(5.0) * 80.0, if ratio <= 1.0 { "#2a9d8f" } else { "#6c8ebf" });
+        y += 22;
+        bars += &format!(
+            "<g transform='translate(540 {y})'><text x='-8' text-anchor='end'>{name}</text>\
+             <rect y='-12' width='{width:.0}' height='15' fill='{colour}'/><text x='410'>{ratio:.2}</text></g>\n"
+        );
     }
-    rows.sort_by(|a, b| a.name.cmp(&b.name));
-    Ok(rows)
-}
-
-/// Reads the two files that criterion writes for a benchmark.
-fn read_row(folder: &Path) -> Result<Row> {
-    let read = |name: &str| -> Result<Value> { Ok(serde_json::from_slice(&fs::read(folder.join(name))?)?) };
-    row(&read("benchmark.json")?, &read("estimates.json")?).context("a field is missing")
-}
-
-/// Returns a result from the contents of the two files.
-fn row(benchmark: &Value, estimates: &Value) -> Option<Row> {
-    let amount = |unit: &str| benchmark["throughput"][unit].as_f64();
-    let bytes = amount("Bytes").or_else(|| amount("BytesDecimal")).map(|bytes| (bytes, "B"));
-    Some(Row {
-        name: benchmark["full_id"].as_str()?.to_owned(),
-        median: estimates["median"]["point_estimate"].as_f64()?,
-        throughput: bytes.or_else(|| amount("Elements").map(|elements| (elements, "elem"))),
-    })
-}
-
-/// Returns a table with aligned columns.
-fn table(rows: &[Row]) -> String {
-    let width = rows.iter().map(|row| row.name.len()).max().unwrap_or(0).max(4);
-    let mut text = format!("{:width$}  {:>10}  {:>14}\n", "name", "median", "throughput");
-    for Row { name, median, throughput } in rows {
-        let time = scaled(*median, &[(1e9, "s"), (1e6, "ms"), (1e3, "us"), (1.0, "ns")]);
-        let rate = throughput.map(|(amount, unit)| {
-            let prefixed = scaled(amount / median * 1e9, &[(1e9, "G"), (1e6, "M"), (1e3, "k"), (1.0, "")]);
-            format!("{prefixed}{unit}/s")
-        });
-        let line = format!("{name:width$}  {time:>10}  {:>14}", rate.unwrap_or_default());
-        let _ = writeln!(text, "{}", line.trim_end());
-    }
-    text
-}
-
-/// Returns the value with three significant digits and the largest unit for which it is at least 1.
-fn scaled(value: f64, units: &[(f64, &str)]) -> String {
-    let fits = units.iter().find(|(size, _)| value >= *size);
-    let (size, unit) = fits.or(units.last()).copied().unwrap_or((1.0, ""));
-    let value = value / size;
-    let digits = if value < 10.0 { 2 } else { usize::from(value < 100.0) };
-    format!("{value:.digits$} {unit}")
-}
-
-/// Returns the name of the processor from `/proc/cpuinfo`.
-fn processor(cpuinfo: &str) -> String {
-    let line = cpuinfo.lines().find_map(|line| line.strip_prefix("model name"));
-    line.map_or("unknown processor", |rest| rest.trim_start_matches([' ', '\t', ':'])).trim().to_owned()
-}
-
-/// Converts a text to a part of a file name.
-fn slug(text: &str) -> String {
-    let lower = text.to_lowercase().replace("(r)", "").replace("(tm)", "");
-    let words = lower.split(|c: char| !c.is_ascii_alphanumeric()).filter(|word| !word.is_empty());
-    words.collect::<Vec<_>>().join("-")
+    let height = y + 15;
+    Ok(format!(
+        "<svg xmlns='http://www.w3.org/2000/svg' viewBox='0 0 1000 {height}' font-family='sans-serif' font-size='12'>\n\
+         <rect width='1000' height='{height}' fill='white'/>\n{bars}<path d='M620 30V{height}' stroke='black'/>\n\
+         <text x='620' y='20' text-anchor='middle'>1 = the time of the baseline; shorter is faster</text></svg>\n"
+    ))
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
 
-    /// Returns a folder with the results of two benchmarks, as criterion writes them.
-    fn results() -> tempfile::TempDir {
-        let folder = tempfile::tempdir().unwrap();
-        let benches = [
-            ("decode/small", r#"{"full_id":"decode/small","throughput":{"Bytes":100}}"#, 25.8),
-            ("crc", r#"{"full_id":"crc","throughput":null}"#, 1_234_567.0),
-        ];
-        for (path, benchmark, median) in benches {
-            let new = folder.path().join(path).join("new");
-            fs::create_dir_all(&new).unwrap();
-            fs::write(new.join("benchmark.json"), benchmark).unwrap();
-            let estimates = format!(r#"{{"median":{{"point_estimate":{median}}}}}"#);
-            fs::write(new.join("estimates.json"), estimates).unwrap();
-        }
-        folder
-    }
-
     #[test]
-    fn writes_a_sorted_table() {
-        let folder = results();
-        let rows = collect(folder.path(), SystemTime::UNIX_EPOCH).unwrap();
-        let expected = "\
-name              median      throughput
-crc              1.23 ms
-decode/small     25.8 ns       3.88 GB/s
-";
-        assert_eq!(table(&rows), expected);
-    }
-
-    #[test]
-    fn ignores_results_of_earlier_runs() {
-        let folder = results();
-        let later = SystemTime::now() + std::time::Duration::from_secs(60);
-        assert_eq!(collect(folder.path(), later).unwrap(), []);
-    }
-
-    #[test]
-    fn the_file_name_contains_the_processor() {
-        let name = processor("processor\t: 0\nmodel name\t: Intel(R) Xeon(R) CPU @ 2.60GHz\n");
-        assert_eq!(name, "Intel(R) Xeon(R) CPU @ 2.60GHz");
-        assert_eq!(slug(&name), "intel-xeon-cpu-2-60ghz");
-        assert_eq!(processor(""), "unknown processor");
+    fn updates_and_plots_only_the_listed_rows() {
+        let table = "| codec a   | 1 | 2 | 0.50 | 0 |\n| codec b | 3 | 1 | 3.00 | 0 |";
+        let document = update("Text\nMeasured on old.\n| codec a | 9 |\n", table, "new.").unwrap();
+        assert_eq!(document, "Text\nMeasured on new.\n| codec a | 1 | 2 | 0.50 | 0 |\n");
+        assert!(plot(&document).unwrap().contains("codec a</text><rect y='-12' width='40'"));
+        assert!(update("| codec gone |", table, "").is_err());
     }
 }

@@ -59,7 +59,7 @@ pub(crate) const STEPS: &[Step] = &[
     Step::new("web", "the npm package and the page build, and the package's tests pass", web::check),
     Step::new("page", "the page works in a browser", web::check_page),
     Step::new("packages", "the crates work outside the repository", packages::check),
-    Step::new("benches", "each benchmark runs once", benches),
+    Step::new("benches", "each benchmark runs, within its limits on allocations and growth", benches),
     Step::new("semver", "the published crates are compatible with the last release", semver::check),
     Step { is_slow: true, ..Step::new("miri", "no undefined behaviour, in both byte orders", miri) },
     Step {
@@ -247,7 +247,8 @@ fn deny(ws: &Workspace) -> Result<()> {
 /// Runs each benchmark once without measuring, which checks its assertions, such as "does not allocate".
 /// `cargo xtask bench` measures.
 fn benches(ws: &Workspace) -> Result<()> {
-    [TESTS, TOOL_TESTS].iter().try_for_each(|tests| ws.cmd(tests).args(["--bench", "*"]).run())
+    [TESTS, TOOL_TESTS].iter().try_for_each(|tests| ws.cmd(tests).args(["--bench", "*"]).run())?;
+    ws.cmd(&format!("{TOOL_TESTS} --bench workloads -- --growth")).run()
 }
 
 /// Returns the steps with these names in their usual order, or all if there are no names.

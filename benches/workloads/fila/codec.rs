@@ -1,0 +1,93 @@
+//! The codec of Fila, next to floors and other libraries.
+
+use super::*;
+
+#[derive(Clone, PartialEq, prost::Message)]
+struct PeerMessage {
+    #[prost(bytes = "bytes", tag = "1")]
+    id: Bytes,
+    #[prost(string, tag = "2")]
+    queue: String,
+    /// Names and values in turn, which is faster than a map.
+    #[prost(string, repeated, tag = "3")]
+    headers: Vec<String>,
+    #[prost(bytes = "bytes", tag = "4")]
+    payload: Bytes,
+    #[prost(uint64, tag = "5")]
+    enqueued_at: u64,
+}
+
+#[derive(Clone, PartialEq, prost::Message)]
+struct PeerDelivery {
+    #[prost(message, repeated, tag = "1")]
+    messages: Vec<PeerMessage>,
+}
+
+#[inline(always)]
+fn operation(frame: &[u8]) -> Operation<'_> {
+    let Ok(Split::Frame { frame, .. }) = split_frame(black_box(frame), &LIMITS) else { panic!() };
+    frame.operation()
+}
+
+/// The floor: follows the lengths of a Delivery, and checks nothing.
+fn walk(frame: &[u8]) -> usize {
+    let short = |at: usize| usize::from(u16::from_be_bytes(frame[at..at + 2].try_into().unwrap()));
+    let text = |at| at + 2 + short(at);
+    let (mut at, mut sum) = (14, 0);
+    while at < frame.len() {
+        at = text(at + 16);
+        at = (0..short(at)).fold(at + 2, |at, _| text(text(at)));
+        let len = u32::from_be_bytes(frame[at..at + 4].try_into().unwrap()) as usize;
+        at = text(at + 4 + len) + 36;
+        sum += len;
+    }
+    sum
+}
+
+pub fn rows(table: &mut Table) {
+    let payload = bytes(1024);
+    let messages =
+        &*vec![message!(DeliveredMessage, payload, message_id: UUID, enqueued_at: TIME); 100].leak();
+    let encode = move |out: &mut Vec<u8>| {
+        FrameEncoder::default().encode(&Delivery { messages: black_box(messages).into() }, ID, out).unwrap();
+    };
+    let mut frame = Vec::new();
+    encode(&mut frame);
+    let frame = &*frame.leak();
+    let texts = HEADERS.iter().flat_map(|(name, value)| [name, value]);
+    let (id, headers) =
+        (Bytes::copy_from_slice(UUID.as_bytes()), texts.clone().map(Str::to_string).collect());
+    let peer =
+        PeerMessage { id, queue: QUEUE.to_string(), headers, payload: payload.into(), enqueued_at: TIME };
+    let peer = PeerDelivery { messages: vec![peer; 100] };
+    let protobuf = Bytes::from(peer.encode_to_vec());
+
+    let stream = move || -> usize {
+        operation(frame).stream::<Delivery>().unwrap().map(|item| item.unwrap().payload.len()).sum()
+    };
+    let decode = move || -> usize {
+        operation(frame)
+            .decode_as::<Delivery<'_>>()
+            .unwrap()
+            .0
+            .messages
+            .iter()
+            .map(|item| item.payload.len())
+            .sum()
+    };
+    assert_eq!([stream(), decode()], [walk(frame); 2]);
+    table.time(
+        "codec fila Delivery stream : walker",
+        work(100, stream),
+        work(100, move || walk(black_box(frame))),
+    );
+    let prost = work(100, move || PeerDelivery::decode(protobuf.clone()).unwrap());
+    table.time("codec fila Delivery decode, then iterate : prost", work(100, decode), prost);
+    let parts: Vec<_> = texts.chain([&QUEUE]).map(Str::as_bytes).chain([payload, &payload[..74]]).collect();
+    let floor = writing(100, move |out| {
+        (0..100).for_each(|_| black_box(&parts).iter().for_each(|part| out.extend(*part)))
+    });
+    table.time("codec fila Delivery encode : memcpy of the parts", writing(100, encode), floor);
+    let prost = writing(100, move |out| black_box(&peer).encode(out).unwrap());
+    table.time("codec fila Delivery encode : prost", writing(100, encode), prost);
+}
