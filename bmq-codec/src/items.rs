@@ -225,19 +225,20 @@ impl<'a, T: Item> Items<'a, T> {
     #[inline]
     pub fn decode(body: &'a [u8], offset: usize) -> Result<Self, DecodeError> {
         // The lengths of current peers: a remainder by a constant needs no division.
-        if let Some((&[0x16, _, _, _], items)) = body.split_first_chunk()
-            && items.len().is_multiple_of(ITEM_LEN)
-        {
-            let header = body.get(..ITEMS_HEADER.len()).unwrap_or_default();
-            let offset = offset.saturating_add(ITEMS_HEADER.len());
-            return Ok(Self { header, items, stride: ITEM_LEN, offset, item: PhantomData });
-        }
-        Self::decode_any(body, offset)
+        let (header_len, stride) = match body {
+            [0x16, _, _, _, items @ ..] if items.len().is_multiple_of(ITEM_LEN) => {
+                (ITEMS_HEADER.len(), ITEM_LEN)
+            }
+            _ => Self::lengths(body, offset)?,
+        };
+        let (header, items) = body.split_at_checked(header_len).unwrap_or_default();
+        Ok(Self { header, items, stride, offset: offset.saturating_add(header_len), item: PhantomData })
     }
 
+    /// Checks and returns the lengths of the header and of a message. Returning the view would keep it out of registers.
     #[cold]
     #[inline(never)]
-    fn decode_any(body: &'a [u8], offset: usize) -> Result<Self, DecodeError> {
+    fn lengths(body: &[u8], offset: usize) -> Result<(usize, usize), DecodeError> {
         let Some(&first) = body.first() else {
             return Err(DecodeError::truncated(Self::HEADER_LEN, 0, offset, Self::HEADER));
         };
@@ -249,14 +250,14 @@ impl<'a, T: Item> Items<'a, T> {
         if stride == 0 {
             return Err(DecodeError::bad_length(0, &NO_STRIDE, offset, Self::ITEM_WORDS.at));
         }
-        let Some((header, items)) = body.split_at_checked(header_len) else {
+        let Some(items) = body.get(header_len..) else {
             return Err(DecodeError::bad_length(header_len, &LONG_HEADER, offset, Self::HEADER_WORDS.at));
         };
         let offset = offset.saturating_add(header_len);
         if items.len().checked_rem(stride) != Some(0) {
             return Err(DecodeError::bad_length(items.len(), &PARTIAL, offset, T::NAME));
         }
-        Ok(Self { header, items, stride, offset, item: PhantomData })
+        Ok((header_len, stride))
     }
 
     /// The messages of an event that ends before their header, which only lenient reading accepts.

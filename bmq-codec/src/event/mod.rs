@@ -309,7 +309,7 @@ impl<'a> Event<'a> {
     ///
     /// # Errors
     /// Errors before the first message. The iterators report the errors of messages.
-    #[inline]
+    #[cfg_attr(not(target_family = "wasm"), inline(always))]
     pub fn body(&self) -> Result<Body<'a>, DecodeError> {
         self.body_with(Strictness::Official)
     }
@@ -318,34 +318,44 @@ impl<'a> Event<'a> {
     ///
     /// # Errors
     /// Errors before the first message. The iterators report the errors of messages.
-    #[inline]
+    #[cfg_attr(not(target_family = "wasm"), inline(always))]
     pub fn body_with(&self, strictness: Strictness) -> Result<Body<'a>, DecodeError> {
         let (bytes, offset) = (self.body_bytes(), self.body_offset());
         Ok(match self.header.event_type {
-            EventType::CONTROL => Body::Control(SchemaEvent::decode(self, self.header.encoding())?),
             EventType::PUT => Body::Put(Messages::new(bytes, offset, strictness)),
             EventType::CONFIRM => Body::Confirm(self.items(strictness)?),
             EventType::PUSH => Body::Push(Messages::new(bytes, offset, strictness)),
             EventType::ACK => Body::Ack(self.items(strictness)?),
+            _ => return Self::rare_body(self.bytes, strictness),
+        })
+    }
+
+    // Decoding the header again keeps the caller's event in registers.
+    #[inline(never)]
+    fn rare_body(event: &'a [u8], strictness: Strictness) -> Result<Body<'a>, DecodeError> {
+        let event = Self::decode(event)?;
+        let (bytes, offset) = (event.body_bytes(), event.body_offset());
+        Ok(match event.header.event_type {
+            EventType::CONTROL => Body::Control(SchemaEvent::decode(&event, event.header.encoding())?),
             EventType::CLUSTER_STATE => Body::ClusterState(ClusterStateRecord::decode(bytes, offset)?),
-            EventType::ELECTOR => Body::Elector(SchemaEvent::decode(self, EncodingType::BER)?),
+            EventType::ELECTOR => Body::Elector(SchemaEvent::decode(&event, EncodingType::BER)?),
             EventType::STORAGE => Body::Storage(StorageMessages::new(bytes, offset, strictness)),
             EventType::RECOVERY => Body::Recovery(RecoveryMessages::new(bytes, offset, strictness)),
             EventType::PARTITION_SYNC => Body::PartitionSync(StorageMessages::new(bytes, offset, strictness)),
             EventType::HEARTBEAT_REQ => Body::HeartbeatReq,
             EventType::HEARTBEAT_RSP => Body::HeartbeatRsp,
-            EventType::REJECT => Body::Reject(self.items(strictness)?),
+            EventType::REJECT => Body::Reject(event.items(strictness)?),
             EventType::REPLICATION_RECEIPT => {
                 Body::ReplicationReceipt(ReplicationReceipt::decode(bytes, offset)?)
             }
             EventType::AUTHENTICATION => {
-                Body::Authentication(SchemaEvent::decode(self, self.header.encoding())?)
+                Body::Authentication(SchemaEvent::decode(&event, event.header.encoding())?)
             }
             _ => Body::Unknown(bytes),
         })
     }
 
-    #[inline]
+    #[cfg_attr(not(target_family = "wasm"), inline(always))]
     fn items<T: Item>(&self, strictness: Strictness) -> Result<Items<'a, T>, DecodeError> {
         let body = self.body_bytes();
         if body.is_empty() && strictness == Strictness::Lenient {

@@ -41,6 +41,7 @@ impl Incoming {
     ///
     /// `take` gets the bytes of an event and the position up to which it has read them. It returns `None` at
     /// the end of the event.
+    #[inline(never)]
     pub(super) fn next<T>(
         &mut self,
         mut take: impl FnMut(&[u8], &mut usize) -> Result<Option<T>, Error>,

@@ -1,20 +1,21 @@
 //! Requests that wait for their answers, with their deadlines.
 
-use super::IdMap;
 use alloc::collections::{BinaryHeap, VecDeque};
 use alloc::vec::Vec;
 use core::cmp::Reverse;
-use core::hash::Hash;
+use core::hash::{BuildHasher, Hash};
 use core::time::Duration;
+use hashbrown::HashTable;
+use rustc_hash::FxBuildHasher;
 
-/// Values that wait for an answer or a timeout, by id.
+/// Values that wait for an answer or a timeout, by ids that this side chooses.
 ///
 /// A session does not know the time when the application calls it. A timeout therefore begins at the next
 /// [`start`](Self::start), and the [`deadline`](Self::deadline) is due until then.
 #[derive(Debug)]
 pub struct Pending<K, V> {
-    /// The slot of each value. Keeping values and timers out of the table keeps it small enough for the caches.
-    index: IdMap<K, usize>,
+    /// The slot of each value. Keeping ids and values out of the table keeps it small enough for the caches.
+    index: HashTable<usize>,
     slots: Vec<Option<Slot<K, V>>>,
     free: Vec<usize>,
     /// Timers of removed values are discarded later.
@@ -29,6 +30,15 @@ struct Slot<K, V> {
     serial: u64,
     id: K,
     value: V,
+}
+
+fn id_in<K: Copy, V>(slots: &[Option<Slot<K, V>>], slot: usize) -> Option<K> {
+    Some(slots.get(slot)?.as_ref()?.id)
+}
+
+#[inline]
+fn hash(id: Option<impl Hash>) -> u64 {
+    id.map_or(0, |id| FxBuildHasher.hash_one(id))
 }
 
 #[derive(Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -110,7 +120,12 @@ impl<K: Copy + Ord + Hash, V> Pending<K, V> {
     #[inline]
     pub fn insert(&mut self, id: K, value: V, timeout: Duration) {
         self.last_serial = self.last_serial.wrapping_add(1);
-        let slot = *self.index.entry(id).or_insert_with(|| self.free.pop().unwrap_or(self.slots.len()));
+        let entry = self.index.entry(
+            hash(Some(id)),
+            |slot| id_in(&self.slots, *slot) == Some(id),
+            |slot| hash(id_in(&self.slots, *slot)),
+        );
+        let slot = *entry.or_insert_with(|| self.free.pop().unwrap_or(self.slots.len())).get();
         let filled = Some(Slot { serial: self.last_serial, id, value });
         match self.slots.get_mut(slot) {
             Some(place) => *place = filled,
@@ -130,7 +145,8 @@ impl<K: Copy + Ord + Hash, V> Pending<K, V> {
     /// Removes a value and stops its timer.
     #[inline]
     pub fn remove(&mut self, id: K) -> Option<V> {
-        let slot = self.index.remove(&id)?;
+        let entry = self.index.find_entry(hash(Some(id)), |slot| id_in(&self.slots, *slot) == Some(id));
+        let (slot, _) = entry.ok()?.remove();
         self.free.push(slot);
         if self.index.is_empty() {
             self.unstarted.clear();
@@ -141,7 +157,8 @@ impl<K: Copy + Ord + Hash, V> Pending<K, V> {
 
     /// Returns a value.
     pub fn get(&self, id: K) -> Option<&V> {
-        Some(&self.slots.get(*self.index.get(&id)?)?.as_ref()?.value)
+        let slot = self.index.find(hash(Some(id)), |slot| id_in(&self.slots, *slot) == Some(id))?;
+        Some(&self.slots.get(*slot)?.as_ref()?.value)
     }
 
     /// Returns the number of values.

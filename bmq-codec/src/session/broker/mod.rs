@@ -250,6 +250,7 @@ impl Input {
     /// # Errors
     /// If the received bytes are invalid, [`Error::Silent`] or [`Error::Ended`]. Before the client is accepted,
     /// every error [is fatal](Error::is_fatal). All later calls repeat a fatal error.
+    #[inline]
     pub fn next(&mut self, output: &mut Output) -> Result<Option<BrokerEvent<'_>>, Error> {
         if !output.resume()? {
             return Ok(None);

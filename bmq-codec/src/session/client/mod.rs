@@ -139,6 +139,7 @@ impl Input {
     ///
     /// # Errors
     /// If the received bytes are invalid, or the broker does not answer. See [`Error::is_fatal`].
+    #[inline]
     pub fn next(&mut self, output: &mut Output) -> Result<Option<ClientEvent<'_>>, Error> {
         loop {
             if let Some(event) = output.events.pop_front() {
