@@ -24,7 +24,7 @@ type Run = fn(SocketAddr, usize) -> Result<f64>;
 fn main() -> Result<()> {
     // `cargo test` only checks that everything runs.
     let (rounds, batches) =
-        if std::env::args().any(|argument| argument == "--bench") { (5, 300) } else { (1, 2) };
+        if std::env::args().any(|argument| argument == "--bench") { (20, 50) } else { (1, 2) };
     let mut clients: Vec<(&str, Run, f64)> =
         vec![("bmq-tokio", tokio, f64::MAX), ("bare session", bare, f64::MAX)];
     match std::env::var_os("PEERS_PYTHON") {

@@ -1,10 +1,11 @@
 //! The sends that wait for room in the session, or for their acknowledgement.
 
-use std::collections::{BTreeMap, HashMap};
+use std::collections::BTreeMap;
 
 use bmq_codec::OwnedProperty;
 use bmq_codec::session::client::{Ack, Output};
 use bmq_codec::session::{self, Handle};
+use rustc_hash::FxHashMap;
 use tokio::sync::oneshot;
 
 use crate::{Bytes, Error, MessageGuid, NewProperty, PutError, Receipt};
@@ -15,7 +16,7 @@ use crate::{Bytes, Error, MessageGuid, NewProperty, PutError, Receipt};
 pub(crate) struct Outbox {
     pub(crate) waiting: BTreeMap<u64, Waiting>,
     last_ticket: u64,
-    receipts: HashMap<u64, oneshot::Sender<Result<MessageGuid, PutError>>>,
+    receipts: FxHashMap<u64, oneshot::Sender<Result<MessageGuid, PutError>>>,
 }
 
 pub(crate) struct Waiting {

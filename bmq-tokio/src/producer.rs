@@ -93,6 +93,9 @@ impl Future for Receipt {
     type Output = Result<MessageGuid, Error>;
 
     fn poll(mut self: Pin<&mut Self>, context: &mut Context<'_>) -> Poll<Self::Output> {
-        Pin::new(&mut self.0).poll(context).map(|result| Ok(result.unwrap_or(Err(PutError::Unknown))?))
+        // A result that has arrived costs no budget, so that the task does not yield in the middle of a batch.
+        Pin::new(&mut tokio::task::coop::unconstrained(&mut self.0))
+            .poll(context)
+            .map(|result| Ok(result.unwrap_or(Err(PutError::Unknown))?))
     }
 }
