@@ -275,7 +275,7 @@ impl<'a, K: Kind> Message<'a, K> {
     #[must_use]
     pub fn options(&self) -> Options<'a> {
         let bytes = self.bytes.get(self.header_len()..self.app_start()).unwrap_or_default();
-        Options::new(bytes, self.offset.saturating_add(self.header_len()), self.strictness)
+        Options::new(bytes, self.offset.wrapping_add(self.header_len()), self.strictness)
     }
 
     /// The range of the application data in the event: properties and payload as transmitted, possibly compressed,

@@ -85,7 +85,8 @@ impl<'a> Options<'a> {
     pub fn sub_queue_info(self) -> Result<SubQueueInfo, DecodeError> {
         match self.only_sub_queue_info() {
             Some(info) => Ok(info),
-            None => self.find_sub_queue_info(),
+            // Only this branch needs the options in memory.
+            None => Self { ..self }.find_sub_queue_info(),
         }
     }
 
@@ -107,6 +108,7 @@ impl<'a> Options<'a> {
         }
     }
 
+    #[cold]
     #[inline(never)]
     fn find_sub_queue_info(self) -> Result<SubQueueInfo, DecodeError> {
         let mut old = None;

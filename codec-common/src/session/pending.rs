@@ -15,9 +15,9 @@ use rustc_hash::FxBuildHasher;
 #[derive(Debug)]
 pub struct Pending<K, V> {
     /// The slot of each value. Keeping ids and values out of the table keeps it small enough for the caches.
-    index: HashTable<usize>,
+    index: HashTable<u32>,
     slots: Vec<Option<Slot<K, V>>>,
-    free: Vec<usize>,
+    free: Vec<u32>,
     /// Timers of removed values are discarded later.
     unstarted: Vec<Timer>,
     running: Running,
@@ -32,8 +32,13 @@ struct Slot<K, V> {
     value: V,
 }
 
-fn id_in<K: Copy, V>(slots: &[Option<Slot<K, V>>], slot: usize) -> Option<K> {
-    Some(slots.get(slot)?.as_ref()?.id)
+#[inline]
+fn wide(slot: u32) -> usize {
+    usize::try_from(slot).unwrap_or(usize::MAX)
+}
+
+fn id_in<K: Copy, V>(slots: &[Option<Slot<K, V>>], slot: u32) -> Option<K> {
+    Some(slots.get(wide(slot))?.as_ref()?.id)
 }
 
 #[inline]
@@ -46,13 +51,13 @@ struct Timer {
     /// The timeout until the timer starts, then the deadline.
     time: Duration,
     serial: u64,
-    slot: usize,
+    slot: u32,
 }
 
 impl Timer {
     /// Returns the id of the value, unless that was removed.
     fn id<K: Copy, V>(&self, slots: &[Option<Slot<K, V>>]) -> Option<K> {
-        Some(slots.get(self.slot)?.as_ref().filter(|slot| slot.serial == self.serial)?.id)
+        Some(slots.get(wide(self.slot))?.as_ref().filter(|slot| slot.serial == self.serial)?.id)
     }
 }
 
@@ -120,14 +125,17 @@ impl<K: Copy + Ord + Hash, V> Pending<K, V> {
     #[inline]
     pub fn insert(&mut self, id: K, value: V, timeout: Duration) {
         self.last_serial = self.last_serial.wrapping_add(1);
+        // Sessions reach their limits long before this.
+        debug_assert!(u32::try_from(self.slots.len()).is_ok());
+        let next = u32::try_from(self.slots.len()).unwrap_or(u32::MAX);
         let entry = self.index.entry(
             hash(Some(id)),
             |slot| id_in(&self.slots, *slot) == Some(id),
             |slot| hash(id_in(&self.slots, *slot)),
         );
-        let slot = *entry.or_insert_with(|| self.free.pop().unwrap_or(self.slots.len())).get();
+        let slot = *entry.or_insert_with(|| self.free.pop().unwrap_or(next)).get();
         let filled = Some(Slot { serial: self.last_serial, id, value });
-        match self.slots.get_mut(slot) {
+        match self.slots.get_mut(wide(slot)) {
             Some(place) => *place = filled,
             None => self.slots.push(filled),
         }
@@ -152,13 +160,13 @@ impl<K: Copy + Ord + Hash, V> Pending<K, V> {
             self.unstarted.clear();
             self.running.clear();
         }
-        Some(self.slots.get_mut(slot)?.take()?.value)
+        Some(self.slots.get_mut(wide(slot))?.take()?.value)
     }
 
     /// Returns a value.
     pub fn get(&self, id: K) -> Option<&V> {
         let slot = self.index.find(hash(Some(id)), |slot| id_in(&self.slots, *slot) == Some(id))?;
-        Some(&self.slots.get(*slot)?.as_ref()?.value)
+        Some(&self.slots.get(wide(*slot))?.as_ref()?.value)
     }
 
     /// Returns the number of values.
