@@ -130,7 +130,7 @@ fn clippy(ws: &Workspace) -> Result<()> {
 fn no_std(ws: &Workspace) -> Result<()> {
     let test = |rest| ws.cmd(&format!("cargo test --no-default-features --lib {rest}")).run();
     test("--tests -p codec-common -p bmq-codec -p fila-codec -p mx-codec")?;
-    // Only bmq-codec replaces code without `std`: its checksums and its compression.
+    // Only bmq-codec has code for `alloc` without `std`: its compression.
     test("--test behaviour -p bmq-codec --features alloc")
 }
 
