@@ -16,6 +16,7 @@ mod encoder;
 mod errors;
 #[cfg(feature = "alloc")]
 mod frames;
+#[cfg(feature = "alloc")]
 mod gaps;
 mod lengths;
 #[cfg(feature = "alloc")]
