@@ -10,6 +10,7 @@ use anyhow::{Result, bail};
 use bmq_tokio::{Client, Options};
 use tokio::net::TcpStream;
 use tokio_rustls::TlsConnector;
+use tokio_rustls::rustls::crypto::ring::default_provider;
 use tokio_rustls::rustls::pki_types::{CertificateDer, ServerName, pem::PemObject};
 use tokio_rustls::rustls::{ClientConfig, RootCertStore};
 
@@ -27,7 +28,10 @@ async fn main() -> Result<()> {
 async fn connect(host: &str, port: u16, authority: CertificateDer<'_>) -> Result<Client> {
     let mut roots = RootCertStore::empty();
     roots.add(authority)?;
-    let config = ClientConfig::builder().with_root_certificates(roots).with_no_client_auth();
+    let config = ClientConfig::builder_with_provider(default_provider().into())
+        .with_safe_default_protocol_versions()?
+        .with_root_certificates(roots)
+        .with_no_client_auth();
     let (tls, name) = (TlsConnector::from(Arc::new(config)), ServerName::try_from(host.to_owned())?);
     let open = move || {
         let (tls, name) = (tls.clone(), name.clone());
@@ -50,8 +54,11 @@ mod tests {
         let [own, other] =
             [(); 2].map(|()| rcgen::generate_simple_self_signed(["127.0.0.1".into()]).unwrap());
         let key = own.signing_key.serialize_der().try_into().unwrap();
-        let config =
-            ServerConfig::builder().with_no_client_auth().with_single_cert(vec![own.cert.der().clone()], key);
+        let config = ServerConfig::builder_with_provider(default_provider().into())
+            .with_safe_default_protocol_versions()
+            .unwrap()
+            .with_no_client_auth()
+            .with_single_cert(vec![own.cert.der().clone()], key);
         let tls = TlsAcceptor::from(Arc::new(config.unwrap()));
         let broker = mini_broker::MiniBroker::start().unwrap();
         let listener = tokio::net::TcpListener::bind("127.0.0.1:0").await.unwrap();
