@@ -130,7 +130,7 @@ fn time(duration: Duration) -> String {
     if seconds < 60.0 {
         format!("{seconds:.1} s")
     } else {
-        format!("{} min {:02.0} s", duration.as_secs() / 60, seconds % 60.0)
+        format!("{} min {:02} s", duration.as_secs() / 60, duration.as_secs() % 60)
     }
 }
 
@@ -142,5 +142,6 @@ mod tests {
     fn formats_durations() {
         assert_eq!(time(Duration::from_millis(340)), "0.3 s");
         assert_eq!(time(Duration::from_millis(62_400)), "1 min 02 s");
+        assert_eq!(time(Duration::from_millis(119_900)), "1 min 59 s");
     }
 }
