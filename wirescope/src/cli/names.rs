@@ -52,6 +52,8 @@ fn nearest<'n>(name: &str, known: impl Iterator<Item = &'n str>) -> Option<&'n s
     let distance = |known: &&str| strsim::damerau_levenshtein(&name, &known.to_lowercase());
     let most = name.chars().count() / 3 + 1;
     known
+        // An anonymous choice of the schema has no name.
+        .filter(|known| !known.is_empty())
         .map(|known| (distance(&known), known))
         .filter(|(distance, _)| *distance <= most)
         .min()
@@ -113,6 +115,7 @@ mod tests {
         let check = |text: &str| check(Filter::parse(text).unwrap().expr());
         assert_eq!(check("payload exists && type = put && openQueue exists"), Ok(()));
         assert_eq!(check("! paylod exists"), Err("unknown field `paylod`; did you mean `payload`?".into()));
+        assert_eq!(check("a exists"), Err("unknown field `a`".into()));
         assert_eq!(check("type = pusj"), Err("unknown type `pusj`; did you mean `PUSH`?".into()));
         assert_eq!(check_type("openqueue"), Ok(()));
         assert_eq!(check_type("63"), Ok(()));
