@@ -33,7 +33,12 @@ pub(super) fn any(value: &Value, bytes: bool, check: &Check) -> bool {
 
 /// Compares the time of a line with the start of a time, or of a time of day. These texts sort like the times.
 pub(super) fn time(time: &str, comparison: Comparison, wanted: &str) -> bool {
-    let time = if wanted.contains('T') { time } else { time.split_once('T').map_or(time, |(_, time)| time) };
+    // A year has more digits than an hour.
+    let time = if wanted.as_bytes().get(2).is_some_and(u8::is_ascii_digit) {
+        time
+    } else {
+        time.split_once('T').map_or(time, |(_, time)| time)
+    };
     ordered(Some(time.get(..wanted.len()).unwrap_or(time).cmp(wanted)), comparison)
 }
 

@@ -14,14 +14,15 @@ use bmq_codec::{
 use fila_codec::Layout;
 use fila_codec::shape::Shape;
 use std::collections::HashMap;
+use std::ops::Range;
 use std::sync::LazyLock;
 
 /// All members by name, except those in MessageX payloads. Members with the same name share an entry.
 pub(crate) static FIELDS: LazyLock<HashMap<&str, Field>> = LazyLock::new(|| Fields::all().0);
 
 /// The members that are not in the tables of the codecs, by their values.
-const NUMBERS: &str = "offset length conn omitted item latency protocolVersion headerWords typeSpecific reserved queueId \
-    correlationId subQueueId schemaId id ids rda counter flags request_id frames version redacted value partitionId \
+const NUMBERS: &str = "offset length conn omitted item protocolVersion headerWords typeSpecific reserved queueId \
+    correlationId subQueueId schemaId id ids rda counter flags request_id frames version redacted partitionId \
     journalOffsetWords chunkSequenceNumber sequenceNumber primaryLeaseId electorTerm timestamp refCount";
 const TEXTS: &str = "time file raw bytes body trailing payload payloadText chunk md5 hex guid opcode text message field \
     reason kind name id value valueText command event requestId code";
@@ -42,10 +43,35 @@ const WORDS: [(&str, &str); 9] = [
 /// The values of a member. A group of other members has none.
 #[derive(Debug, Default)]
 pub(crate) struct Field {
-    pub(super) has_numbers: bool,
+    /// The size of its largest numbers, or 0 if it has none.
+    bits: usize,
+    is_signed: bool,
+    pub(super) has_fractions: bool,
     pub(super) has_text: bool,
     pub(super) has_booleans: bool,
     pub(crate) names: Vec<Name>,
+}
+
+impl Field {
+    pub(super) const fn has_numbers(&self) -> bool {
+        self.bits > 0
+    }
+
+    /// Returns a range that includes all its integers.
+    pub(super) const fn integers(&self) -> Range<i128> {
+        let end = 1 << self.bits;
+        (if self.is_signed { -end / 2 } else { 0 })..end
+    }
+
+    fn allow(&mut self, bits: usize, is_signed: bool) {
+        self.bits = self.bits.max(bits);
+        self.is_signed |= is_signed;
+    }
+
+    fn allow_any_number(&mut self) {
+        self.allow(64, true);
+        self.has_fractions = true;
+    }
 }
 
 /// A value with a name.
@@ -63,7 +89,8 @@ struct Fields(HashMap<&'static str, Field>);
 impl Fields {
     fn all() -> Self {
         let mut all = Self::default();
-        NUMBERS.split(' ').for_each(|member| all.field(member).has_numbers = true);
+        NUMBERS.split(' ').for_each(|member| all.field(member).allow(64, false));
+        ["latency", "value"].into_iter().for_each(|member| all.field(member).allow_any_number());
         TEXTS.split(' ').for_each(|member| all.field(member).has_text = true);
         BOOLEANS.split(' ').for_each(|member| all.field(member).has_booleans = true);
         GROUPS.split(' ').for_each(|member| _ = all.field(member));
@@ -72,6 +99,7 @@ impl Fields {
         }
         macro_rules! enums {
             ($($member:literal $values:ty),*) => {$(
+                all.field($member).allow(8 * size_of::<$values>(), false);
                 for value in <$values>::ALL {
                     all.name($member, value.name().unwrap_or_default(), Some(value.0.into()), false);
                 }
@@ -114,7 +142,6 @@ impl Fields {
         is_shown_as_number: bool,
     ) {
         let (field, name) = (self.field(member), Name { text, number, is_shown_as_number });
-        field.has_numbers |= number.is_some();
         if !field.names.contains(&name) {
             field.names.push(name);
         }
@@ -129,12 +156,15 @@ impl Fields {
         use schema::Shape;
         let field = self.field(member);
         match shape {
-            Shape::Integer { .. } => field.has_numbers = true,
+            Shape::Integer { octets, signed } => field.allow(8 * octets, *signed),
             Shape::Bool => field.has_booleans = true,
             Shape::Text | Shape::Binary | Shape::Secret => field.has_text = true,
-            Shape::Enumeration { values, .. } => values
-                .iter()
-                .for_each(|(name, number)| self.name(member, name, Some((*number).into()), false)),
+            Shape::Enumeration { values, .. } => {
+                field.allow(32, true);
+                values
+                    .iter()
+                    .for_each(|(name, number)| self.name(member, name, Some((*number).into()), false));
+            }
             Shape::Optional(of) | Shape::Array(of) => self.control(member, of),
             Shape::Sequence { members, .. } => {
                 members.iter().for_each(|inner| self.control(inner.name(), inner.shape))
@@ -151,11 +181,12 @@ impl Fields {
     fn fila(&mut self, member: &'static str, shape: &Shape) {
         let field = self.field(member);
         match shape {
-            Shape::Unsigned { .. } | Shape::Signed | Shape::Float | Shape::Flags { .. } => {
-                field.has_numbers = true
-            }
+            Shape::Unsigned { len } | Shape::Flags { len, .. } => field.allow(8 * len, false),
+            Shape::Signed => field.allow(64, true),
+            Shape::Float => field.allow_any_number(),
             Shape::Bool => field.has_booleans = true,
-            Shape::Enum { values, .. } => {
+            Shape::Enum { values, len, .. } => {
+                field.allow(8 * len, false);
                 values.iter().for_each(|(name, number)| self.name(member, name, Some((*number).into()), true))
             }
             Shape::Optional(of) | Shape::List { item: of, .. } => self.fila(member, of),

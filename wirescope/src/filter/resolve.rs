@@ -5,6 +5,7 @@ use super::expr::{Check, Comparison, Expr, Path, Value, is_guid};
 use super::fields::{FIELDS, Field};
 use super::parse::whole_number;
 use crate::time::Time;
+use std::ops::Range;
 
 /// Members whose text is a name, although not all names are known.
 const OPEN_NAMES: [&str; 5] = ["command", "event", "code", "reason", "kind"];
@@ -64,7 +65,7 @@ impl Expr {
 fn forms(path: &Path, field: &Field, how: Comparison, value: &Value) -> Vec<(Comparison, Value)> {
     let member = path.last();
     if member == "time" && !how.is_part() {
-        return time(value).map(|time| (how, Value::Text(time))).into_iter().collect();
+        return time(how, value).map(|time| (how, Value::Text(time))).into_iter().collect();
     }
     let mut values = Vec::new();
     match value {
@@ -82,7 +83,7 @@ fn forms(path: &Path, field: &Field, how: Comparison, value: &Value) -> Vec<(Com
                 values.extend([text.to_ascii_uppercase(), text.to_ascii_lowercase()].map(Value::Text));
             }
             if !how.is_part() {
-                values.extend(quantity(member, text).filter(|_| field.has_numbers));
+                values.extend(quantity(member, text).filter(|_| field.has_numbers()));
                 values.extend(
                     text.to_ascii_lowercase().parse().ok().filter(|_| field.has_booleans).map(Value::Bool),
                 );
@@ -91,12 +92,19 @@ fn forms(path: &Path, field: &Field, how: Comparison, value: &Value) -> Vec<(Com
         Value::Integer(number) if member == "opcode" => {
             values.extend(u8::try_from(*number).map(|opcode| Value::Bytes(vec![opcode])))
         }
-        Value::Integer(number) if field.has_text && !field.has_numbers && how.is_equality() => {
+        Value::Integer(number) if field.has_text && !field.has_numbers() && how.is_equality() => {
             values.push(Value::Text(number.to_string()))
         }
         Value::Bool(_) => values.extend(field.has_booleans.then(|| value.clone())),
         Value::Bytes(_) if field.has_text => values.push(value.clone()),
-        _ => values.extend((field.has_numbers && !how.is_part()).then(|| value.clone())),
+        _ => values.extend((field.has_numbers() && !how.is_part()).then(|| value.clone())),
+    }
+    if how.is_equality() && field.has_numbers() && !field.has_fractions {
+        values.retain(|value| match *value {
+            Value::Integer(number) => field.integers().contains(&number),
+            Value::Float(number) => number.fract() == 0.0 && field.integers().contains(&(number as i128)),
+            _ => true,
+        });
     }
     let (positive, exact) =
         if how == Comparison::Differs { (Comparison::Equal, how) } else { (how, Comparison::Equal) };
@@ -118,15 +126,16 @@ fn forms(path: &Path, field: &Field, how: Comparison, value: &Value) -> Vec<(Com
 }
 
 /// Returns a time or a time of day as [`compare::time`] needs it.
-fn time(value: &Value) -> Option<String> {
+fn time(how: Comparison, value: &Value) -> Option<String> {
     let Value::Text(text) = value else { return None };
-    let (time, start) = match Time::parse_any(text) {
-        Some(time) => (time, 0),
-        None => (Time::parse_any(&format!("2000-01-02T{text}"))?, "2000-01-02T".len()),
-    };
-    // The list shows microseconds, so a time that is copied from it is compared in microseconds.
-    let digits = text.split_once('.').map(|(_, rest)| rest.bytes().take_while(u8::is_ascii_digit).count());
-    Some(time.to_string()[start..if digits == Some(6) { 26 } else { 29 }].into())
+    let day = if Time::parse_any(text).is_some() { "" } else { "2000-01-02T" };
+    let (time, given) = Time::parse_partial(&format!("{day}{text}"))?;
+    // Equal times share the given digits. So do times that are copied from the list, which shows microseconds.
+    let end = if how.is_equality() || given == 26 { given } else { 29 };
+    let time = time.to_string();
+    // An offset can move a day or an hour to the middle of one in UTC.
+    let is_whole = "0000-01-01T00:00:00.000000000Z".ends_with(time.get(end..)?);
+    time.get(day.len()..end).filter(|_| is_whole).map(String::from)
 }
 
 /// Returns the units that a member accepts, and the size of its own unit.
@@ -152,7 +161,8 @@ fn quantity(member: &str, text: &str) -> Option<Value> {
     };
     let (units, own) = units(member);
     let (_, size) = units.iter().find(|(name, _)| name.eq_ignore_ascii_case(unit))?;
-    Some(Value::Float((number * size).round() / own))
+    // Rounding removes the error of the product, but must not make 0.1 KiB a whole number.
+    Some(Value::Float((number * size * 16.0).round() / 16.0 / own))
 }
 
 /// Describes the values of a member.
@@ -163,8 +173,14 @@ fn expected(member: &str, field: &Field) -> String {
     if member == "guid" {
         return "32 hexadecimal digits".into();
     }
+    let number = match field.integers() {
+        _ if field.has_fractions => "a number".into(),
+        Range { start: 0, end } if end >> 64 == 0 => format!("an integer below {end}"),
+        Range { start: 0, .. } => "an unsigned integer".into(),
+        Range { end, .. } => format!("an integer of {} bits", end.ilog2()),
+    };
     let kinds = [
-        (field.has_numbers, "a number"),
+        (field.has_numbers(), number.as_str()),
         (field.has_text, "text in quotes"),
         (field.has_booleans, "true, false"),
     ];
@@ -173,6 +189,6 @@ fn expected(member: &str, field: &Field) -> String {
     match units(member).0.iter().map(|(unit, _)| *unit).collect::<Vec<_>>().join(", ") {
         _ if all.is_empty() => "`exists`, or a path to one of its members".into(),
         units if units.is_empty() => all.join(", "),
-        units => format!("a number, optionally with a unit: {units}"),
+        units => format!("{number}, optionally with a unit: {units}"),
     }
 }

@@ -31,6 +31,11 @@ impl Time {
     /// Parses a time as people and programs write it: with a space or `T`, any number of digits, and any UTC offset or
     /// none. Missing parts at the end are the first of their kind.
     pub(crate) fn parse_any(text: &str) -> Option<Self> {
+        Self::parse_partial(text).map(|(time, _)| time)
+    }
+
+    /// Like [`Self::parse_any`]. Also returns how many characters of the displayed time were given.
+    pub(crate) fn parse_partial(text: &str) -> Option<(Self, usize)> {
         let text = text.trim().trim_end_matches("UTC").trim_end_matches(['Z', 'z']);
         let zone_at = text.rfind(['+', '-']).filter(|at| *at > 10).unwrap_or(text.len());
         let (local, zone) = (text[..zone_at].trim_end(), text[zone_at..].replace(':', ""));
@@ -41,7 +46,8 @@ impl Time {
         let (hours, minutes) = zone.split_at_checked(3).filter(|_| missing.is_empty() || whole == local)?;
         let exact = format!("{}{missing}.{fraction}{hours}:{minutes}", whole.replace(' ', "T"));
         let seconds = u64::try_from(Timestamp::from_rfc3339(&exact)?.as_millis()).ok()? / 1000;
-        seconds.checked_mul(SECOND)?.checked_add(format!("{fraction:0<9.9}").parse().ok()?).map(Self)
+        let time = seconds.checked_mul(SECOND)?.checked_add(format!("{fraction:0<9.9}").parse().ok()?)?;
+        Some((Self(time), local.len().min(29)))
     }
 
     /// Returns the nanoseconds since an earlier time, or 0 if it is not earlier.

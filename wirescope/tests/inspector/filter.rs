@@ -4,6 +4,7 @@ use codec_testkit::fixtures::testdata;
 use proptest::prelude::*;
 use serde_json::json;
 use wirescope::filter::{Check, Comparison, Expr, Filter, MAX_DEPTH, Path, Pattern, Selection, Step, Value};
+use wirescope::generate::{Generator, Wanted, types};
 use wirescope::protocol::Protocol;
 use wirescope::{Given, Line, Options, Session, Stream};
 
@@ -387,6 +388,10 @@ fn understands_values_as_people_write_them() {
     for (filter, frames) in [
         ("time >= 12:22:35.36", 4),
         ("time = 12:22:35.349688", 1),
+        ("time = 2026-11-30 and time = 2026-11 and time = 12:22 and time = 13:22:35+01:00", 10),
+        ("time != 2026-11-30 or time = 2026-11-29 or time = 12:22:34", 0),
+        ("time = 12:22:35.3496", 1),
+        ("length > -1 and length > 0.5 and not status = 15", 10),
         ("time < 13:22:35.36+0100", 6),
         ("time > 2026-11-30 and time < 2026-12-01", 10),
         ("latency > 500us", 2),
@@ -416,6 +421,13 @@ fn understands_values_as_people_write_them() {
         "latency > 5kB",
         "status != fine",
         "length = long",
+        "length = -1",
+        "length = 0.1KiB",
+        "queueId = 1.5",
+        "status != 4294967296",
+        "error_code = 70000",
+        "time = 2026-11-30T17+05:30",
+        "time = \"2026-11-30 +01:00\"",
         "crc32c = 1",
         "message.paylod exists",
     ] {
@@ -425,4 +437,34 @@ fn understands_values_as_people_write_them() {
         &json!({"message": {"error_code": 0, "command": "AUTH", "requestId": "7"}}),
         &["error_code = ok", "command = auth", "requestId = 7"],
     );
+}
+
+fn numbers(member: &str, value: &serde_json::Value, filters: &mut Vec<String>) {
+    match value {
+        serde_json::Value::Number(number) => filters.push(format!("{member} = {number}")),
+        serde_json::Value::Array(items) => items.iter().for_each(|item| numbers(member, item, filters)),
+        serde_json::Value::Object(members) if member != "payload" => {
+            members.iter().for_each(|(name, value)| numbers(name, value, filters))
+        }
+        _ => {}
+    }
+}
+
+#[test]
+fn accepts_every_number_that_a_line_has() {
+    let mut filters = Vec::new();
+    for protocol in [Protocol::Bmq, Protocol::Fila, Protocol::Mx] {
+        let mut stream = Stream::new(protocol, &Options::default());
+        for name in types(protocol) {
+            let mut generator = Generator::new(protocol, &name, 1, &Wanted::default()).unwrap();
+            for _ in 0..10 {
+                stream.feed(&generator.frame().unwrap(), &mut |line| {
+                    numbers("", &line.json.into(), &mut filters)
+                });
+            }
+        }
+    }
+    assert!(filters.len() > 1000);
+    filters.retain(|filter| Filter::parse(filter).unwrap().mistake().is_some());
+    assert_eq!(filters, [""; 0]);
 }
