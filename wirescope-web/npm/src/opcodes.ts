@@ -19,9 +19,10 @@ function tableOf(layout: string): Map<string, string> {
   return table;
 }
 
-/** Returns a Fila line with the opcode of its `type`, unless it has an opcode. */
-export function withOpcode(line: { opcode?: unknown; type?: unknown; layout?: unknown }): object {
-  if (line.opcode !== undefined) return line;
+/** Returns a Fila line with the opcode of its `type`, unless it has an opcode or needs none. */
+export function withOpcode(line: Partial<Record<"opcode" | "type" | "layout" | "bytes" | "error", unknown>>): object {
+  // A malformed frame encodes to its bytes, and may be too short to have a type.
+  if (line.opcode !== undefined || line.bytes !== undefined || line.error !== undefined) return line;
   if (typeof line.type !== "string") throw new Error('type: set it to a name such as "Ping", or set opcode');
   const layout = line.layout ?? "specified";
   if (layout !== "specified" && layout !== "deployed") throw new Error("layout: must be deployed or specified");
