@@ -226,9 +226,15 @@ protocol("fila", "Fila client protocol", function(proto)
         return string.format("%s:%d-%s:%d-", tostring(pinfo.src), pinfo.src_port, tostring(pinfo.dst), pinfo.dst_port)
     end
 
-    -- Chooses the layout of a stream: that of its handshake, or else of the first message that fits only one.
+    local function receiver(pinfo)
+        return string.format("%s:%d-%s:%d-", tostring(pinfo.dst), pinfo.dst_port, tostring(pinfo.src), pinfo.src_port)
+    end
+
+    -- Chooses the layout of a stream: that of its handshake or of the other direction, or else of the first message
+    -- that fits only one.
     local function choose_layout(pinfo, opcode, body)
         local key, fitting = sender(pinfo), {}
+        layouts[key] = layouts[key] or layouts[receiver(pinfo)]
         if body and (not layouts[key] or opcode <= 2) then
             for _, candidate in ipairs(fila_layouts) do
                 layout, has_unknown_value = candidate, false
@@ -241,6 +247,10 @@ protocol("fila", "Fila client protocol", function(proto)
             layouts[key] = #fitting == 1 and fitting[1] or layouts[key]
         end
         layout = layouts[key] or fila_layouts[1]
+        -- Today's servers also accept the specified Handshake. The client then continues in their layout.
+        if opcode == 1 and layout == fila_layouts[1] then
+            layouts[key] = nil
+        end
     end
 
     -- Adds a part. Returns all parts and their number if this is the last one of several.

@@ -123,6 +123,7 @@ impl Connection {
             Part::Bytes(bytes) => self.bytes += bytes.len() as u64,
             Part::Gap(_) => {}
         }
+        self.share_layout();
         let is_other = self.is_other;
         let Some(side) = self.side(direction) else { return };
         if side.splitter.is_some() {
@@ -130,6 +131,16 @@ impl Connection {
         } else if !is_other {
             side.held.push(part, time);
             self.detect(false, cx);
+        }
+    }
+
+    /// Gives both sides the layout of Fila that one of them has shown.
+    fn share_layout(&mut self) {
+        if let [Side { splitter: Some(client), .. }, Side { splitter: Some(server), .. }] =
+            &mut self.sides[..]
+        {
+            let layout = server.share_layout(client.share_layout(None));
+            client.share_layout(layout);
         }
     }
 

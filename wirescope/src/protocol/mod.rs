@@ -12,9 +12,9 @@ pub(crate) mod spans;
 pub use crate::model::Protocol;
 pub(crate) use frame::{Decoded, ReadFrame};
 
-use crate::Options;
 use crate::fields::FieldError;
 use crate::model::{Facts, Fault};
+use crate::{Layout, Options};
 use bmq_codec::compression::Inflater;
 use codec_common::Limits;
 use codec_common::frame::{Frame, FrameHeader, FrameReason, PREFIX};
@@ -37,6 +37,11 @@ pub(crate) trait FrameReader: Framing + Send + 'static {
         buffers: &'a mut Buffers,
         facts: &mut Facts,
     ) -> Option<Self::Decoded<'a>>;
+
+    /// Takes Fila's layout from the other direction if it is unknown in this one. Returns the known layout.
+    fn share_layout(&mut self, _other: Option<&'static Layout>) -> Option<&'static Layout> {
+        None
+    }
 
     /// Forgets unfinished operations, because bytes before the next frame are missing.
     fn skip_gap(&mut self) {}

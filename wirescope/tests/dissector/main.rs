@@ -79,6 +79,14 @@ fn shows_recorded_frames_like_our_decoder() {
     }
 }
 
+#[test]
+#[ignore = "needs tshark: cargo xtask test --only programs"]
+fn a_fila_client_continues_in_the_layout_of_its_server() {
+    let (tshark, capture) = (Tshark::new(), testdata("fila/own-client.pcapng"));
+    assert_eq!(compare(&tshark, &capture), 14);
+    assert_eq!(tshark.text(&capture).matches("[Layout: specified]").count(), 1);
+}
+
 /// The capture has a connection for each protocol and each set of generator options. It contains all types,
 /// on ports without a protocol.
 #[test]

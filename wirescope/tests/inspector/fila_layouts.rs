@@ -87,6 +87,25 @@ fn detects_the_layout_from_the_first_message_that_fits_only_one() {
 }
 
 #[test]
+fn a_client_with_the_specified_handshake_continues_in_the_layout_of_its_server() {
+    let capture = codec_testkit::fixtures::read_testdata("fila/own-client.pcapng");
+    let lines: Vec<_> = wirescope::dissect(&capture, &Options::default())
+        .frames
+        .into_iter()
+        .map(|frame| frame.line)
+        .collect();
+    assert!(
+        lines[1..].iter().all(|line| !line.is_error && line.json.get("layout") == Some(&"deployed".into()))
+    );
+
+    let sent: Vec<_> = lines.into_iter().filter(|line| line.json["dir"] == "c2s").collect();
+    let types = ["Handshake", "ListQueues", "CreateQueue", "Enqueue", "Consume", "Ack", "Disconnect"];
+    assert_eq!(all(&sent, "type"), types);
+    let alone = read(&encode(&sent), &Options::default());
+    assert_eq!(all(&alone, "message"), all(&sent, "message"));
+}
+
+#[test]
 fn an_option_overrides_the_layout() {
     let mut options = Options::default();
     options.layout = Some(Layout::SPECIFIED);

@@ -3,11 +3,11 @@
 use super::search::Place;
 use super::searching::{Cause, Searching};
 use super::{Part, Splitter};
-use crate::Options;
 use crate::input::context::{Context, Unread};
 use crate::model::{Fault, Origin};
 use crate::protocol::{FrameReader, Unchecked};
 use crate::time::Time;
+use crate::{Layout, Options};
 use codec_common::frame::{FrameDecoder, FrameError, PREFIX};
 
 pub(super) struct Framed<R: FrameReader> {
@@ -236,6 +236,10 @@ impl<R: FrameReader> Splitter for Framed<R> {
 
     fn search(&mut self) {
         self.state = State::Searching(Searching::new(Cause::MidStream, self.position));
+    }
+
+    fn share_layout(&mut self, other: Option<&'static Layout>) -> Option<&'static Layout> {
+        self.reader.share_layout(other)
     }
 
     fn finish(&mut self, cx: &mut Context<'_>) {

@@ -10,7 +10,7 @@ use super::{Context, Event, Shared};
 use crate::model::Origin;
 use crate::protocol::{Protocol, bmq::Bmq, fila::Fila, mx::MessageX};
 use crate::time::Time;
-use crate::{Line, Options};
+use crate::{Layout, Line, Options};
 use framed::Framed;
 
 /// Converts one direction of a connection to lines. It needs memory for only one frame.
@@ -76,6 +76,9 @@ pub(super) trait Splitter: Send {
 
     /// Searches for the next frame, because the stream does not start with one.
     fn search(&mut self);
+
+    /// See [`FrameReader::share_layout`](crate::protocol::FrameReader::share_layout).
+    fn share_layout(&mut self, other: Option<&'static Layout>) -> Option<&'static Layout>;
 
     /// Returns the offset in the stream of the next byte.
     fn position(&self) -> u64;

@@ -7,7 +7,8 @@ use fila_codec::{Layout, Opcode};
 use serde_json::{Map, Value as Json};
 use std::ops::Range;
 
-/// The layout of a stream: that of its handshake, or else of the first message that fits only one.
+/// The layout of a stream: that of its handshake or of the other direction, or else of the first message that fits only
+/// one.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Detection {
     known: Option<&'static Layout>,
@@ -36,7 +37,15 @@ impl Detection {
         if self.is_fixed || self.known.is_some() && !is_handshake {
             return self;
         }
-        Self { known: only(opcode, body).or(self.known), ..self }
+        // Today's servers also accept the specified `Handshake`. The client then continues in their layout.
+        let is_proof = |layout: &&Layout| opcode != Opcode::HANDSHAKE || *layout != Layout::SPECIFIED;
+        Self { known: only(opcode, body).or(self.known).filter(is_proof), ..self }
+    }
+
+    /// Takes the layout of the other direction if none is known, and returns the known one.
+    pub(super) fn share(&mut self, other: Option<&'static Layout>) -> Option<&'static Layout> {
+        self.known = self.known.or(other);
+        self.known
     }
 }
 

@@ -87,6 +87,10 @@ impl FrameReader for Fila {
         Some(DecodedFrame { frame, layout, frames, content, secrets, has_names: options.names })
     }
 
+    fn share_layout(&mut self, other: Option<&'static Layout>) -> Option<&'static Layout> {
+        self.layout.share(other)
+    }
+
     fn skip_gap(&mut self) {
         self.reassembler.skip_gap();
     }
