@@ -39,6 +39,9 @@ export function streams() {
       }
     }
   }
+  for (const { name, bytes } of vectors("fila/deployed.jsonl")) {
+    found.push({ name: `fila/${name}`, protocol: "fila", bytes: bytesOf(bytes) });
+  }
   return found;
 }
 

@@ -8,7 +8,7 @@ use crate::codec::text_of;
 use serde_json::{Map, Value};
 use wirescope::protocol::Protocol;
 use wirescope::time::Time;
-use wirescope::{Direction, Line, Options, Stream};
+use wirescope::{Direction, Layout, Line, Options, Stream};
 
 /// The frames of a capture. Each column has an entry for each frame.
 #[derive(Default)]
@@ -27,6 +27,8 @@ pub(crate) struct Frames {
     pub(crate) conns: Vec<u32>,
     /// The time when the frame was complete, or the start of 1970 if it is unknown.
     times: Vec<Time>,
+    /// True for Fila's deployed layout, which a frame alone may not show.
+    is_deployed: Vec<bool>,
     /// All types so far.
     kinds: Vec<Kind>,
     /// The lines that cannot be decoded again from the bytes of their frames.
@@ -96,6 +98,7 @@ impl Frames {
         self.types.push(kind);
         let time = json.get("time").and_then(Value::as_str).and_then(Time::parse);
         self.times.push(time.unwrap_or(Time(0)));
+        self.is_deployed.push(json.contains_key("layout"));
         if self.operations.take(index, line) {
             self.kept.insert(index, text_of(line));
         }
@@ -141,6 +144,11 @@ impl Frames {
         let kind = self.kinds.get(usize::from(*self.types.get(index)?))?;
         // Bytes outside of frames have no type, and their line is kept.
         kind.protocol.filter(|_| kind.name != Value::Null || self.kept.get(&index).is_none())
+    }
+
+    /// Returns the layout that a Fila frame had in its stream.
+    pub(super) fn layout(&self, index: usize) -> &'static Layout {
+        if self.is_deployed.get(index) == Some(&true) { Layout::DEPLOYED } else { Layout::SPECIFIED }
     }
 
     pub(super) fn kept(&self, index: usize) -> Option<&str> {

@@ -254,7 +254,12 @@ impl Capture {
     pub(crate) fn made(&self, index: usize) -> Result<Line, Failure> {
         let parts = self.frames.operation(index);
         let parts: Result<Vec<_>, _> = parts.into_iter().map(|part| self.bytes(part)).collect();
-        let mut line = self.frames.make(index, &parts?, &self.options)?;
+        let mut options = self.options.clone();
+        // An edit can change the layout.
+        if self.edits.get(&index).is_none() {
+            options.layout = Some(self.frames.layout(index));
+        }
+        let mut line = self.frames.make(index, &parts?, &options)?;
         self.pairs.write(index, &mut line);
         Ok(line)
     }
