@@ -78,10 +78,12 @@ fn at_most_4_mib_wait_and_a_late_answer_does_not_revive_the_session() {
     let (mut broker, auth) = Broker::new();
     broker.feed(&vec![0; 4 << 20]);
     assert_eq!(broker.outcome(), "");
+    assert!(!broker.output.has_ended());
     broker.feed(&[0]);
     assert!(matches!(broker.input.next(&mut broker.output), Err(Error::Flooded)));
     broker.accept(auth);
     assert!(matches!(broker.input.next(&mut broker.output), Err(Error::Flooded)));
+    assert!(broker.output.has_ended());
 }
 
 #[test]

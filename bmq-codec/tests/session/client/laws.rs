@@ -2,11 +2,11 @@
 
 use super::{authenticated, authenticating, receive};
 use crate::client_simulation::peer::{Connection, Peer};
-use bmq_codec::build::{HEARTBEAT_REQ, HEARTBEAT_RSP};
-use bmq_codec::schema::{QueueFlags, Status, StatusCategory};
+use bmq_codec::build::{HEARTBEAT_REQ, HEARTBEAT_RSP, control_event};
+use bmq_codec::schema::{ControlMessage, QueueFlags, Status, StatusCategory};
 use bmq_codec::session::client::*;
 use bmq_codec::session::{Credentials, Error, Handle, Subscription};
-use bmq_codec::{MessageGuid, NewProperty, PropertyValue};
+use bmq_codec::{Body, EncodingType, Event, MessageGuid, NewProperty, PropertyValue};
 use proptest::prelude::*;
 use std::time::Duration;
 
@@ -174,6 +174,23 @@ fn a_late_configuration_delivers_until_it_is_undone() {
 }
 
 #[test]
+fn a_refused_configuration_leaves_no_subscription() {
+    let (mut rig, queue) = Rig::with("bmq://d/q");
+    rig.output.configure(queue, &subscription(2)).unwrap();
+    // The broker's state shows the id of the request. A refusal then replaces its answer.
+    rig.turn();
+    let (_, answer) = rig.peer.connection.held.remove(0);
+    let mut scratch = Vec::new();
+    let Ok(Body::Control(answer)) = Event::decode(&answer).unwrap().body() else { panic!() };
+    let id = answer.control(&mut scratch).unwrap().r_id.unwrap();
+    let (status, mut refusal) =
+        (Status { category: StatusCategory::E_REFUSED, code: -1, message: "".into() }, Vec::new());
+    control_event(&mut refusal, EncodingType::BER, &ControlMessage::new(id, status)).unwrap();
+    rig.peer.connection.wire.extend(refusal);
+    rig.push(0).expect("configure", "Configured:E_REFUSED");
+}
+
+#[test]
 fn the_connection_ends_if_both_sides_cannot_agree() {
     const REFUSED: Option<StatusCategory> = Some(StatusCategory::E_REFUSED);
     let (mut rig, queue) = Rig::with("bmq://d/q");
@@ -202,7 +219,7 @@ fn a_stalled_loop_does_not_make_a_message_younger() {
 
 #[test]
 fn a_waiting_error_wakes_the_loop() {
-    let settings = Settings { encoding: bmq_codec::EncodingType(5), ..Settings::new([1; 6]) };
+    let settings = Settings { encoding: EncodingType(5), ..Settings::new([1; 6]) };
     let (mut input, mut output) = connect(settings, SECOND);
     assert_eq!(output.deadline(), Some(SECOND));
     assert!(input.next(&mut output).unwrap_err().is_fatal());
@@ -285,7 +302,9 @@ fn closing_and_disconnecting_wait_for_acknowledgements() {
     let queue = rig.open("bmq://d/q");
     rig.put(queue, "b").output.disconnect();
     assert!(matches!(rig.output.put(queue, &[], b"x"), Err(Error::Usage(_))));
+    assert!(!rig.output.is_disconnect_answered());
     rig.answer().expect("open configure put disconnect", "Opened Ack Disconnected");
+    assert!(rig.output.is_disconnect_answered());
 }
 
 #[test]
@@ -435,9 +454,7 @@ fn the_negotiation_contains_the_whole_identity() {
     let (process_name, host_name, user_agent) = ("shop".into(), "host".into(), "agent/1".into());
     let identity = bmq_codec::session::Identity { process_name, pid: 7, host_name, user_agent };
     let bytes = connect(Settings { identity, ..Settings::new([1; 6]) }, Duration::ZERO).1.transmit();
-    let Ok(bmq_codec::Body::Control(event)) = bmq_codec::Event::decode(&bytes).unwrap().body() else {
-        panic!()
-    };
+    let Ok(Body::Control(event)) = Event::decode(&bytes).unwrap().body() else { panic!() };
     let mut space = Vec::new();
     let Ok(NegotiationMessage::ClientIdentity(sent)) = event.negotiation(&mut space) else { panic!() };
     assert_eq!((sent.protocol_version, sent.client_type, sent.pid), (1, ClientType::E_TCPCLIENT, 7));

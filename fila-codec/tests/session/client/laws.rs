@@ -278,6 +278,14 @@ fn open_requests_are_reported_before_the_server_disconnects() {
 }
 
 #[test]
+fn reads_nothing_after_the_end_of_the_session() {
+    let (mut client, [_message]) = consumer();
+    let bytes = [specified(Disconnect {}, 0), delivery(1, &[2]), error(ErrorCode::InternalError, 0)].concat();
+    assert_eq!(client.answer(&bytes), ["Disconnected"]);
+    assert!(client.output.has_ended());
+}
+
+#[test]
 fn a_reconnect_restores_subscriptions_and_repeats_nothing_else() {
     let (mut client, [old]) = consumer();
     let sent = client.enqueue(1).unwrap();
