@@ -5,7 +5,7 @@ use super::super::{change, change_json, hides, points_at_the_fault, show, show_e
 use super::decoded;
 use crate::alloc_count;
 use bmq_codec::compression::Inflater;
-use bmq_codec::interbroker::{ClusterStateRecord, Record, Records};
+use bmq_codec::interbroker::{ClusterStateRecord, JournalRecordType, Record, Records};
 use bmq_codec::{
     AppData, Body, CrcScope, DecodeError, Dialect, EncodingType, Event, Item, Items, Kind, Message,
     MessageGuid, Messages, Properties, PropertyStyle, QueueUri, SchemaEvent, Strictness,
@@ -74,6 +74,16 @@ fn hides_bytes(bytes: &[u8]) {
             message.crc_scope() == CrcScope::Unpadded && is_same_in_both(&message)
         }),
         Ok(Body::Push(messages)) => messages.flatten().all(|message| is_same_in_both(&message)),
+        // A journal record and the URI after it describe the queue. They are shown, unlike the data of a message.
+        Ok(Body::Storage(messages) | Body::PartitionSync(messages)) => {
+            for message in messages.flatten() {
+                let Ok(record) = message.journal_record() else { continue };
+                let is_queue = record.record_type == JournalRecordType::QUEUE_OP;
+                let shown = if is_queue { message.payload() } else { &message.payload()[..60] };
+                other[message.offset() + message.header_len()..][..shown.len()].copy_from_slice(shown);
+            }
+            true
+        }
         // If the padding is invalid, its last byte is shown, which may be part of a value.
         Ok(Body::Control(schema) | Body::Elector(schema) | Body::Authentication(schema)) => {
             schema.padding_finding().is_none()
