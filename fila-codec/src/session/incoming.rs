@@ -134,7 +134,10 @@ impl Stored {
     fn read(&mut self, operation: &Operation<'_>, layout: &Layout) -> Result<(), Error> {
         if layout == Layout::SPECIFIED {
             operation.decode()?;
-            self.body.extend_from_slice(operation.body());
+            // Both buffers often have nearly the same offset in their pages. On AMD processors, that makes glibc's
+            // copy of more than 2 KiB take longer than all other work.
+            self.body.reserve(operation.body().len());
+            operation.body().chunks(2048).for_each(|part| self.body.extend_from_slice(part));
         } else {
             self.header.opcode = convert::from_deployed(operation, &mut self.body)?;
         }
