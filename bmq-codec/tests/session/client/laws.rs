@@ -177,7 +177,7 @@ fn a_late_configuration_delivers_until_it_is_undone() {
 fn a_refused_configuration_leaves_no_subscription() {
     let (mut rig, queue) = Rig::with("bmq://d/q");
     rig.output.configure(queue, &subscription(2)).unwrap();
-    // The broker's state shows the id of the request. A refusal then replaces its answer.
+    // A refusal replaces the answer, but the scripted broker still delivers for the new subscription.
     rig.turn();
     let (_, answer) = rig.peer.connection.held.remove(0);
     let mut scratch = Vec::new();
