@@ -165,7 +165,7 @@ fn bridge_peers(ws: &Workspace) -> Result<()> {
 fn sessions(ws: &Workspace) -> Result<()> {
     let python = peers::BLAZINGMQ.python(ws)?;
     build_programs(ws)?;
-    let client = || Cmd::program(&python).dir(&ws.root).arg("examples/mini-broker/tests/official_client.py");
+    let client = || Cmd::program(&python).dir(&ws.root).arg("mini-broker/tests/official_client.py");
     let (broker, wirescope) = (ws.target.join("debug/mini-broker"), ws.target.join("debug/wirescope"));
     ws.cmd(&format!("{TESTS} --test client -- --ignored official_client"))
         .hidden_env("PEERS_PYTHON", &python)

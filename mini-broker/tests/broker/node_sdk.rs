@@ -9,7 +9,7 @@ use bmq_codec::{Body, Dialect, Event, FrameDecoder, Kind, limits};
 
 /// Returns the events that a recorded client sent.
 fn recorded(name: &str) -> Vec<Vec<u8>> {
-    let path = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../testdata/bmq");
+    let path = Path::new(env!("CARGO_MANIFEST_DIR")).join("../testdata/bmq");
     let bytes = std::fs::read(path.join(format!("{name}.c2b.bin"))).unwrap();
     let mut decoder = FrameDecoder::new(limits::broker());
     let (mut frames, mut events) = (decoder.frames(&bytes), Vec::new());

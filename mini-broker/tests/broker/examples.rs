@@ -1,11 +1,11 @@
 //! The examples of the codecs, with the embedded broker.
 #![allow(dead_code, reason = "the examples have a main function")]
 
-#[path = "../../../../fila-codec/examples/fila_tokio.rs"]
+#[path = "../../../fila-codec/examples/fila_tokio.rs"]
 mod fila_tokio;
-#[path = "../../../../mx-codec/examples/mx_tokio.rs"]
+#[path = "../../../mx-codec/examples/mx_tokio.rs"]
 mod mx_tokio;
-#[path = "../../../../bmq-codec/examples/proxy.rs"]
+#[path = "../../../bmq-codec/examples/proxy.rs"]
 mod proxy;
 
 use std::io::{Read, Write};
@@ -77,7 +77,7 @@ fn puts(stream: &[u8]) -> Vec<OwnedMessage> {
 #[test]
 fn the_proxy_adds_its_property_to_recorded_messages_and_changes_nothing_else() {
     let mut count = 0;
-    for file in std::fs::read_dir("../../testdata/bmq/cpp").unwrap().map(|entry| entry.unwrap().path()) {
+    for file in std::fs::read_dir("../testdata/bmq/cpp").unwrap().map(|entry| entry.unwrap().path()) {
         if !file.to_string_lossy().ends_with(".c2b.bin") {
             continue;
         }

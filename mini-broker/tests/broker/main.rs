@@ -2,7 +2,7 @@
 
 #[path = "../common/mod.rs"]
 mod common;
-#[path = "../../../../codec-testkit/src/fixtures/outside.rs"]
+#[path = "../../../codec-testkit/src/fixtures/outside.rs"]
 mod outside;
 
 mod bmq_wire;
