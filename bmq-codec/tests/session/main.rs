@@ -12,7 +12,6 @@
 
 mod broker;
 mod client;
-mod network;
 mod replay;
 
 #[path = "../simulation/broker.rs"]

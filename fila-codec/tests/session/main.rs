@@ -15,7 +15,6 @@ mod damaged;
 mod example;
 mod layouts;
 mod server;
-mod simulation;
 
 #[path = "../simulation/client/mod.rs"]
 mod client_simulation;

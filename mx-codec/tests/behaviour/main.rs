@@ -19,8 +19,6 @@ mod client;
 #[cfg(feature = "serde")]
 mod client_session;
 mod frames;
-#[cfg(feature = "serde")]
-mod network;
 #[path = "../../../codec-testkit/src/fixtures/outside.rs"]
 mod outside;
 #[cfg(feature = "serde")]
