@@ -1,27 +1,6 @@
-//! The codec of Fila, next to floors and other libraries.
+//! The codec of Fila, next to floors.
 
 use super::*;
-
-#[derive(Clone, PartialEq, prost::Message)]
-struct PeerMessage {
-    #[prost(bytes = "bytes", tag = "1")]
-    id: Bytes,
-    #[prost(string, tag = "2")]
-    queue: String,
-    /// Names and values in turn, which is faster than a map.
-    #[prost(string, repeated, tag = "3")]
-    headers: Vec<String>,
-    #[prost(bytes = "bytes", tag = "4")]
-    payload: Bytes,
-    #[prost(uint64, tag = "5")]
-    enqueued_at: u64,
-}
-
-#[derive(Clone, PartialEq, prost::Message)]
-struct PeerDelivery {
-    #[prost(message, repeated, tag = "1")]
-    messages: Vec<PeerMessage>,
-}
 
 #[inline(always)]
 fn operation(frame: &[u8]) -> Operation<'_> {
@@ -55,12 +34,6 @@ pub fn rows(table: &mut Table) {
     encode(&mut frame);
     let frame = &*frame.leak();
     let texts = HEADERS.iter().flat_map(|(name, value)| [name, value]);
-    let (id, headers) =
-        (Bytes::copy_from_slice(UUID.as_bytes()), texts.clone().map(Str::to_string).collect());
-    let peer =
-        PeerMessage { id, queue: QUEUE.to_string(), headers, payload: payload.into(), enqueued_at: TIME };
-    let peer = PeerDelivery { messages: vec![peer; 100] };
-    let protobuf = Bytes::from(peer.encode_to_vec());
 
     let stream = move || -> usize {
         operation(frame).stream::<Delivery>().unwrap().map(|item| item.unwrap().payload.len()).sum()
@@ -81,13 +54,14 @@ pub fn rows(table: &mut Table) {
         work(100, stream),
         work(100, move || walk(black_box(frame))),
     );
-    let prost = work(100, move || PeerDelivery::decode(protobuf.clone()).unwrap());
-    table.time("codec fila Delivery decode, then iterate : prost", work(100, decode), prost);
+    table.time(
+        "codec fila Delivery decode, then iterate : walker",
+        work(100, decode),
+        work(100, move || walk(black_box(frame))),
+    );
     let parts: Vec<_> = texts.chain([&QUEUE]).map(Str::as_bytes).chain([payload, &payload[..74]]).collect();
     let floor = writing(100, move |out| {
         (0..100).for_each(|_| black_box(&parts).iter().for_each(|part| out.extend(*part)))
     });
     table.time("codec fila Delivery encode : memcpy of the parts", writing(100, encode), floor);
-    let prost = writing(100, move |out| black_box(&peer).encode(out).unwrap());
-    table.time("codec fila Delivery encode : prost", writing(100, encode), prost);
 }

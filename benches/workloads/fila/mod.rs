@@ -11,8 +11,6 @@ use fila_codec::{
     BatchBuilder, ErrorCode, FrameDecoder, FrameEncoder, LIMITS, MaxFrame, Operation, RequestId,
 };
 use fila_codec::{Split, Uuid, deployed, split_frame};
-use prost::Message as _;
-use prost::bytes::Bytes;
 use std::hint::black_box;
 
 const ID: RequestId = RequestId(7);
