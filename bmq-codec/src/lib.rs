@@ -1,5 +1,18 @@
 //! The wire protocol of BlazingMQ without I/O: events, messages, options, properties, compression and checksums.
 //!
+//! | to | use |
+//! |---|---|
+//! | connect to a broker, produce and consume | [`session::client`], with the loop in [`session`] |
+//! | accept clients, as a broker does | [`session::broker`] |
+//! | find events in a stream | [`FrameDecoder`], or [`split_frame`] without an allocator |
+//! | read the messages of an event | [`Event::body`], then [`PutMessage`] or [`PushMessage`] |
+//! | keep a message, or pass it to another task | [`OwnedMessage`] |
+//! | build events | [`PutBuilder`], [`PushBuilder`], [`AckBuilder`], [`ConfirmBuilder`] |
+//! | read and write control messages | [`schema`], [`build::control_event`] |
+//! | read and build events between brokers | [`interbroker`] |
+//! | check queue URIs and subscription expressions | [`QueueUri`], [`expression`] |
+//! | get the byte ranges of fields | [`inspect`] |
+//!
 //! The layouts are described in `docs/blazingmq-wire-format.md`. The documentation refers to its sections: `#s4.2` is
 //! section 4.2.
 //!
@@ -88,7 +101,8 @@
 //! | feature | what it adds |
 //! |---|---|
 //! | `std` (default) | CRC32-C with instructions of the processor, fast zlib, and everything in `alloc` |
-//! | `alloc` | [`FrameDecoder`], building into `Vec` and `BytesMut`, compression (miniz_oxide), [`expression`] |
+//! | `alloc` | [`session`], [`FrameDecoder`], building into `Vec` and `BytesMut`, compression (miniz_oxide), control messages in JSON, [`expression`] |
+//! | `serde` | serialising GUIDs and values of properties |
 //! | `arbitrary` | random valid events and [`schema`] messages |
 //! | `tokio-util` | [`FrameCodec`] for `tokio_util::codec` |
 //!
@@ -98,8 +112,9 @@
 //! # Hostile input
 //!
 //! Every error has an offset and the names of message and field, and the messages before it are valid. A wrong length ends the
-//! stream ([`FrameError`]), a wrong message does not. Decoding does not panic or recurse, and memory grows only with the bytes
-//! received.
+//! stream ([`FrameError`]), a wrong message does not. Decoding does not panic, and memory grows only with the
+//! bytes received. Only control messages are read by recursion, to a depth of 64 or a lower
+//! [`Limits::max_depth`].
 //!
 //! Paths that start with `docs/` refer to the repository of this crate.
 #![no_std]

@@ -1,3 +1,16 @@
+//! A BlazingMQ client for tokio.
+//!
+//! | to | use |
+//! |---|---|
+//! | connect | [`connect`], or [`Options`] for credentials, timeouts and limits |
+//! | use TLS or another transport | [`Options::connect_with`] |
+//! | open a queue | [`Client::producer`], [`Client::consumer`], or [`Client::open`] for both |
+//! | send | [`Producer::send`], or [`Producer::post`] for properties and many messages at a time |
+//! | receive | [`Consumer::receive`], then [`Message::confirm`] |
+//! | select messages by their properties | [`Client::consumer_with`] and a [`Subscription`] |
+//! | watch the connection | [`Client::state`] |
+//! | end without losing a result | [`Client::close`] |
+//!
 #![doc = include_str!("../README.md")]
 
 mod client;

@@ -1,5 +1,14 @@
 //! Maps messages between brokers as the message bridge gobridge does, without I/O.
 //!
+//! | to | use |
+//! |---|---|
+//! | convert a message for another transport | two functions of the next table, with an [`Envelope`] between them |
+//! | apply a bridge's rules for headers and retries | [`Route::carry`] |
+//! | see what was lost | the [`Report`] in [`Mapped`] |
+//! | decide whether to try again | [`MapError`], [`Code`] |
+//! | make an address from headers | [`AddressTemplate`] |
+//! | read and write the bytes of a transport | the adapters in [`mqtt`], [`amqp`] and [`sqs`], each with a [feature](#features) |
+//!
 //! A receiver turns the message of its transport into an [`Envelope`], a [`Route`] changes its headers, and a sender turns
 //! it into the message of another transport.
 //!
@@ -10,7 +19,7 @@
 //! | AMQP 1.0 | [`amqp_to_envelope`] | [`envelope_to_amqp`] |
 //! | AMQP 0.9.1 (RabbitMQ) | [`amqp091_to_envelope`] | [`envelope_to_amqp091`] |
 //! | Azure Service Bus | [`asb_to_envelope`] | [`envelope_to_asb`] |
-//! | Fila | [`fila_to_envelope`] | [`envelope_to_fila`]; for today's servers [`envelope_to_deployed_fila`] |
+//! | Fila | [`fila_to_envelope`] | [`envelope_to_fila`]; for the deployed layout [`envelope_to_deployed_fila`] |
 //! | BlazingMQ | [`bmq_to_envelope`] | [`envelope_to_bmq`] |
 //! | MessageX | [`mx_to_envelope`] | [`envelope_to_mx`] |
 //!

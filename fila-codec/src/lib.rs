@@ -1,21 +1,22 @@
 //! The Fila client protocol, version 1: frames, all 61 messages, and the rules of a connection, without I/O.
 //!
-//! [`FrameDecoder`] finds the frames of a stream, [`Reassembler`] joins operations of several frames, and [`Operation::decode`] returns a
-//! typed [`Message`] that borrows from the input. [`FrameEncoder`] and [`BatchBuilder`] write messages into any [`Buffer`].
-//!
-//! [`message`] has the *specified layout*, which no server speaks yet. [`deployed`] has the layout of today's servers. [`Layout`] tells the
-//! two apart. `docs/fila-wire-format.md` describes both.
-//!
-//! | module | contents |
+//! | to | use |
 //! |---|---|
-//! | [`message`] | the opcode table and the fields of every message |
-//! | [`deployed`] | the same for today's servers |
-//! | [`types`] | text, lists, error codes, and the structures that messages share |
-//! | [`shape`] | layouts as data: byte ranges of fields, JSON, random messages |
-//! | `session` | connections of clients and servers as state machines, for servers of both layouts (feature `alloc`) |
-//! | [`connection`] | the handshake, and which side may send what when |
-//! | [`metadata`] | what a client can do about an error |
-//! | [`validate`] | rules for values that decoding does not check |
+//! | connect to a server, produce and consume | [`session::client`], with the loop in [`session`] |
+//! | accept clients, as a server does | [`session::server`] |
+//! | find frames in a stream | [`FrameDecoder`], or [`split_frame`] without an allocator |
+//! | join an operation of several frames | [`Reassembler`] |
+//! | read a message | [`Operation::decode`], which returns a [`Message`] that borrows from the input |
+//! | keep a delivered message, or pass it to another task | [`OwnedMessage`] |
+//! | write a message or a batch | [`FrameEncoder`], [`BatchBuilder`] |
+//! | look up the fields of a message | [`message`], [`deployed`], [`types`] |
+//! | check the rules that decoding does not | [`connection`], [`Validate`] |
+//! | decide what to do about a server's error | [`ErrorCode`], [`metadata`] |
+//! | get byte ranges, JSON or random messages | [`shape`] |
+//!
+//! [`message`] has the *specified layout*, which no server speaks yet. [`deployed`] has the *deployed layout*
+//! of Fila's development build. [`Layout`] tells the two apart, and sessions speak both.
+//! `docs/fila-wire-format.md` describes them.
 //!
 //! # Example
 //!

@@ -1,4 +1,13 @@
-//! A message broker in memory for clients of BlazingMQ, Fila and MessageX. Start one in each test:
+//! A message broker in memory for clients of BlazingMQ, Fila and MessageX.
+//!
+//! | to | use |
+//! |---|---|
+//! | start a broker in a test, on free ports | [`MiniBroker::start`] |
+//! | connect a client | [`MiniBroker::bmq_address`], [`MiniBroker::fila_address`], [`MiniBroker::mx_address`] |
+//! | test a lost connection | [`MiniBroker::cut_connections`] |
+//! | run a broker on your own listeners and runtime | [`serve`], with a [`Protocol`] for each listener |
+//!
+//! Start one in each test:
 //!
 //! ```
 //! let broker = mini_broker::MiniBroker::start()?;

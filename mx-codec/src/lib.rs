@@ -1,14 +1,20 @@
 //! The MessageX protocol, version 1, without I/O.
 //!
-//! | layer | items |
+//! | to | use |
 //! |---|---|
-//! | frames | [`split_frame`], `FrameDecoder` |
-//! | messages | [`Envelope`], [`Message`], [`Encode`] |
-//! | payloads | the types in `payload` (feature `serde`), or any [`json`] |
-//! | names | [`names`]: commands, the event, error codes |
-//! | sessions | `session` (feature `serde`): whole connections of clients and brokers |
+//! | connect to a broker, publish and consume | [`session::client`], with the loop in [`session`] |
+//! | accept clients, as a broker does | [`session::broker`] |
+//! | find frames in a stream | [`FrameDecoder`], or [`split_frame`] without an allocator |
+//! | read a message | [`Frame::decode`], then [`Envelope::message`] |
+//! | read or write a payload | the types in [`payload`], or any [`json`] |
+//! | keep a delivered message, or pass it to another task | [`OwnedMessage`] |
+//! | write a message | [`Command`], [`Response`] or [`Event`], with [`Encode`] |
+//! | look up commands and error codes | [`names`] |
 //!
-//! The protocol is described in `docs/messagex-wire-format.md` of this repository, as the real broker and its SDKs speak it.
+//! Sessions, typed payloads and owned messages need the feature `serde`.
+//!
+//! `docs/messagex-wire-format.md` describes the protocol as the real broker and its SDKs speak it. Read its
+//! section 13, "What a client must know", before you write a client.
 //!
 //! # Example
 //!
@@ -39,23 +45,6 @@
 //!
 //! `examples/mx_client.rs` is a complete client.
 //!
-//! # What a client must know
-//!
-//! - **Wait for the responses to `CONNECT` and `AUTH`** before you send anything else. The broker executes commands that arrive
-//!   separately at the same time, so later ones can overtake them.
-//! - **Responses arrive in any order.** Match them by request id, as `session` does.
-//! - **Events arrive before the response to the command that caused them.** The first message of a queue arrives before the
-//!   response to `CONSUME`, the next one before the response to `ACK`.
-//! - **There are no heartbeats.** The broker never closes an idle connection, and answers `HEARTBEAT` with an error. To test a
-//!   connection, repeat `CONNECT` with the same name.
-//! - **The broker closes the connection without an answer** when it receives an invalid message, an unknown command, an unknown
-//!   member, or a request id that is empty or longer than 128 characters. [`Encode`] refuses to write such messages.
-//! - **A message can be too large to deliver although it was published.** A delivery is 163 bytes longer than the command. The
-//!   broker drops such a message without an error. `payload::Publish::is_deliverable` checks this.
-//! - **A message that no queue takes is lost**, and `PUBLISH` succeeds. Check `routedQueues` in the response.
-//! - **A connection gets one message of a queue at a time.** The next one arrives after `ACK` or `NACK`.
-//! - **The password is sent in plain text.**
-//!
 //! # What is accepted
 //!
 //! Decoding accepts all that real brokers and SDKs send, and more:
@@ -73,7 +62,7 @@
 //!
 //! | feature | what it adds |
 //! |---|---|
-//! | `std` (default) | the same as `alloc` |
+//! | `std` (default) | `alloc`, and a faster check of UTF-8 (`simdutf8`) |
 //! | `alloc` | `FrameDecoder`, encoding into growing buffers, `Text::to_cow`, `RawBuf` |
 //! | `serde` | `payload`, `session`, and JSON from and to your own types |
 //! | `arbitrary` | random valid messages, for fuzzing and tests |
@@ -85,6 +74,8 @@
 #![no_std]
 #![forbid(unsafe_code)]
 #![cfg_attr(docsrs, feature(doc_cfg))]
+// The first page links to items of this feature, which is off by default.
+#![cfg_attr(not(feature = "serde"), allow(rustdoc::broken_intra_doc_links))]
 #![cfg_attr(test, allow(clippy::arithmetic_side_effects, clippy::as_conversions, unreachable_pub, dead_code))]
 
 #[cfg(any(feature = "alloc", test))]

@@ -1,11 +1,21 @@
 //! The library of the inspector. It decodes streams of broker protocols to JSON lines, and encodes lines to
 //! bytes.
 //!
+//! | to | use |
+//! |---|---|
+//! | read a capture, a dump or a stream of any protocol | [`Session`], or [`dissect`] for a small, complete input |
+//! | decode one direction of a known protocol | [`Stream`] |
+//! | turn a line back into bytes | [`Encoder`] |
+//! | explain each byte of a frame | [`spans`] |
+//! | select lines | [`filter::Filter`] |
+//! | find the request of a response | [`pairing::Pairing`] |
+//! | count frames and measure latencies | [`stats::Stats`] |
+//! | convert a message for another broker, as the bridge gobridge does | [`map`] |
+//! | generate valid frames, or a Wireshark dissector | [`generate::Generator`], [`dissector::lua`] |
+//!
 //! A [`Line`] is a JSON object for one frame. `docs/lines.md` describes its members. [`Stream`] decodes bytes
 //! to lines, and [`Encoder`] encodes them. No information is lost: if the members of a line do not encode to
 //! the original bytes, the line also contains these bytes as `raw`. You can edit any member.
-//!
-//! [`map`] converts messages between brokers, as the bridge gobridge does.
 //!
 //! ```
 //! use wirescope::{Encoder, Options, Stream, protocol::Protocol};
