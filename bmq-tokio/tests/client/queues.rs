@@ -40,6 +40,19 @@ async fn a_compressed_message_arrives_with_its_properties_and_is_confirmed_by_an
 }
 
 #[tokio::test]
+async fn a_small_message_does_not_overtake_one_that_waits_for_room() {
+    let broker = Broker::new();
+    let client = broker.client_with(Options::new().max_unacknowledged_bytes(1000)).await;
+    let (producer, mut consumer) = client.open(&uri(PRIORITY)).await.unwrap();
+    let payloads = ["a".repeat(600), "b".repeat(600), "c".into()];
+    let [stored, waiting, small] = payloads.clone().map(|payload| producer.send(payload));
+    tokio::try_join!(stored, waiting, small).unwrap();
+    for payload in payloads {
+        assert_eq!(text(&mut consumer).await, payload);
+    }
+}
+
+#[tokio::test]
 async fn each_application_of_a_fan_out_queue_gets_the_message() {
     let (broker, uri) = (Broker::new(), uri(FANOUT));
     let client = broker.client().await;

@@ -4,11 +4,13 @@ use std::io;
 use std::sync::{Arc, Mutex, MutexGuard};
 use std::time::Duration;
 
-use bmq_codec::schema::StatusCategory;
+use bmq_codec::schema::{RoutingFlags, StatusCategory};
 use bmq_codec::session::broker::{AcceptOptions, BrokerEvent, Delivery, Settings, accept};
 use bmq_tokio::*;
 use tokio::io::{AsyncReadExt, AsyncWriteExt, BufWriter, DuplexStream};
 use tokio::time::{Instant, sleep};
+
+use crate::{soon, text};
 
 const SECOND: Duration = Duration::from_secs(1);
 
@@ -21,6 +23,8 @@ enum Mood {
     RefusesLogin,
     RefusesQueues,
     ClosesAfterLogin,
+    Delivers,
+    Broadcasts,
     DeliversDamage,
 }
 
@@ -59,6 +63,7 @@ impl Peer {
     async fn serve(self, mut stream: DuplexStream) -> io::Result<()> {
         let start = Instant::now();
         let (mut input, mut output) = accept(Settings::new([9; 6]), Duration::ZERO);
+        let mut subscription = 0;
         while let len @ 1.. = stream.read(input.space()).await? {
             let mood = self.script().mood;
             match mood {
@@ -69,14 +74,23 @@ impl Peer {
             while let Some(event) = input.next(&mut output).map_err(io::Error::other)? {
                 match (event, mood) {
                     (BrokerEvent::Open(..), Mood::ClosesAfterLogin) => return Ok(()),
+                    (BrokerEvent::Open(request, _), Mood::Broadcasts) => {
+                        output
+                            .accept_with(request, &AcceptOptions::new().routing(RoutingFlags::AT_MOST_ONCE));
+                    }
                     (BrokerEvent::Confirm(_, guid), _) => self.script().confirmed.push(guid),
-                    (BrokerEvent::Put(put, message), Mood::DeliversDamage) => {
+                    (
+                        BrokerEvent::Put(put, message),
+                        Mood::Delivers | Mood::Broadcasts | Mood::DeliversDamage,
+                    ) => {
                         let mut bytes = message.bytes().to_vec();
-                        // The plain payload now counts as compressed.
-                        bytes[7] |= 0x20;
+                        if mood == Mood::DeliversDamage {
+                            // The plain payload now counts as compressed.
+                            bytes[7] |= 0x20;
+                        }
                         let to = Delivery {
                             handle: put.handle(),
-                            subscription: 1,
+                            subscription,
                             guid: put.guid(),
                             is_redelivery: false,
                         };
@@ -93,12 +107,13 @@ impl Peer {
                         self.script().logins.push(String::from_utf8(credentials.data).unwrap());
                         output.accept_with(request, &AcceptOptions::new().lifetime(SECOND * 100));
                     }
-                    (
-                        BrokerEvent::Connect(request, _)
-                        | BrokerEvent::Open(request, _)
-                        | BrokerEvent::Configure(request, _),
-                        _,
-                    ) => output.accept(request),
+                    (BrokerEvent::Configure(request, configure), _) => {
+                        subscription = configure.subscriptions.first().map_or(0, |first| first.id);
+                        output.accept(request);
+                    }
+                    (BrokerEvent::Connect(request, _) | BrokerEvent::Open(request, _), _) => {
+                        output.accept(request)
+                    }
                     (BrokerEvent::Put(put, _), _) => output.ack(put, bmq_codec::AckStatus::SUCCESS),
                     _ => {}
                 }
@@ -197,6 +212,49 @@ async fn closing_gives_up_on_a_silent_broker() {
     let results = tokio::join!(producer.send("a"), client.close());
     assert!(matches!(results, (Err(Error::Put(PutError::Unknown)), Err(_))));
     assert_eq!(start.elapsed().as_secs(), 4);
+}
+
+#[tokio::test(start_paused = true)]
+async fn closing_a_queue_fails_its_waiting_sends_at_once() {
+    let (peer, _client, producer, _) = connected(Options::new().max_unacknowledged_bytes(1)).await;
+    let start = Instant::now();
+    peer.script().mood = Mood::Silent;
+    let _stored = producer.post(&[], "stored").await.unwrap();
+    let waiting = async { (producer.send("waits for room").await, start.elapsed()) };
+    let (result, ()) = tokio::join!(waiting, producer.close());
+    assert!(matches!(result, (Err(Error::Closed), Duration::ZERO)), "{result:?}");
+}
+
+#[tokio::test(start_paused = true)]
+async fn opening_and_configuring_end_after_the_request_timeout() {
+    let (peer, client, _, consumer) = connected(Options::new().request_timeout(SECOND * 2)).await;
+    let start = Instant::now();
+    peer.script().mood = Mood::Silent;
+    let subscriptions = [Subscription { priority: 9, ..Subscription::default() }];
+    let (opened, configured) =
+        tokio::join!(soon(client.producer("bmq://d/other")), soon(consumer.configure(&subscriptions)));
+    for error in [opened.unwrap_err(), configured.unwrap_err()] {
+        assert!(
+            matches!(error, Error::Queue(Refusal { category: StatusCategory::E_TIMEOUT, .. })),
+            "{error}"
+        );
+    }
+    assert_eq!(start.elapsed().as_secs(), 2);
+}
+
+#[tokio::test(start_paused = true)]
+async fn messages_of_a_lost_connection_do_not_count_towards_the_broadcast_limit() {
+    let (peer, _, producer, mut consumer) = connected(Options::new().max_broadcast_bytes(1000)).await;
+    peer.script().mood = Mood::Delivers;
+    producer.send("never received".repeat(100)).await.unwrap();
+    peer.be(Mood::Down, 10).await;
+    // Only a broadcast queue has the limit, so the domain changes its mode.
+    peer.be(Mood::Broadcasts, 60).await;
+    tokio::try_join!(producer.send("a"), producer.send("b")).unwrap();
+    sleep(SECOND).await;
+    for payload in ["a", "b"] {
+        assert_eq!(text(&mut consumer).await, payload);
+    }
 }
 
 #[tokio::test(start_paused = true)]

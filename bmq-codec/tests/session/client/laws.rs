@@ -252,6 +252,20 @@ fn repeats_a_message_only_while_the_broker_remembers_it() {
 }
 
 #[test]
+fn does_not_repeat_a_message_that_expires_as_its_queue_reopens() {
+    let (mut rig, queue) = Rig::with("bmq://d/q");
+    rig.put(queue, "a").wait(0).expect("put", "");
+    rig.reconnect(59);
+    while rig.turn().peer.log != ["open", "configure"] {
+        rig.peer.release(0);
+    }
+    // The last answer and the end of the deduplication time arrive in the same turn.
+    rig.now += SECOND;
+    rig.peer.release(0);
+    rig.expect("open configure", "Connected Opened Unknown");
+}
+
+#[test]
 fn a_slow_reopen_keeps_the_queue_and_its_messages() {
     for answers in [1, 2] {
         let (mut rig, queue) = Rig::with("bmq://d/q");
