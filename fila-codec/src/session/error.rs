@@ -25,7 +25,7 @@ pub enum Error {
     #[error(transparent)]
     Encode(#[from] EncodeError),
     /// Too many requests wait for their answers, or too many bytes for their transmission.
-    #[error("too many requests wait for their answers")]
+    #[error("too many requests wait for their answers, or too many bytes wait to be sent")]
     Full,
     /// The peer did not answer in time.
     #[error("the peer does not respond")]
