@@ -1,4 +1,4 @@
-//! The flags of version 0.1.0 keep working.
+//! The flags of all releases keep working.
 
 use std::io::{Read, Write};
 use std::process::Command;

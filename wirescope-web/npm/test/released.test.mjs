@@ -1,4 +1,4 @@
-// The exports and the stored lines of version 0.1.0 keep working.
+// The exports and the stored lines of all releases keep working.
 
 import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
@@ -23,6 +23,7 @@ test("the released functions, classes and constants are still exported", () => {
   for (const [name, members] of Object.entries(CLASSES)) {
     for (const member of members.split(" ")) assert.ok(member in api[name].prototype, `${name}.${member}`);
   }
+  assert.equal(typeof api.Capture.prototype[Symbol.iterator], "function");
   assert.deepEqual(api.Mark, { ...api.Mark, ...MARKS });
 });
 

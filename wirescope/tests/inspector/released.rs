@@ -1,4 +1,4 @@
-//! The flags, the output members and the stored files of version 0.1.0 keep working.
+//! The flags, the output members and the stored files of all releases keep working.
 
 use std::process::Output;
 
@@ -106,6 +106,13 @@ fn written_captures_and_their_stored_lines_give_the_same_frames() {
         let capture = output(&format!("encode {lines}"), 0);
         assert_contains(&run("decode --json --show-secrets -", &capture).stdout, &lines);
     }
+}
+
+#[test]
+fn journal_records_and_truncated_events_keep_their_members() {
+    assert_contains(&output("decode --json --show-secrets -p bmq journal.bin", 0), "journal.jsonl");
+    assert!(output("encode journal.jsonl", 0) == stored("journal.bin"));
+    assert_contains(&output("decode --json truncated.txt", 1), "truncated.jsonl");
 }
 
 #[test]
