@@ -1,24 +1,34 @@
 //! The step `semver`: programs that use the last release still compile.
 
 use std::fs;
+use std::path::Path;
 
-use anyhow::{Result, ensure};
+use anyhow::{Context, Result, ensure};
+use toml::Table;
 
 use crate::tools;
-use crate::workspace::Workspace;
+use crate::workspace::{Workspace, read_manifest};
 
 /// The commit of the last release.
-const RELEASE: &str = "27f53f59e9c2e0ac3eaef6e2c1f252026c14d18d";
+const RELEASE: &str = "caf5529f8be42cca26081d5584465f1fdcb3edb1";
 
 /// The crates that the release published.
-const PUBLISHED: [&str; 6] =
-    ["codec-common", "bmq-codec", "fila-codec", "mx-codec", "bridge-codec", "wirescope"];
+const PUBLISHED: [&str; 8] = [
+    "codec-common",
+    "bmq-codec",
+    "fila-codec",
+    "mx-codec",
+    "bridge-codec",
+    "wirescope",
+    "bmq-tokio",
+    "mini-broker",
+];
 
 /// Compares the published crates with the release.
 pub(crate) fn check(ws: &Workspace) -> Result<()> {
     ensure_commit(ws, RELEASE)?;
-    compare_apis(ws)?;
-    compile_released_users(ws)
+    compile_released_users(ws)?;
+    compare_apis(ws)
 }
 
 /// Returns an error if the history lacks a commit.
@@ -41,7 +51,8 @@ fn compare_apis(ws: &Workspace) -> Result<()> {
     PUBLISHED.iter().fold(cmd, |cmd, name| cmd.arg("-p").arg(name)).run()
 }
 
-/// Compiles the other crates of the release, such as mini-broker, with the current published crates.
+/// Compiles the libraries, programs, examples, tests and benchmarks of the release with the current
+/// published crates.
 ///
 /// This finds changed types and lost re-exports of other crates, which cargo-semver-checks does not see.
 fn compile_released_users(ws: &Workspace) -> Result<()> {
@@ -51,13 +62,14 @@ fn compile_released_users(ws: &Workspace) -> Result<()> {
     ws.cmd("git archive --output").arg(&archive).arg(RELEASE).run()?;
     ws.cmd("tar -xf").arg(&archive).arg("-C").arg(&tree).run()?;
 
+    let released = read_manifest(&tree)?;
     let path = tree.join("Cargo.toml");
     let mut manifest = fs::read_to_string(&path)?;
     for name in PUBLISHED {
-        let (member, dependency) = (format!("    {name:?},\n"), format!("path = {name:?}"));
-        ensure!(manifest.contains(&dependency), "the manifest of the release lacks `{dependency}`");
-        let current = format!("path = {:?}", ws.root.join(name));
-        manifest = manifest.replace(&member, "").replace(&dependency, &current);
+        let old = folder(&released, name)?;
+        let current = ws.root.join(folder(&ws.manifest, name)?);
+        manifest = replace(&manifest, &format!("path = {old:?}"), &format!("path = {current:?}"))?;
+        turn_into_user(&tree.join(old), name)?;
     }
     fs::write(&path, manifest)?;
     fs::copy(ws.root.join("Cargo.lock"), tree.join("Cargo.lock"))?;
@@ -66,9 +78,48 @@ fn compile_released_users(ws: &Workspace) -> Result<()> {
     cmd.arg("--manifest-path").arg(path).arg("--target-dir").arg(ws.target.join("semver/build")).run()
 }
 
+/// Returns the folder of a crate, from the root manifest of its workspace.
+fn folder<'m>(manifest: &'m Table, name: &str) -> Result<&'m str> {
+    let path = manifest["workspace"]["dependencies"].get(name).and_then(|entry| entry.get("path")?.as_str());
+    path.with_context(|| format!("`workspace.dependencies` has no path for {name}"))
+}
+
+/// Renames a released crate, so that its old name means the current crate in its tests and examples.
+fn turn_into_user(folder: &Path, name: &str) -> Result<()> {
+    let manifest = read_manifest(folder)?;
+    let features: Vec<&String> = manifest
+        .get("features")
+        .and_then(|table| table.as_table())
+        .into_iter()
+        .flat_map(Table::keys)
+        .collect();
+    let path = folder.join("Cargo.toml");
+    let text = fs::read_to_string(&path)?;
+    let text = replace(&text, &format!("name = {name:?}"), &format!("name = \"released-{name}\""))?;
+    let dependency = format!("[dependencies]\n{name} = {{ workspace = true, features = {features:?} }}");
+    let text = replace(&text, "[dependencies]", &dependency)?;
+    // Cargo finds `main.rs` only for a program with the name of its package.
+    Ok(fs::write(&path, text.replace("[[bin]]", "[[bin]]\npath = \"src/main.rs\""))?)
+}
+
+/// Replaces the first occurrence. Without one, the step would compare the release with itself.
+fn replace(manifest: &str, old: &str, new: &str) -> Result<String> {
+    ensure!(manifest.contains(old), "a manifest of the release lacks `{old}`");
+    Ok(manifest.replacen(old, new, 1))
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn finds_the_folder_of_each_published_crate() {
+        let ws = Workspace::open().unwrap();
+        for name in PUBLISHED {
+            let manifest = read_manifest(&ws.root.join(folder(&ws.manifest, name).unwrap())).unwrap();
+            assert_eq!(manifest["package"]["name"].as_str(), Some(name));
+        }
+    }
 
     #[test]
     fn a_missing_release_is_an_error_with_advice() {
