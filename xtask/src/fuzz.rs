@@ -12,7 +12,6 @@ use std::time::SystemTime;
 use anyhow::{Context, Result, bail, ensure};
 use base64::prelude::{BASE64_STANDARD, Engine as _};
 
-use crate::outcome::Stop;
 use crate::toolchain::{self, NIGHTLY};
 use crate::tools;
 use crate::workspace::{FUZZ, Workspace};
@@ -74,13 +73,6 @@ struct Run {
 
 /// Runs the targets. A finding is an error.
 pub(crate) fn run(ws: &Workspace, args: &Args) -> Result<()> {
-    let found = search(ws, args)?;
-    ensure!(found.is_empty(), Stop::Found(found));
-    Ok(())
-}
-
-/// Runs the targets, and returns the findings.
-fn search(ws: &Workspace, args: &Args) -> Result<Vec<String>> {
     let mut targets = chosen(discover(&ws.root.join(FUZZ).join("fuzz_targets"))?, &args.target)?;
     targets.sort_by_key(|target| target != LONG.0);
     toolchain::ensure_toolchain(ws, NIGHTLY)?;
@@ -119,11 +111,11 @@ fn search(ws: &Workspace, args: &Args) -> Result<Vec<String>> {
             });
         }
     });
-    let found = summarise(runs.into_inner().unwrap_or_default(), &logs);
+    let verdict = summarise(runs.into_inner().unwrap_or_default(), &logs);
     if args.keep {
         targets.iter().try_for_each(|target| keep(ws, &start, target, &logs))?;
     }
-    Ok(found)
+    verdict
 }
 
 /// Adds inputs from the corpus to the kept ones if they reach more code.
@@ -237,8 +229,8 @@ fn excerpt(log: &str) -> String {
     lines.iter().skip(start).take(SHOWN_LINES).copied().collect::<Vec<_>>().join("\n")
 }
 
-/// Prints a table of the targets, and returns the findings.
-fn summarise(mut runs: Vec<Run>, logs: &Path) -> Vec<String> {
+/// Prints a table of the targets, and returns an error with the inputs that failed.
+fn summarise(mut runs: Vec<Run>, logs: &Path) -> Result<()> {
     runs.sort_by(|a, b| a.target.cmp(&b.target));
     let width = runs.iter().map(|run| run.target.len()).max().unwrap_or(0).max(6);
     println!("\n{:width$} {:>12} {:>10}  result", "target", "executions", "exec/s");
@@ -247,12 +239,16 @@ fn summarise(mut runs: Vec<Run>, logs: &Path) -> Vec<String> {
         println!("{target:width$} {executions:>12} {rate:>10}  {result}");
     }
     println!("logs: {}", logs.display());
-    runs.into_iter().filter_map(|run| Some(format!("{}: {}", run.target, run.failure?))).collect()
+    let found: Vec<_> =
+        runs.into_iter().filter_map(|run| Some(format!("{}: {}", run.target, run.failure?))).collect();
+    ensure!(found.is_empty(), "fuzzing found a bug:\n{}", found.join("\n"));
+    Ok(())
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::outcome::Outcome;
 
     /// The end of a libFuzzer log.
     const LOG: &str = "\
@@ -280,6 +276,15 @@ stat::new_units_added:          3
         assert!(excerpt(&long).starts_with("at panicked at"));
         assert_eq!(excerpt(&long).lines().count(), SHOWN_LINES);
         assert_eq!(excerpt("a\nb"), "a\nb");
+    }
+
+    #[test]
+    fn a_finding_fails_the_step_and_shows_its_input() {
+        let run = |failure| Run { target: "mx_decode".into(), executions: 1, rate: 1, failure };
+        assert!(summarise(vec![run(None)], Path::new("logs")).is_ok());
+        let result = summarise(vec![run(None), run(Some("AA==".into()))], Path::new("logs"));
+        assert_eq!(Outcome::of(&result, true), Outcome::Failed);
+        assert!(result.unwrap_err().to_string().ends_with("mx_decode: AA=="));
     }
 
     #[test]

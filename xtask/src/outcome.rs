@@ -11,8 +11,6 @@ pub(crate) enum Stop {
     Missing(String),
     /// Data is missing that cannot be installed.
     NoData(&'static str),
-    /// Fuzzing found these inputs. The bug may be older than the current change, so the step does not fail.
-    Found(Vec<String>),
 }
 
 impl fmt::Display for Stop {
@@ -20,7 +18,6 @@ impl fmt::Display for Stop {
         match self {
             Self::Missing(what) => write!(f, "{what} is not available"),
             Self::NoData(why) => f.write_str(why),
-            Self::Found(findings) => write!(f, "FOUND BY FUZZING, to be fixed:\n{}", findings.join("\n")),
         }
     }
 }
@@ -36,8 +33,6 @@ pub(crate) enum Outcome {
     Failed,
     /// The step, or the rest of it, did not run, for this reason.
     Skipped(String),
-    /// Fuzzing found something.
-    Found(String),
 }
 
 impl Outcome {
@@ -46,7 +41,6 @@ impl Outcome {
         let Err(error) = result else { return Self::Passed };
         match error.downcast_ref() {
             Some(Stop::Missing(_)) if is_ci => Self::Failed,
-            Some(stop @ Stop::Found(_)) => Self::Found(stop.to_string()),
             Some(stop) => Self::Skipped(stop.to_string()),
             None => Self::Failed,
         }
@@ -64,11 +58,5 @@ mod tests {
         assert_eq!(Outcome::of(&result, false), Outcome::Skipped("Miri is not available".into()));
         assert_eq!(Outcome::of(&result, true), Outcome::Failed);
         assert_eq!(Outcome::of(&Err(anyhow!("a test failed")), false), Outcome::Failed);
-    }
-
-    #[test]
-    fn a_finding_keeps_its_input() {
-        let outcome = Outcome::of(&Err(Stop::Found(vec!["mx_decode: AA==".into()]).into()), true);
-        assert!(matches!(outcome, Outcome::Found(text) if text.ends_with("mx_decode: AA==")));
     }
 }

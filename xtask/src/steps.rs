@@ -62,10 +62,7 @@ pub(crate) const STEPS: &[Step] = &[
     Step::new("benches", "each benchmark runs, within its limits on allocations and growth", benches),
     Step::new("semver", "the published crates are compatible with the last release", semver::check),
     Step { is_slow: true, ..Step::new("miri", "no undefined behaviour, in both byte orders", miri) },
-    Step {
-        is_slow: true,
-        ..Step::new("fuzz", "fuzz targets run with a new seed, and report findings", fuzz)
-    },
+    Step { is_slow: true, ..Step::new("fuzz", "fuzz targets find nothing with a new seed", fuzz) },
 ];
 
 /// `cargo xtask quick`: formatting, lints and the fast tests. It uses the same builds as `clippy` and

@@ -101,14 +101,12 @@ fn summarise(reports: &[Report], all: bool) -> Result<()> {
         let result = match &report.outcome {
             Outcome::Passed => "passed".to_owned(),
             Outcome::Failed => "FAILED".to_owned(),
-            Outcome::Found(text) => text.clone(),
             Outcome::Skipped(why) => format!("skipped: {why}"),
         };
         match report.outcome {
             Outcome::Passed => passed += 1,
             Outcome::Failed => failed += 1,
             Outcome::Skipped(_) => skipped += 1,
-            Outcome::Found(_) => {}
         }
         println!("{:14} {:>10}  {result}", report.name, time(report.time));
     }
