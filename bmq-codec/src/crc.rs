@@ -1,5 +1,7 @@
 //! CRC32-C, which protects the application data of PUT messages and the records of cluster state.
 
+pub(crate) use codec_common::crc::crc32c_append;
+
 /// Returns the CRC32-C (Castagnoli) of `bytes`.
 ///
 /// ```
@@ -8,116 +10,5 @@
 #[inline]
 #[must_use]
 pub fn crc32c(bytes: &[u8]) -> u32 {
-    crc32c_append(0, bytes)
-}
-
-/// Returns the CRC32-C of some bytes followed by `bytes`, where `crc` is that of the preceding bytes.
-#[cfg(all(feature = "std", any(target_arch = "x86_64", target_arch = "aarch64")))]
-#[inline]
-pub(crate) fn crc32c_append(crc: u32, bytes: &[u8]) -> u32 {
-    use crc_fast::{CrcAlgorithm, Digest};
-    // For these lengths, the set-up of crc-fast costs more than it saves, unless it has its widest instructions.
-    #[cfg(target_arch = "x86_64")]
-    if (257..=1280).contains(&bytes.len())
-        && !(std::is_x86_feature_detected!("vpclmulqdq") && std::is_x86_feature_detected!("avx512vl"))
-    {
-        return ::crc32c::crc32c_append(crc, bytes);
-    }
-    if crc == 0 {
-        return crc_fast::crc32_iscsi(bytes);
-    }
-    let mut digest = Digest::new_with_init_state(CrcAlgorithm::Crc32Iscsi, u64::from(!crc));
-    digest.update(bytes);
-    // The result is in the low half of a type for all widths.
-    let [.., a, b, c, d] = digest.finalize().to_be_bytes();
-    u32::from_be_bytes([a, b, c, d])
-}
-
-#[cfg(not(all(feature = "std", any(target_arch = "x86_64", target_arch = "aarch64"))))]
-pub(crate) use table::crc32c_append;
-
-/// The tables of the crate `crc`, for targets without `std` or without special instructions. The loop is our own, because that
-/// of the crate contains a panic that is never reached.
-#[cfg(any(test, not(all(feature = "std", any(target_arch = "x86_64", target_arch = "aarch64")))))]
-mod table {
-    #[cfg(not(target_family = "wasm"))]
-    static TABLE: crc::Crc<u32, crc::Table<16>> = crc::Crc::<u32, crc::Table<16>>::new(&crc::CRC_32_ISCSI);
-
-    #[cfg(not(target_family = "wasm"))]
-    pub(crate) fn crc32c_append(crc: u32, bytes: &[u8]) -> u32 {
-        let tables = TABLE.table();
-        let [single, ..] = tables;
-        let (blocks, rest) = bytes.as_chunks::<16>();
-        let mut register = !crc;
-        for block in blocks {
-            // A byte's table is chosen by how many bytes of the block follow it. The first four wait for the register, so
-            // they come last.
-            let mixed = (u128::from_le_bytes(*block) ^ u128::from(register)).to_le_bytes();
-            let entries = mixed.iter().rev().zip(tables).map(|(&byte, table)| entry(table, byte));
-            register = entries.fold(0, |all, entry| all ^ entry);
-        }
-        !bytewise(single, register, rest)
-    }
-
-    // Pages download the WebAssembly module, and 15 more tables are 15 KiB that do not compress.
-    #[cfg(target_family = "wasm")]
-    static TABLE: crc::Crc<u32, crc::Table<1>> = crc::Crc::<u32, crc::Table<1>>::new(&crc::CRC_32_ISCSI);
-
-    #[cfg(target_family = "wasm")]
-    pub(crate) fn crc32c_append(crc: u32, bytes: &[u8]) -> u32 {
-        let [table] = TABLE.table();
-        !bytewise(table, !crc, bytes)
-    }
-
-    fn bytewise(table: &[u32; 256], register: u32, bytes: &[u8]) -> u32 {
-        bytes.iter().fold(register, |register, byte| {
-            let [low, ..] = register.to_le_bytes();
-            (register >> 8) ^ entry(table, low ^ byte)
-        })
-    }
-
-    fn entry(table: &[u32; 256], index: u8) -> u32 {
-        table.get(usize::from(index)).copied().unwrap_or_default()
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-    use proptest::prelude::*;
-    use std::vec::Vec;
-
-    #[allow(unused_qualifications, reason = "without std both are the table")]
-    const BACKENDS: [fn(u32, &[u8]) -> u32; 2] = [crc32c_append, table::crc32c_append];
-
-    /// The definition, bit by bit.
-    fn definition(bytes: &[u8]) -> u32 {
-        !bytes.iter().fold(u32::MAX, |register, &byte| {
-            (0..8).fold(register ^ u32::from(byte), |register, _| {
-                if register & 1 == 1 { (register >> 1) ^ 0x82F6_3B78 } else { register >> 1 }
-            })
-        })
-    }
-
-    #[test]
-    fn every_short_length_and_alignment_is_right() {
-        let bytes: Vec<u8> = (0..300u32).map(|i| i.wrapping_mul(0x9E37_79B1).to_be_bytes()[0]).collect();
-        for start in 0..16 {
-            for len in 0..(bytes.len() - start) {
-                let piece = &bytes[start..start + len];
-                for backend in BACKENDS {
-                    assert_eq!(backend(0, piece), definition(piece), "{len} bytes at {start}");
-                }
-            }
-        }
-    }
-
-    proptest! {
-        #[test]
-        fn pieces_give_the_crc_of_the_whole(first: Vec<u8>, second: Vec<u8>) {
-            for backend in BACKENDS {
-                prop_assert_eq!(backend(backend(0, &first), &second), definition(&[first.clone(), second.clone()].concat()));
-            }
-        }
-    }
+    codec_common::crc::crc32c(bytes)
 }

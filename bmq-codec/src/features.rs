@@ -1,6 +1,7 @@
 //! The features of a peer (docs/blazingmq-wire-format.md#s11.2).
 
 use crate::EncodingType;
+use codec_common::invariant::certain;
 use core::fmt;
 use nom::bytes::complete::take_while1;
 use nom::character::complete::char;
@@ -191,7 +192,7 @@ impl<'a> Fields<'a> {
                 }
             }
             let len = start.len().saturating_sub(rest.len());
-            values = start.get(..len).unwrap_or_default();
+            values = certain(start.get(..len));
         }
         match literal(';', rest) {
             Some(next) => self.rest = next,

@@ -1,6 +1,7 @@
 //! The binary headers as tables: every offset, width and name is declared once.
 
 use codec_common::inspect::{Value, Visitor};
+use codec_common::invariant::lossless;
 use codec_common::{Field, FieldRef};
 use core::ops::Range;
 
@@ -163,7 +164,7 @@ impl Bits {
     /// The bytes that contain the field, in a header at `offset`.
     fn span(self, offset: usize) -> Range<usize> {
         let byte = |bits: u32| {
-            let bytes = usize::try_from(bits >> 3).unwrap_or(usize::MAX);
+            let bytes = lossless::<usize>(bits >> 3);
             offset.saturating_add(self.word).saturating_add(bytes)
         };
         byte(self.left)..byte(self.left.saturating_add(self.len).saturating_add(7))

@@ -12,6 +12,7 @@ use crate::message::{AppBytes, AppData, Dialect, Kind, Message, Messages, Strict
 use crate::names::{event as event_at, message as at, option as option_at};
 use crate::options::{MessageOption, OptionView, SubQueueInfos};
 use crate::properties::{Properties, PropertyValue};
+use codec_common::invariant::certain;
 use codec_common::{DecodeError, FieldRef};
 use core::ops::Range;
 
@@ -40,7 +41,7 @@ impl Event<'_> {
     ) -> Result<(), DecodeError> {
         let start = self.body_offset();
         visitor.enter(&event_at::HEADER, 0, None);
-        header::inspect(EventHeader::FIELDS, self.bytes().get(..start).unwrap_or_default(), 0, visitor);
+        header::inspect(EventHeader::FIELDS, certain(self.bytes().get(..start)), 0, visitor);
         visitor.leave(start);
         visitor.enter(&event_at::MESSAGE, start, None);
         match self.body_with(strictness)? {
@@ -178,7 +179,7 @@ fn walk_options<K: Kind>(message: &Message<'_, K>, visitor: &mut dyn Visitor) ->
     for option in options {
         let option = option?;
         visitor.enter(&at::OPTIONS, option.offset(), None);
-        let header = option.bytes().get(..OptionView::HEADER_LEN).unwrap_or_default();
+        let header = certain(option.bytes().get(..OptionView::HEADER_LEN));
         header::inspect(OptionView::FIELDS, header, option.offset(), visitor);
         walk_option(&option, visitor)?;
         visitor.leave(option.offset().saturating_add(option.bytes().len()));
@@ -201,7 +202,7 @@ fn walk_option(option: &OptionView<'_>, visitor: &mut dyn Visitor) -> Result<(),
         MessageOption::SubQueueIdsOld(infos) => walk_infos(option, infos, &option_at::IDS, visitor),
         MessageOption::MsgGroupId(id) => {
             bytes(visitor, &option_at::GROUP_ID, start, id);
-            let padding = option.payload().get(id.len()..).unwrap_or_default();
+            let padding = certain(option.payload().get(id.len()..));
             filler(visitor, &at::PADDING, start.saturating_add(id.len()), padding);
         }
         MessageOption::Unknown(_) => bytes(visitor, &option_at::PAYLOAD, start, option.payload()),
@@ -262,7 +263,7 @@ fn walk_properties(properties: Option<Properties<'_>>, start: usize, visitor: &m
     for (index, property) in properties.iter().enumerate() {
         if index == 0 {
             let headers = properties.bytes().get(..property.offset().saturating_sub(start));
-            bytes(visitor, &at::PROPERTY_HEADERS, start, headers.unwrap_or_default());
+            bytes(visitor, &at::PROPERTY_HEADERS, start, certain(headers));
         }
         let value_at = property.offset().saturating_add(property.name().len());
         position = value_at.saturating_add(property.raw().len());
@@ -280,7 +281,7 @@ fn walk_properties(properties: Option<Properties<'_>>, start: usize, visitor: &m
         visitor.value(&at::PROPERTY_VALUE, value_at..position, value);
         visitor.leave(position);
     }
-    let padding = properties.bytes().get(position.saturating_sub(start)..).unwrap_or_default();
+    let padding = certain(properties.bytes().get(position.saturating_sub(start)..));
     filler(visitor, &at::PADDING, position, padding);
     visitor.leave(end);
     end

@@ -4,6 +4,7 @@ use crate::event::EventType;
 use crate::guid::MessageGuid;
 use crate::header::Bits;
 use crate::message::CorrelationId;
+use codec_common::invariant::certain;
 use codec_common::{DecodeError, EncodeError, FieldRef, Rule, open_enum};
 use core::fmt;
 use core::marker::PhantomData;
@@ -231,7 +232,7 @@ impl<'a, T: Item> Items<'a, T> {
             }
             _ => Self::lengths(body, offset)?,
         };
-        let (header, items) = body.split_at_checked(header_len).unwrap_or_default();
+        let (header, items) = certain(body.split_at_checked(header_len));
         Ok(Self { header, items, stride, offset: offset.saturating_add(header_len), item: PhantomData })
     }
 

@@ -154,7 +154,6 @@ mod items;
 mod message;
 mod names;
 mod options;
-mod padding;
 pub mod properties;
 pub mod schema;
 #[cfg(feature = "serde")]

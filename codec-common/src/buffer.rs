@@ -1,5 +1,6 @@
 //! Buffers that encoders write to: a slice, a `Vec`, a `BytesMut`.
 
+use crate::invariant::certain;
 use core::fmt;
 
 /// A growing output. Encoders append to it, and patch lengths and checksums afterwards.
@@ -61,7 +62,7 @@ impl<'w> SliceBuffer<'w> {
     /// Returns the written part of the slice.
     #[must_use]
     pub fn into_written(self) -> &'w mut [u8] {
-        self.slice.get_mut(..self.len).unwrap_or_default()
+        certain(self.slice.get_mut(..self.len))
     }
 }
 
@@ -85,12 +86,12 @@ impl Buffer for SliceBuffer<'_> {
 
     #[inline]
     fn written(&self) -> &[u8] {
-        self.slice.get(..self.len).unwrap_or_default()
+        certain(self.slice.get(..self.len))
     }
 
     #[inline]
     fn written_mut(&mut self) -> &mut [u8] {
-        self.slice.get_mut(..self.len).unwrap_or_default()
+        certain(self.slice.get_mut(..self.len))
     }
 
     #[inline]

@@ -8,6 +8,7 @@ use crate::shape::Shape;
 use crate::types::ErrorCode;
 use crate::wire::{Wire, encode_length, max_length};
 use codec_common::frame::PREFIX;
+use codec_common::invariant::{certain, lossless};
 use codec_common::{Buffer, EncodeError, FieldRef, FirstError};
 use core::fmt;
 use core::marker::PhantomData;
@@ -118,7 +119,7 @@ impl<T: Batch, B: Buffer> BatchBuilder<T, B> {
     pub fn push(&mut self, item: &T::Item<'_>) -> Result<(), EncodeError> {
         let mut errors = FirstError::new();
         let len = item.measure(&mut errors, T::ITEMS);
-        let (count, most) = (usize::try_from(self.count).unwrap_or(usize::MAX), max_length(T::COUNT_LEN));
+        let (count, most) = (lossless::<usize>(self.count), max_length(T::COUNT_LEN));
         if count >= most {
             errors.report(EncodeError::too_many_items(count.saturating_add(1), most, T::ITEMS));
         }
@@ -148,7 +149,7 @@ impl<T: Batch, B: Buffer> BatchBuilder<T, B> {
     /// Returns the frame.
     #[must_use]
     pub fn bytes(&self) -> &[u8] {
-        self.buffer.written().get(self.start..).unwrap_or_default()
+        certain(self.buffer.written().get(self.start..))
     }
 
     /// Returns the buffer.
@@ -160,7 +161,7 @@ impl<T: Batch, B: Buffer> BatchBuilder<T, B> {
     /// Reserves `len` more bytes in the frame.
     #[inline]
     fn reserve(&mut self, len: usize) -> Result<(), EncodeError> {
-        let longest = usize::try_from(self.max_frame.get()).unwrap_or(usize::MAX).saturating_add(PREFIX);
+        let longest = lossless::<usize>(self.max_frame.get()).saturating_add(PREFIX);
         let room = longest.saturating_sub(self.bytes().len());
         let reserved = if len > room { Err(room) } else { self.buffer.reserve(len) };
         reserved.map_err(|room| EncodeError::buffer_too_small(len, room, T::ITEMS))
@@ -169,8 +170,8 @@ impl<T: Batch, B: Buffer> BatchBuilder<T, B> {
     /// Writes the length of the frame and the number of items.
     #[inline]
     fn update(&mut self) {
-        let frame = self.buffer.written_mut().get_mut(self.start..).unwrap_or_default();
-        let length = u32::try_from(frame.len().saturating_sub(PREFIX)).unwrap_or(u32::MAX);
+        let frame = certain(self.buffer.written_mut().get_mut(self.start..));
+        let length = lossless::<u32>(frame.len().saturating_sub(PREFIX));
         if let Some((head, body)) = frame.split_first_chunk_mut::<OVERHEAD>() {
             if let Some(prefix) = head.first_chunk_mut() {
                 *prefix = length.to_be_bytes();

@@ -5,6 +5,7 @@ use crate::message::MessageType;
 use crate::opcode::Opcode;
 use crate::request_id::RequestId;
 use crate::wire::{Wire, field};
+use codec_common::invariant::lossless;
 use codec_common::{Buffer, EncodeError, FirstError};
 
 /// A value that [`FrameEncoder`] encodes: every type of message, [`Message`](crate::Message), and an
@@ -137,7 +138,7 @@ impl FrameEncoder {
     }
 
     fn max_body(&self) -> usize {
-        usize::try_from(self.max_frame.body()).unwrap_or(usize::MAX)
+        lossless::<usize>(self.max_frame.body())
     }
 
     /// The length of all frames of a body.

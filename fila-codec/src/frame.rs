@@ -11,6 +11,7 @@ use crate::operation::Operation;
 use crate::request_id::RequestId;
 use codec_common::Limits;
 use codec_common::frame::{Frame as AnyFrame, FrameError, FrameHeader, FrameReason, PREFIX, Split};
+use codec_common::invariant::certain;
 use core::fmt;
 
 /// The length of a frame without its body: the length field and the header.
@@ -131,8 +132,8 @@ impl<'a> Frame<'a> {
 impl<'a> From<AnyFrame<'a>> for Frame<'a> {
     #[inline]
     fn from(frame: AnyFrame<'a>) -> Self {
-        let body = frame.bytes().get(OVERHEAD..).unwrap_or_default();
-        Self { header: Header::from_frame(frame.bytes()).unwrap_or_default(), body, offset: frame.offset() }
+        let body = certain(frame.bytes().get(OVERHEAD..));
+        Self { header: certain(Header::from_frame(frame.bytes())), body, offset: frame.offset() }
     }
 }
 

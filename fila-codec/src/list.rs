@@ -3,6 +3,7 @@
 use crate::shape::Shape;
 use crate::text::Str;
 use crate::wire::{Accepted, Wire, decode_count, encode_length, max_length};
+use codec_common::invariant::certain;
 use codec_common::{Buffer, DecodeError, EncodeError, FieldRef, FirstError, Reader};
 use core::fmt;
 use core::marker::PhantomData;
@@ -72,7 +73,7 @@ impl<'a, T: Wire<'a> + Copy + 'a, const N: usize> List<'a, T, N> {
     fn between(count: usize, start: &Reader<'a>, end: &Reader<'a>, at: FieldRef) -> Self {
         let offset = start.offset();
         let len = end.offset().wrapping_sub(offset);
-        Self(Items::Encoded { count, bytes: start.rest().get(..len).unwrap_or_default(), offset, at })
+        Self(Items::Encoded { count, bytes: certain(start.rest().get(..len)), offset, at })
     }
 }
 

@@ -22,6 +22,7 @@ pub use json::{Json, Style};
 use crate::frame::OVERHEAD;
 use crate::wire::{Wire, decode_count, decode_length, decode_presence, decode_text};
 use codec_common::inspect::{Value, Visitor};
+use codec_common::invariant::certain;
 use codec_common::{DecodeError, Field, FieldRef, Reader, Uuid};
 
 /// How a value is encoded. Lengths are in bytes. Integers are big-endian.
@@ -152,7 +153,7 @@ impl Shape {
     pub(crate) fn take<'a>(&self, reader: &mut Reader<'a>, at: FieldRef) -> Result<&'a [u8], DecodeError> {
         let (start, rest) = (reader.offset(), reader.rest());
         self.walk(at, start, reader, &mut ())?;
-        Ok(rest.get(..reader.offset().saturating_sub(start)).unwrap_or_default())
+        Ok(certain(rest.get(..reader.offset().saturating_sub(start))))
     }
 
     /// Reports a value and its parts. Its range begins at `start`, because a presence byte belongs to its value.

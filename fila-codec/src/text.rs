@@ -2,6 +2,7 @@
 
 use crate::shape::Shape;
 use crate::wire::{Accepted, Wire, decode_length, decode_text, encode_length, max_length};
+use codec_common::invariant::certain;
 use codec_common::{Buffer, DecodeError, FieldRef, FirstError, Reader};
 use core::fmt;
 
@@ -29,7 +30,7 @@ impl<'a, const N: usize> Str<'a, N> {
     #[must_use]
     pub fn as_str(&self) -> &'a str {
         // The bytes are always valid UTF-8.
-        core::str::from_utf8(self.bytes).unwrap_or_default()
+        certain(core::str::from_utf8(self.bytes).ok())
     }
 
     /// Returns the text as bytes.
@@ -213,5 +214,5 @@ pub fn truncate(text: &str) -> Str<'_> {
     while !text.is_char_boundary(end) {
         end = end.saturating_sub(1);
     }
-    Str::new(text.get(..end).unwrap_or_default())
+    Str::new(certain(text.get(..end)))
 }

@@ -4,6 +4,7 @@
 //! declaration.
 
 use crate::shape::Shape;
+use codec_common::invariant::lossless;
 use codec_common::{Buffer, DecodeError, FieldRef, FirstError, Reader, Reason, Secret, Uuid, utf8};
 
 /// Says that [`Wire::decode`] already accepted the same bytes. Only this crate can create it.
@@ -210,7 +211,7 @@ pub(crate) fn decode_length(
         2 => reader.u16(at)?.into(),
         _ => reader.u32(at)?,
     };
-    Ok(usize::try_from(length).unwrap_or(usize::MAX))
+    Ok(lossless::<usize>(length))
 }
 
 /// Decodes the count of a list. Refuses a count if that many items of `min_len` bytes cannot fit into the remaining bytes.

@@ -1,5 +1,6 @@
 //! Encoding. A message is measured first and then written, so an error leaves the output unchanged.
 
+use codec_common::invariant::lossless;
 use codec_common::{Buffer, EncodeError, EncodeReason, FieldRef, Limits, frame::PREFIX};
 
 use crate::limits::max_text;
@@ -63,7 +64,7 @@ pub trait Encode: Body {
         let len = self.frame_len(limits)?;
         out.reserve(len).map_err(|room| EncodeError::buffer_too_small(len, room, self.at()))?;
         // `frame_len` checked that the text has at most `MAX_TEXT` bytes.
-        let text = u32::try_from(len.saturating_sub(PREFIX)).unwrap_or(u32::MAX);
+        let text = lossless::<u32>(len.saturating_sub(PREFIX));
         out.put_array(text.to_be_bytes());
         self.write(out);
         Ok(len)

@@ -2,10 +2,11 @@
 
 use crate::event::{EncodingType, EventHeader, EventType, limits};
 use crate::names::schema_event as at;
-use crate::padding::{padded_len, word_padding};
 use crate::schema::{
     AuthenticationMessage, ControlMessage, ElectorMessage, NegotiationMessage, Schema, ber_len, put_ber,
 };
+use codec_common::invariant::lossless;
+use codec_common::padding::{padded_len, word_padding};
 use codec_common::{Buffer, EncodeError, Rule};
 
 /// A heartbeat request: a whole event.
@@ -70,7 +71,7 @@ fn event_around<B: Buffer>(
         return Err(EncodeError::too_long(len, limits::EVENT_SOFT_MAX, &at::BODY));
     }
     buffer.reserve(len).map_err(|room| EncodeError::buffer_too_small(len, room, &at::BODY))?;
-    let mut header = EventHeader::new(event_type, u32::try_from(len).unwrap_or(u32::MAX));
+    let mut header = EventHeader::new(event_type, lossless::<u32>(len));
     if event_type != EventType::ELECTOR {
         header = header.with_encoding(encoding);
     }

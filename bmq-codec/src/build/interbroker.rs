@@ -5,8 +5,9 @@ use crate::crc;
 use crate::event::{EventHeader, EventType, limits};
 use crate::interbroker::{NewClusterStateRecord, NewRecovery, NewStorage, ReplicationReceipt};
 use crate::names::{event as event_at, interbroker as at};
-use crate::padding::{padded_len, word_padding};
 use crate::schema::{ber_len, put_ber};
+use codec_common::invariant::{certain, lossless};
+use codec_common::padding::{padded_len, word_padding};
 use codec_common::{Buffer, EncodeError, FieldRef, Rule};
 
 /// Packs [`NewStorage`] messages into a STORAGE event.
@@ -62,7 +63,7 @@ impl<B: Buffer, M: Build> EventBuilder<B, M> {
             return Err(EncodeError::too_long(payload.len(), max_len, payload_at));
         }
         let len = payload.len().saturating_add(N);
-        let header = header(u32::try_from(len >> 2).unwrap_or(u32::MAX))?;
+        let header = header(lossless::<u32>(len >> 2))?;
         self.grow(len)?;
         self.buffer.put(&header);
         self.buffer.put(payload);
@@ -76,7 +77,7 @@ fn put_event(buffer: &mut impl Buffer, event_type: EventType, len: usize) -> Res
         return Err(EncodeError::too_long(len, limits::EVENT_SOFT_MAX, &event_at::EVENT));
     }
     buffer.reserve(len).map_err(|room| EncodeError::buffer_too_small(len, room, &event_at::EVENT))?;
-    buffer.put(&EventHeader::new(event_type, u32::try_from(len).unwrap_or(u32::MAX)).pack());
+    buffer.put(&EventHeader::new(event_type, lossless::<u32>(len)).pack());
     Ok(())
 }
 
@@ -104,14 +105,14 @@ pub fn cluster_state_event(
 ) -> Result<(), EncodeError> {
     let ber_len = ber_len(&record.message)?;
     let body_len = padded_len(ber_len).saturating_add(4);
-    let header = record.header(u32::try_from(body_len >> 2).unwrap_or(u32::MAX))?;
+    let header = record.header(lossless::<u32>(body_len >> 2))?;
     let len = EventHeader::LEN.saturating_add(header.len()).saturating_add(body_len);
     put_event(buffer, EventType::CLUSTER_STATE, len)?;
     let start = buffer.written().len();
     buffer.put(&header);
     put_ber(&record.message, buffer);
     buffer.put(word_padding(ber_len));
-    let crc = crc::crc32c(buffer.written().get(start..).unwrap_or_default());
+    let crc = crc::crc32c(certain(buffer.written().get(start..)));
     buffer.put(&crc.to_be_bytes());
     Ok(())
 }

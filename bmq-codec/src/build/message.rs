@@ -10,8 +10,9 @@ use crate::guid::MessageGuid;
 use crate::message::{CompressionAlgorithmType, Dialect, Kind, Message, PROPERTIES, Push, Put, SchemaId};
 use crate::names::message as at;
 use crate::options::{MessageOption, options_len, write_options};
-use crate::padding::word_padding;
 use crate::properties::{NewProperty, PropertyStyle, area_len, write_area};
+use codec_common::invariant::{certain, lossless};
+use codec_common::padding::word_padding;
 use codec_common::{Buffer, EncodeError, FirstError, Rule};
 use core::fmt;
 
@@ -275,7 +276,7 @@ where
         let style = self.style(schema_id);
         let buffer = &mut self.buffer;
         let start = buffer.written().len();
-        buffer.put(header.get(..K::HEADER_LEN).unwrap_or_default());
+        buffer.put(certain(header.get(..K::HEADER_LEN)));
         if options_len > 0 {
             write_options(message.options, buffer);
         }
@@ -304,7 +305,7 @@ where
 /// Converts a length to words. Lengths were compared with limits that fit 32 bits.
 #[inline]
 fn words(len: usize) -> u32 {
-    u32::try_from(len >> 2).unwrap_or(u32::MAX)
+    lossless::<u32>(len >> 2)
 }
 
 // Two attributes: clippy recognises a module of tests by the first one.

@@ -24,6 +24,7 @@ use crate::event::{EventHeader, EventType, limits};
 use crate::items::{AckMessage, ConfirmMessage, ITEMS_HEADER, Item, RejectMessage};
 use crate::message::{Dialect, Push, Put};
 use crate::names::event as at;
+use codec_common::invariant::{certain, lossless};
 use codec_common::{Buffer, EncodeError};
 use core::fmt;
 use core::marker::PhantomData;
@@ -156,7 +157,7 @@ impl<B: Buffer, M: Build> EventBuilder<B, M> {
     /// The event so far. It is empty without messages.
     #[must_use]
     pub fn bytes(&self) -> &[u8] {
-        self.buffer.written().get(self.start..).unwrap_or_default()
+        certain(self.buffer.written().get(self.start..))
     }
 
     /// Removes the event from the buffer and starts the next one.
@@ -188,7 +189,7 @@ impl<B: Buffer, M: Build> EventBuilder<B, M> {
             return Err(no_room(len, room, is_full));
         }
         if let Some(header) = self.buffer.written_mut().get_mut(self.start..) {
-            let length = u32::try_from(event_len).unwrap_or(u32::MAX);
+            let length = lossless::<u32>(event_len);
             EventHeader::LENGTH.set_bytes(header, length.to_be_bytes());
         }
         self.count = self.count.saturating_add(1);
@@ -202,7 +203,7 @@ impl<B: Buffer, M: Build> EventBuilder<B, M> {
             return Err(too_long(event_len, self.limit, false));
         }
         self.buffer.reserve(event_len).map_err(|room| no_room(event_len, room, false))?;
-        let length = u32::try_from(event_len).unwrap_or(u32::MAX);
+        let length = lossless::<u32>(event_len);
         self.buffer.put_array(EventHeader::new(M::EVENT_TYPE, length).pack());
         self.buffer.put(M::PREFIX);
         self.count = 1;

@@ -10,6 +10,7 @@ mod engine;
 mod tests;
 
 use alloc::vec::Vec;
+use codec_common::invariant::certain;
 use codec_common::{DecodeError, FieldRef, Reason, Rule};
 use core::fmt;
 
@@ -144,9 +145,9 @@ impl Inflater {
                 let wanted = self.out.len().saturating_add(more);
                 self.out.resize(wanted.min(most).max(written.saturating_add(1)), 0);
             }
-            let input = deflated.get(read..).unwrap_or_default();
+            let input = certain(deflated.get(read..));
             let end = self.out.len().min(most);
-            let output = self.out.get_mut(..end).unwrap_or_default();
+            let output = certain(self.out.get_mut(..end));
             let step = self.engine.step(input, output, written)?;
             read = read.saturating_add(step.read);
             written = written.saturating_add(step.written);

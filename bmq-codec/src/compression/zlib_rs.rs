@@ -2,6 +2,7 @@
 
 use super::{Fault, Step};
 use ::zlib_rs::{DeflateConfig, DeflateFlush, InflateFlush, Status};
+use codec_common::invariant::{certain, lossless};
 
 const WINDOW_BITS: u8 = 15;
 
@@ -18,7 +19,7 @@ impl Inflate {
 
     pub(super) fn step(&mut self, input: &[u8], output: &mut [u8], written: usize) -> Result<Step, Fault> {
         let (before_in, before_out) = (self.0.total_in(), self.0.total_out());
-        let output = output.get_mut(written..).unwrap_or_default();
+        let output = certain(output.get_mut(written..));
         let status = self.0.decompress(input, output, InflateFlush::NoFlush).map_err(|_| Fault::Corrupt)?;
         Ok(Step {
             read: delta(before_in, self.0.total_in()),
@@ -59,5 +60,5 @@ impl Deflate {
 }
 
 fn delta(before: u64, after: u64) -> usize {
-    usize::try_from(after.saturating_sub(before)).unwrap_or(usize::MAX)
+    lossless::<usize>(after.saturating_sub(before))
 }

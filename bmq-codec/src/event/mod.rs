@@ -16,6 +16,7 @@ use crate::Strictness;
 use crate::interbroker::{ClusterStateRecord, RecoveryMessages, ReplicationReceipt, StorageMessages};
 use crate::items::{Acks, Confirms, Item, Items, Rejects};
 use crate::message::{Messages, Push, Put};
+use codec_common::invariant::{certain, lossless};
 use codec_common::{DecodeError, EncodeError, Rule, open_enum};
 use core::fmt;
 
@@ -163,7 +164,7 @@ impl EventHeader {
         if u32::from_be_bytes(Self::LENGTH.bytes(bytes)) > Self::MAX_LENGTH {
             return DecodeError::bad_value(1, &FRAGMENT, 0, Self::LENGTH.at);
         }
-        let length = usize::try_from(header.length).unwrap_or(usize::MAX);
+        let length = lossless::<usize>(header.length);
         if length != event.len() {
             return DecodeError::bad_length(length, &NOT_THE_FRAME, 0, Self::LENGTH.at);
         }
@@ -302,7 +303,7 @@ impl<'a> Event<'a> {
     #[inline]
     #[must_use]
     pub fn body_bytes(&self) -> &'a [u8] {
-        self.bytes.get(self.body_offset()..).unwrap_or_default()
+        certain(self.bytes.get(self.body_offset()..))
     }
 
     /// Reads the body as strictly as the official library does.

@@ -2,7 +2,6 @@
 
 use super::{EncodingType, Event, EventType};
 use crate::names::schema_event as at;
-use crate::padding::{padding_finding, split_padding};
 #[cfg(feature = "alloc")]
 use crate::schema::{
     AuthenticationMessage, ControlChoice, ControlMessage, NegotiationMessage, Style, decode_json,
@@ -12,6 +11,7 @@ use crate::schema::{ElectorMessage, Listener, Schema, decode_ber};
 #[cfg(feature = "alloc")]
 use alloc::{string::String, vec::Vec};
 use codec_common::inspect::Visitor;
+use codec_common::padding::{padding_finding, split_padding};
 use codec_common::{DecodeError, Limits, Rule};
 use core::fmt;
 

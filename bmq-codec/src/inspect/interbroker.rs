@@ -7,6 +7,7 @@ use crate::names::{event as event_at, interbroker as at};
 use crate::schema::Listener;
 use codec_common::DecodeError;
 use codec_common::inspect::{Value, Visitor};
+use codec_common::invariant::certain;
 
 /// Visits messages, which begin at `start`.
 pub(super) fn records<'a, R: Record<'a>>(
@@ -34,12 +35,7 @@ pub(super) fn cluster_state(
     visitor: &mut dyn Visitor,
 ) -> Result<(), DecodeError> {
     let (start, len) = (record.offset(), record.header_len());
-    header::inspect(
-        ClusterStateRecord::FIELDS,
-        record.bytes().get(..len).unwrap_or_default(),
-        start,
-        visitor,
-    );
+    header::inspect(ClusterStateRecord::FIELDS, certain(record.bytes().get(..len)), start, visitor);
     let body_at = start.saturating_add(len);
     let mut seen = Furthest { visitor, end: 0 };
     record.listen(&mut Listener { visitor: Some(&mut seen), findings: None })?;

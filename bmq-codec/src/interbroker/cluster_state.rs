@@ -3,9 +3,10 @@
 use super::{Raw, raw};
 use crate::crc;
 use crate::names::interbroker as at;
-use crate::padding::{padding_finding, split_padding};
 use crate::schema::{ClusterMessage, Listener, decode_ber};
 use codec_common::inspect::Visitor;
+use codec_common::invariant::{certain, lossless};
+use codec_common::padding::{padding_finding, split_padding};
 use codec_common::{DecodeError, EncodeError, Limits, Reason, Rule, open_enum};
 use core::fmt;
 
@@ -75,11 +76,11 @@ impl<'a> ClusterStateRecord<'a> {
         let words = Self::BODY_WORDS.get(body);
         let words_at = Self::BODY_WORDS.offset(offset);
         if words < 2 {
-            let len = usize::try_from(words).unwrap_or(0);
+            let len = lossless::<usize>(words);
             return Err(DecodeError::bad_length(len, &SHORT_BODY, words_at, Self::BODY_WORDS.at));
         }
         // The sum may need more than 32 bits.
-        let len = (u64::from(words) << 2).saturating_add(u64::try_from(header_len).unwrap_or(u64::MAX));
+        let len = (u64::from(words) << 2).saturating_add(lossless::<u64>(header_len));
         let len = usize::try_from(len).unwrap_or(usize::MAX);
         let Some((bytes, behind)) = body.split_at_checked(len) else { return Err(truncated(len)) };
         if !behind.is_empty() {
@@ -119,7 +120,7 @@ impl<'a> ClusterStateRecord<'a> {
     /// The encoded message and its padding.
     #[must_use]
     pub fn padded_body(&self) -> &'a [u8] {
-        self.0.bytes.get(self.0.header_len..self.crc_offset()).unwrap_or_default()
+        certain(self.0.bytes.get(self.0.header_len..self.crc_offset()))
     }
 
     /// The encoded message.
@@ -131,7 +132,7 @@ impl<'a> ClusterStateRecord<'a> {
     /// The padding: 1 to 4 bytes; none if the last byte before the CRC is no padding.
     #[must_use]
     pub fn padding(&self) -> &'a [u8] {
-        self.padded_body().get(self.body().len()..).unwrap_or_default()
+        certain(self.padded_body().get(self.body().len()..))
     }
 
     /// Returns a finding if the padding is not as official writers make it.
@@ -153,7 +154,7 @@ impl<'a> ClusterStateRecord<'a> {
     /// Returns an error if the CRC does not match the record.
     #[must_use]
     pub fn crc_finding(&self) -> Option<DecodeError> {
-        let computed = crc::crc32c(self.0.bytes.get(..self.crc_offset()).unwrap_or_default());
+        let computed = crc::crc32c(certain(self.0.bytes.get(..self.crc_offset())));
         let found = self.crc32c();
         let offset = self.0.offset.saturating_add(self.crc_offset());
         (found != computed).then(|| DecodeError::new(Reason::Checksum { found, computed }, offset, &at::CRC))

@@ -237,5 +237,5 @@ fn queue_uri(data: &[u8]) -> Option<Text<'_>> {
     let [high, low, _, _, header_words] = *data.first_chunk()?;
     let len = usize::from(u16::from_be_bytes([high, low])) << 2;
     let padded = data.get(usize::from(header_words) << 2..)?.get(..len)?;
-    Some(Text::from_bytes(crate::padding::split_padding(padded).0))
+    Some(Text::from_bytes(codec_common::padding::split_padding(padded).0))
 }

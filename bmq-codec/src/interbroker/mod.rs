@@ -26,6 +26,7 @@ pub use storage::{NewStorage, StorageFlags, StorageMessage, StorageMessageType};
 
 use crate::header::Bits;
 use crate::message::Strictness;
+use codec_common::invariant::{certain, lossless};
 use codec_common::{DecodeError, FieldRef, Rule};
 use core::fmt;
 use core::marker::PhantomData;
@@ -74,12 +75,12 @@ impl fmt::Debug for Raw<'_> {
 
 impl<'a> Raw<'a> {
     pub(crate) fn header(&self) -> &'a [u8] {
-        self.bytes.get(..self.header_len).unwrap_or_default()
+        certain(self.bytes.get(..self.header_len))
     }
 
     /// The bytes after the header.
     pub(crate) fn body(&self) -> &'a [u8] {
-        self.bytes.get(self.header_len..).unwrap_or_default()
+        certain(self.bytes.get(self.header_len..))
     }
 }
 
@@ -166,7 +167,7 @@ impl<'a, R: Record<'a>> Records<'a, R> {
         }
         let header_len = usize::from(header_words.get_u8(bytes)) << 2;
         // 28 bits, so the product fits 32 bits.
-        let len = usize::try_from(message_words.get(bytes).wrapping_shl(2)).unwrap_or(usize::MAX);
+        let len = lossless::<usize>(message_words.get(bytes).wrapping_shl(2));
         let fault = |length, rule, field: Bits| {
             Err(DecodeError::bad_length(length, rule, field.offset(offset), field.at))
         };

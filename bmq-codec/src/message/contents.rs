@@ -4,6 +4,7 @@ use super::{CompressionAlgorithmType, Kind, Message, PROPERTIES, Put, PutMessage
 use crate::crc;
 use crate::names::message as at;
 use crate::properties::{Properties, PropertyStyle};
+use codec_common::invariant::certain;
 use codec_common::{DecodeError, Reason, Rule};
 
 /// The rules by which a message is written.
@@ -205,7 +206,7 @@ fn split_properties(
     style: PropertyStyle,
 ) -> Result<(Properties<'_>, &[u8]), DecodeError> {
     let properties = Properties::decode(data, offset, style)?;
-    let payload = data.get(properties.bytes().len()..).unwrap_or_default();
+    let payload = certain(data.get(properties.bytes().len()..));
     Ok((properties, payload))
 }
 

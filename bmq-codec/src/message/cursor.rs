@@ -2,6 +2,7 @@
 
 use super::{Kind, Message, Messages, Strictness};
 use crate::{DecodeError, Event};
+use codec_common::invariant::certain;
 use core::marker::PhantomData;
 use core::ops::Range;
 
@@ -47,8 +48,7 @@ impl Cursor {
     #[inline]
     pub(crate) fn current<'a, K: Kind>(&self, event: &'a [u8]) -> Message<'a, K> {
         debug_assert!(!self.current.is_empty() && self.current.end <= event.len());
-        let (bytes, (first, second, padding)) =
-            (event.get(self.current.clone()).unwrap_or_default(), self.fields);
+        let (bytes, (first, second, padding)) = (certain(event.get(self.current.clone())), self.fields);
         Message { bytes, offset: 0, first, second, padding, strictness: self.strictness, kind: PhantomData }
     }
 }

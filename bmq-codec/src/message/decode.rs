@@ -2,6 +2,7 @@
 
 use super::{Kind, Message, PROPERTIES, words};
 use crate::names::message as at;
+use codec_common::invariant::certain;
 use codec_common::{DecodeError, Reason, Rule};
 use core::fmt;
 use core::marker::PhantomData;
@@ -92,7 +93,7 @@ impl<'a, K: Kind> Iterator for Messages<'a, K> {
         match Message::decode_first(self.rest, self.offset, self.strictness) {
             Ok(message) => {
                 let len = message.bytes().len();
-                self.rest = self.rest.get(len..).unwrap_or_default();
+                self.rest = certain(self.rest.get(len..));
                 self.offset = self.offset.wrapping_add(len);
                 Some(Ok(message))
             }
@@ -163,7 +164,7 @@ impl<'a, K: Kind> Message<'a, K> {
             return Err(Self::refuse(rest, first, second, offset));
         }
         let mut message = Self { bytes, offset, first, second, padding: 0, strictness, kind: PhantomData };
-        let last = bytes.last().copied().unwrap_or_default();
+        let last = certain(bytes.last().copied());
         let app_end = message_len.wrapping_sub(usize::from(last));
         let is_usual = K::COMPRESSION.of(second) <= 1
             && !message.is_implicit()
@@ -189,7 +190,7 @@ impl<'a, K: Kind> Message<'a, K> {
             return Ok(0);
         }
         let area = self.app_area_len();
-        let last = self.bytes.last().copied().unwrap_or_default();
+        let last = certain(self.bytes.last().copied());
         let padding = if (1..=4).contains(&last) && usize::from(last) <= area {
             last
         } else if lenient {

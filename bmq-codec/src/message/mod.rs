@@ -19,6 +19,7 @@ use crate::header::Bits;
 use crate::options::Options;
 use crate::properties::PropertyStyle;
 use codec_common::FieldRef;
+use codec_common::invariant::{certain, lossless};
 use core::fmt;
 use core::marker::PhantomData;
 use core::ops::Range;
@@ -187,7 +188,7 @@ impl<'a, K: Kind> Message<'a, K> {
     /// The bytes of the header.
     #[inline]
     pub(crate) fn header(&self) -> &'a [u8] {
-        self.bytes.get(..self.header_len()).unwrap_or_default()
+        certain(self.bytes.get(..self.header_len()))
     }
 
     /// The flags.
@@ -274,7 +275,7 @@ impl<'a, K: Kind> Message<'a, K> {
     #[inline]
     #[must_use]
     pub fn options(&self) -> Options<'a> {
-        let bytes = self.bytes.get(self.header_len()..self.app_start()).unwrap_or_default();
+        let bytes = certain(self.bytes.get(self.header_len()..self.app_start()));
         Options::new(bytes, self.offset.wrapping_add(self.header_len()), self.strictness)
     }
 
@@ -293,7 +294,7 @@ impl<'a, K: Kind> Message<'a, K> {
     #[inline]
     #[must_use]
     pub fn padding(&self) -> &'a [u8] {
-        self.bytes.get(self.app_end()..).unwrap_or_default()
+        certain(self.bytes.get(self.app_end()..))
     }
 
     /// The strictness with which the message was read.
@@ -327,7 +328,7 @@ impl<'a, K: Kind> Message<'a, K> {
     /// The application data as transmitted.
     #[inline]
     pub(crate) fn app_data(&self) -> &'a [u8] {
-        self.bytes.get(self.app_start()..self.app_end()).unwrap_or_default()
+        certain(self.bytes.get(self.app_start()..self.app_end()))
     }
 }
 
@@ -380,5 +381,5 @@ impl<K> Eq for Message<'_, K> {}
 #[inline]
 fn words(count: u32) -> usize {
     // At most 28 bits, so the product fits 32 bits.
-    usize::try_from(count.wrapping_shl(2)).unwrap_or(usize::MAX)
+    lossless::<usize>(count.wrapping_shl(2))
 }

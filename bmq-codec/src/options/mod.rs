@@ -8,7 +8,8 @@ pub(crate) use write::{options_len, write_options};
 
 use crate::message::Strictness;
 use crate::names::option as at;
-use crate::padding::{padding_finding, split_padding};
+use codec_common::invariant::{certain, lossless};
+use codec_common::padding::{padding_finding, split_padding};
 use codec_common::{DecodeError, Reason, Rule, open_enum};
 use core::fmt;
 
@@ -134,10 +135,10 @@ impl<'a> Options<'a> {
             4
         } else if option.words() < 2 {
             // With 0 words the iterator would never end.
-            let words = usize::try_from(option.words()).unwrap_or(usize::MAX);
+            let words = lossless::<usize>(option.words());
             return Err(DecodeError::bad_length(words, &NOT_ALL_BYTES, offset, OptionView::WORDS.at));
         } else {
-            usize::try_from(option.words()).unwrap_or(usize::MAX).saturating_mul(4)
+            lossless::<usize>(option.words()).saturating_mul(4)
         };
         let Some((bytes, rest)) = self.rest.split_at_checked(len) else {
             return Err(DecodeError::bad_length(len, &TOO_LONG, offset, OptionView::WORDS.at));
@@ -256,7 +257,7 @@ impl<'a> OptionView<'a> {
     /// The bytes after the header.
     #[must_use]
     pub fn payload(&self) -> &'a [u8] {
-        self.bytes.get(4..).unwrap_or_default()
+        certain(self.bytes.get(4..))
     }
 
     /// Reads the option by its type.
@@ -294,7 +295,7 @@ impl<'a> OptionView<'a> {
     pub fn padding_finding(&self) -> Option<DecodeError> {
         match self.value() {
             Ok(MessageOption::MsgGroupId(id)) => {
-                let padding = self.payload().get(id.len()..).unwrap_or_default();
+                let padding = certain(self.payload().get(id.len()..));
                 padding_finding(id, padding, self.offset.saturating_add(4), &at::GROUP_ID)
             }
             _ => None,

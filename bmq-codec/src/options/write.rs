@@ -2,7 +2,8 @@
 
 use super::{MessageOption, OptionType, OptionView, Options, Rda};
 use crate::names::{message, option as at};
-use crate::padding::{padded_len, word_padding};
+use codec_common::invariant::lossless;
+use codec_common::padding::{padded_len, word_padding};
 use codec_common::{Buffer, EncodeError, EncodeReason, FirstError, Rule};
 
 /// The longest option in bytes: 2^21 - 1 words.
@@ -82,7 +83,7 @@ pub(crate) fn write_options(options: &[MessageOption<'_>], buffer: &mut impl Buf
             buffer.put(&[0x0E, 0, 0, rda.0]);
             continue;
         }
-        let words = u32::try_from(option_len(option) >> 2).unwrap_or(u32::MAX);
+        let words = lossless::<u32>(option_len(option) >> 2);
         if words == 0 {
             continue;
         }

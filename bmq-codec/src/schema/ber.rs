@@ -6,6 +6,7 @@ use super::listener::Listener;
 use super::shape::{Member, Shape};
 use super::{SEQUENCE, UNKNOWN_VALUE, unset};
 use codec_common::inspect::Value;
+use codec_common::invariant::{certain, lossless};
 use codec_common::{DecodeError, Field, FieldRef, Reason, Rule};
 use core::fmt;
 
@@ -417,7 +418,7 @@ impl<'a> Check<'a, '_, '_> {
     fn skip(&mut self, element: &Element<'a>, at: FieldRef) -> Result<(), DecodeError> {
         self.reader.skip_checked(element, at)?;
         let span = element.start..self.reader.bytes.offset();
-        let bytes = element.bytes.get(..span.len()).unwrap_or_default();
+        let bytes = certain(element.bytes.get(..span.len()));
         self.listener.value(&UNKNOWN, span, Value::Filler(bytes));
         self.listener.found(DecodeError::bad_value(element.number, &SKIPPED, element.start, at));
         Ok(())
@@ -432,8 +433,8 @@ pub(super) fn put(tag: u8, contents: &[u8], out: &mut dyn FnMut(&[u8])) {
             // Messages of more than 31 bits are refused before anything is written.
             let len = u32::try_from(contents.len()).unwrap_or(u32::MAX).to_be_bytes();
             let digits = len.iter().position(|octet| *octet != 0).and_then(|zeros| len.get(zeros..));
-            let digits = digits.unwrap_or_default();
-            out(&[tag, 0x80 | u8::try_from(digits.len()).unwrap_or(0)]);
+            let digits = certain(digits);
+            out(&[tag, 0x80 | lossless::<u8>(digits.len())]);
             out(digits);
         }
     }
@@ -445,6 +446,6 @@ pub(super) fn put_integer(tag: u8, number: i128, out: &mut dyn FnMut(&[u8])) {
     let octets = number.to_be_bytes();
     // The bits that differ from the sign, and the sign.
     let bits = 128u32.saturating_sub((number ^ (number >> 127)).leading_zeros());
-    let len = usize::try_from(bits >> 3).unwrap_or(0).saturating_add(1);
-    put(tag, octets.get(octets.len().saturating_sub(len)..).unwrap_or_default(), out);
+    let len = lossless::<usize>(bits >> 3).saturating_add(1);
+    put(tag, certain(octets.get(octets.len().saturating_sub(len)..)), out);
 }

@@ -43,6 +43,7 @@ use crate::schema::{ClientIdentity, ClientType};
 use crate::{DecodeError, EncodeError, FrameError, MessageGuid};
 use alloc::string::{String, ToString};
 use alloc::vec::Vec;
+use codec_common::invariant::lossless;
 use core::fmt;
 use core::time::Duration;
 use thiserror::Error;
@@ -198,7 +199,7 @@ impl Guids {
     /// Returns the GUID of the message with this number.
     #[inline]
     fn make(&self, number: u64, now: Duration) -> MessageGuid {
-        let counter = u32::try_from(number % Self::COUNTERS).unwrap_or_default();
+        let counter = lossless::<u32>(number % Self::COUNTERS);
         // Each round of the counter adds a tick, so that GUIDs differ even if the clock does not advance.
         let rounds = u128::from(number / Self::COUNTERS);
         let tick = now.saturating_sub(self.began).as_nanos().wrapping_add(rounds) % Self::TICKS;

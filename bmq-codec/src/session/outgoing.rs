@@ -4,6 +4,7 @@ use crate::build::{Build, EventBuilder};
 use crate::{EventHeader, EventType};
 use alloc::vec::Vec;
 use codec_common::Secret;
+use codec_common::invariant::{certain, lossless};
 use codec_common::session::transmit_into;
 use core::mem;
 
@@ -41,9 +42,9 @@ impl Outgoing {
         let start = self.start(EventType::PUT);
         let bytes = &mut self.buffer.0;
         let skipped = if start == bytes.len() { 0 } else { EventHeader::LEN };
-        bytes.extend_from_slice(event.get(skipped..).unwrap_or_default());
-        let len = u32::try_from(bytes.len().saturating_sub(start)).unwrap_or(u32::MAX);
-        EventHeader::LENGTH.set_bytes(bytes.get_mut(start..).unwrap_or_default(), len.to_be_bytes());
+        bytes.extend_from_slice(certain(event.get(skipped..)));
+        let len = lossless::<u32>(bytes.len().saturating_sub(start));
+        EventHeader::LENGTH.set_bytes(certain(bytes.get_mut(start..)), len.to_be_bytes());
     }
 
     /// Returns the start of the event to which the next message of this type is added.

@@ -1,6 +1,7 @@
 //! Normalises broker URLs, so that URLs of the same broker are equal.
 
 use alloc::{format, string::String, vec::Vec};
+use codec_common::invariant::certain;
 use core::fmt::Write;
 
 /// Returns the endpoint that a URL reaches: its kind, host and port, and for WebSocket also path and query.
@@ -19,8 +20,7 @@ pub(super) fn endpoint(url: &str) -> Result<String, &'static str> {
         "wss:" => ("wss", "443"),
         _ => return Err("has an unsupported scheme"),
     };
-    let (authority, target) =
-        rest.split_at_checked(rest.find(['/', '?']).unwrap_or(rest.len())).unwrap_or_default();
+    let (authority, target) = certain(rest.split_at_checked(rest.find(['/', '?']).unwrap_or(rest.len())));
     let authority = authority.rsplit_once('@').map_or(authority, |(_user, authority)| authority);
     let (host, port) = host_and_port(authority)?;
     let port = if port.is_empty() { default_port } else { port };
@@ -36,9 +36,8 @@ fn host_and_port(authority: &str) -> Result<(String, &str), &'static str> {
             (format!("[{}]", address.replacen("%25", "%", 1).to_lowercase()), port)
         }
         None => {
-            let (host, port) = authority
-                .split_at_checked(authority.find(':').unwrap_or(authority.len()))
-                .unwrap_or_default();
+            let (host, port) =
+                certain(authority.split_at_checked(authority.find(':').unwrap_or(authority.len())));
             if host.contains('%') {
                 return Err("has an escaped host");
             }

@@ -9,6 +9,7 @@ use sha2::{Digest, Sha256};
 
 use super::broker::endpoint;
 use crate::{Code, Identity, MapError};
+use codec_common::invariant::lossless;
 
 /// Makes identities for MQTT 3.1.1 publishes, which have none, by hashing topic and payload.
 ///
@@ -65,7 +66,7 @@ impl ContentHash {
         let mut hash = Sha256::new();
         for part in [&*self.client_id, &*self.brokers, topic] {
             // Every length fits 64 bits.
-            hash.update(u64::try_from(part.len()).unwrap_or(u64::MAX).to_be_bytes());
+            hash.update(lossless::<u64>(part.len()).to_be_bytes());
             hash.update(part);
         }
         hash.update(payload);

@@ -1,6 +1,7 @@
 //! Errors of encoding a message.
 
 use super::{FieldRef, Rule};
+use crate::invariant::lossless;
 use core::fmt;
 
 /// Why a value could not be encoded.
@@ -91,7 +92,7 @@ impl EncodeError {
     #[inline(never)]
     #[must_use]
     pub fn too_long(length: usize, maximum: usize, at: FieldRef) -> Self {
-        Self::new(EncodeReason::TooLong { length: wide(length), maximum: wide(maximum) }, at)
+        Self::new(EncodeReason::TooLong { length: lossless(length), maximum: lossless(maximum) }, at)
     }
 
     /// Creates an [`EncodeReason::TooManyItems`].
@@ -99,7 +100,7 @@ impl EncodeError {
     #[inline(never)]
     #[must_use]
     pub fn too_many_items(length: usize, maximum: usize, at: FieldRef) -> Self {
-        Self::new(EncodeReason::TooManyItems { length: wide(length), maximum: wide(maximum) }, at)
+        Self::new(EncodeReason::TooManyItems { length: lossless(length), maximum: lossless(maximum) }, at)
     }
 
     /// Creates an [`EncodeReason::BufferTooSmall`].
@@ -107,7 +108,7 @@ impl EncodeError {
     #[inline(never)]
     #[must_use]
     pub fn buffer_too_small(length: usize, maximum: usize, at: FieldRef) -> Self {
-        Self::new(EncodeReason::BufferTooSmall { length: wide(length), maximum: wide(maximum) }, at)
+        Self::new(EncodeReason::BufferTooSmall { length: lossless(length), maximum: lossless(maximum) }, at)
     }
 
     /// Creates an [`EncodeReason::Full`].
@@ -115,7 +116,7 @@ impl EncodeError {
     #[inline(never)]
     #[must_use]
     pub fn full(length: usize, maximum: usize, at: FieldRef) -> Self {
-        Self::new(EncodeReason::Full { length: wide(length), maximum: wide(maximum) }, at)
+        Self::new(EncodeReason::Full { length: lossless(length), maximum: lossless(maximum) }, at)
     }
 
     /// Returns true if the event or frame has no space for another message. This is not a failure: send it,
@@ -190,10 +191,6 @@ impl fmt::Display for EncodeError {
 }
 
 impl core::error::Error for EncodeError {}
-
-fn wide(length: usize) -> u64 {
-    u64::try_from(length).unwrap_or(u64::MAX)
-}
 
 /// Stores the first of several errors, for encoders that measure a message before they write it.
 #[derive(Clone, Copy, Debug, Default)]

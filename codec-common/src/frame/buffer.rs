@@ -1,5 +1,6 @@
 //! The receive buffer of a decoder.
 
+use crate::invariant::certain;
 use alloc::vec::Vec;
 
 /// The largest memory to keep when the buffer is empty: enough for reads of 64 KiB that end inside a frame.
@@ -41,7 +42,7 @@ impl Buffer {
 
     #[inline]
     pub(super) fn bytes(&self) -> &[u8] {
-        self.memory.get(self.head..self.filled).unwrap_or_default()
+        certain(self.memory.get(self.head..self.filled))
     }
 
     /// Removes and returns the first `len` bytes, which must exist.
@@ -49,7 +50,7 @@ impl Buffer {
     pub(super) fn take(&mut self, len: usize) -> &[u8] {
         let start = self.head;
         self.head = start.saturating_add(len).min(self.filled);
-        self.memory.get(start..self.head).unwrap_or_default()
+        certain(self.memory.get(start..self.head))
     }
 
     /// Removes all bytes but keeps the memory.

@@ -2,7 +2,8 @@
 
 use core::{fmt, marker::PhantomData};
 
-use super::{Frame, FrameError, FrameHeader, FrameReason, PREFIX, buffer::Buffer, frame_len, wide};
+use super::{Frame, FrameError, FrameHeader, FrameReason, PREFIX, buffer::Buffer, frame_len};
+use crate::invariant::lossless;
 use crate::limits::Limits;
 
 /// Splits a stream of bytes into frames, whatever the size of the chunks.
@@ -163,7 +164,7 @@ impl<H: FrameHeader> FrameDecoder<H> {
             (None, Some(prefix)) => frame_len::<H>(*prefix, &self.limits).err(),
             (None, None) => None,
         };
-        let end = FrameReason::EofInFrame { have: wide(kept.len()), need: wide(self.missing()) };
+        let end = FrameReason::EofInFrame { have: lossless(kept.len()), need: lossless(self.missing()) };
         Err(FrameError::of_stream(H::PROTOCOL, reason.unwrap_or(end), self.offset, kept))
     }
 
@@ -208,7 +209,7 @@ impl<H: FrameHeader> FrameDecoder<H> {
     #[inline]
     fn step(&mut self, len: usize) -> u64 {
         let start = self.offset;
-        self.offset = start.wrapping_add(wide(len));
+        self.offset = start.wrapping_add(lossless(len));
         start
     }
 

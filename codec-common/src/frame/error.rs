@@ -1,8 +1,7 @@
 //! Errors of framing.
 
+use crate::invariant::{certain, lossless};
 use core::fmt;
-
-use super::wide;
 
 /// The maximum number of bytes of a frame that an error contains.
 const HEAD: usize = 16;
@@ -51,7 +50,7 @@ impl FrameReason {
         }
         match usize::try_from(length) {
             Ok(length) if length <= limit => Ok(length),
-            _ => Err(Self::FrameTooLarge { length: u64::from(length), limit: wide(limit) }),
+            _ => Err(Self::FrameTooLarge { length: u64::from(length), limit: lossless(limit) }),
         }
     }
 
@@ -186,7 +185,7 @@ impl Head {
     }
 
     fn bytes(&self) -> &[u8] {
-        self.bytes.get(..self.len).unwrap_or_default()
+        certain(self.bytes.get(..self.len))
     }
 }
 

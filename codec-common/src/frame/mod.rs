@@ -147,9 +147,3 @@ impl fmt::Debug for Frame<'_> {
         f.debug_struct("Frame").field("offset", &self.offset).field("len", &self.bytes.len()).finish()
     }
 }
-
-/// Converts a length to the type that errors and offsets use.
-#[inline]
-fn wide(length: usize) -> u64 {
-    u64::try_from(length).unwrap_or(u64::MAX)
-}

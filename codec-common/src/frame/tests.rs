@@ -2,6 +2,7 @@
 
 #![allow(clippy::arithmetic_side_effects, clippy::indexing_slicing, reason = "a test may panic")]
 
+use crate::invariant::lossless;
 use alloc::{vec, vec::Vec};
 
 use proptest::{collection, prelude::*, sample::Index};
@@ -36,14 +37,15 @@ fn expected(stream: &[u8]) -> Vec<Event> {
     let mut events = Vec::new();
     let mut at = 0;
     while at < stream.len() {
-        let offset = wide(at);
+        let offset = lossless::<u64>(at);
         match split_frame::<Test>(&stream[at..], &LIMITS) {
             Ok(Split::Frame { frame, .. }) => {
                 events.push(Event::Frame(offset, frame.bytes().to_vec()));
                 at += frame.bytes().len();
             }
             Ok(Split::NeedMore { at_least }) => {
-                let reason = FrameReason::EofInFrame { have: wide(stream.len() - at), need: wide(at_least) };
+                let reason =
+                    FrameReason::EofInFrame { have: lossless(stream.len() - at), need: lossless(at_least) };
                 events.push(Event::Error { reason, offset, frame_len: None });
                 break;
             }
@@ -176,7 +178,7 @@ proptest! {
         let stream: Vec<u8> = lengths.iter().flat_map(|&len| frame(&vec![7; len])).collect();
         let mut decoder = FrameDecoder::<Test>::new(LIMITS);
         for chunk in chunks(&stream, &cuts) {
-            let start = decoder.offset() + wide(decoder.buffered());
+            let start = decoder.offset() + lossless::<u64>(decoder.buffered());
             let mut frames = decoder.frames(chunk);
             while let Some(frame) = frames.next().unwrap() {
                 let bytes = frame.bytes().as_ptr_range();
@@ -219,7 +221,7 @@ proptest! {
     fn keeps_an_incomplete_frame(first in 0..20usize, body in 0..60usize) {
         let mut decoder = FrameDecoder::<Test>::new(LIMITS);
         feed(&mut decoder, &frame(&vec![0; first]), Way::Frames(usize::MAX), &mut Vec::new());
-        let (offset, whole) = (wide(HEADER + first), frame(&vec![1; body]));
+        let (offset, whole) = (lossless::<u64>(HEADER + first), frame(&vec![1; body]));
         for (have, byte) in whole.iter().enumerate() {
             prop_assert_eq!((decoder.offset(), decoder.buffered()), (offset, have));
             prop_assert_eq!(decoder.missing(), if have < PREFIX { PREFIX - have } else { whole.len() - have });
@@ -360,7 +362,7 @@ fn input_that_ends_inside_a_frame_is_an_error_with_counts() {
         let stream = [frame(&[]), frame(&[0; 5])].concat();
         feed(&mut decoder, &stream[..HEADER + have], Way::Frames(usize::MAX), &mut Vec::new());
         let error = decoder.finish().unwrap_err();
-        assert_eq!(error.reason(), FrameReason::EofInFrame { have: wide(have), need });
+        assert_eq!(error.reason(), FrameReason::EofInFrame { have: lossless(have), need });
         assert_eq!((error.is_fatal(), error.offset(), error.head().len()), (true, 6, have));
     }
 }

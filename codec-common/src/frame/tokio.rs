@@ -7,7 +7,8 @@ use std::io;
 use bytes::{Bytes, BytesMut};
 use tokio_util::codec::{Decoder, Encoder};
 
-use super::{Frame, FrameError, FrameHeader, FrameReason, PREFIX, Split, frame_len, split_frame, wide};
+use super::{Frame, FrameError, FrameHeader, FrameReason, PREFIX, Split, frame_len, split_frame};
+use crate::invariant::lossless;
 use crate::{EncodeError, limits::Limits};
 
 /// The maximum number of bytes to reserve for the rest of a frame.
@@ -132,7 +133,7 @@ impl<H: FrameHeader> Decoder for FrameCodec<H> {
         }
         let frame = src.split_to(len);
         let start = self.offset;
-        self.offset = start.wrapping_add(wide(len));
+        self.offset = start.wrapping_add(lossless(len));
         Frame::checked::<H>(&frame, start)?;
         Ok(Some(frame.freeze()))
     }
@@ -145,7 +146,7 @@ impl<H: FrameHeader> Decoder for FrameCodec<H> {
             Ok(Split::NeedMore { at_least }) if !src.is_empty() => at_least,
             _ => return Ok(None),
         };
-        let reason = FrameReason::EofInFrame { have: wide(src.len()), need: wide(need) };
+        let reason = FrameReason::EofInFrame { have: lossless(src.len()), need: lossless(need) };
         Err(self.fail(FrameError::of_stream(H::PROTOCOL, reason, self.offset, &**src)))
     }
 }
@@ -234,8 +235,8 @@ mod tests {
         let whole = frame(&[0; 4]);
         for have in 1..whole.len() {
             let (mut codec, mut src) = (codec(), BytesMut::from(&whole[..have]));
-            let need = wide(if have < PREFIX { PREFIX - have } else { whole.len() - have });
-            let end = FrameReason::EofInFrame { have: wide(have), need };
+            let need = lossless::<u64>(if have < PREFIX { PREFIX - have } else { whole.len() - have });
+            let end = FrameReason::EofInFrame { have: lossless(have), need };
             assert_eq!(reason(codec.decode_eof(&mut src)), end);
             assert_eq!(reason(codec.decode(&mut src)), end);
         }

@@ -1,5 +1,6 @@
 //! Requests that wait for their answers, with their deadlines.
 
+use crate::invariant::lossless;
 use alloc::collections::{BinaryHeap, VecDeque};
 use alloc::vec::Vec;
 use core::cmp::Reverse;
@@ -32,13 +33,8 @@ struct Slot<K, V> {
     value: V,
 }
 
-#[inline]
-fn wide(slot: u32) -> usize {
-    usize::try_from(slot).unwrap_or(usize::MAX)
-}
-
 fn id_in<K: Copy, V>(slots: &[Option<Slot<K, V>>], slot: u32) -> Option<K> {
-    Some(slots.get(wide(slot))?.as_ref()?.id)
+    Some(slots.get(lossless::<usize>(slot))?.as_ref()?.id)
 }
 
 #[inline]
@@ -57,7 +53,7 @@ struct Timer {
 impl Timer {
     /// Returns the id of the value, unless that was removed.
     fn id<K: Copy, V>(&self, slots: &[Option<Slot<K, V>>]) -> Option<K> {
-        Some(slots.get(wide(self.slot))?.as_ref().filter(|slot| slot.serial == self.serial)?.id)
+        Some(slots.get(lossless::<usize>(self.slot))?.as_ref().filter(|slot| slot.serial == self.serial)?.id)
     }
 }
 
@@ -135,7 +131,7 @@ impl<K: Copy + Ord + Hash, V> Pending<K, V> {
         );
         let slot = *entry.or_insert_with(|| self.free.pop().unwrap_or(next)).get();
         let filled = Some(Slot { serial: self.last_serial, id, value });
-        match self.slots.get_mut(wide(slot)) {
+        match self.slots.get_mut(lossless::<usize>(slot)) {
             Some(place) => *place = filled,
             None => self.slots.push(filled),
         }
@@ -160,13 +156,13 @@ impl<K: Copy + Ord + Hash, V> Pending<K, V> {
             self.unstarted.clear();
             self.running.clear();
         }
-        Some(self.slots.get_mut(wide(slot))?.take()?.value)
+        Some(self.slots.get_mut(lossless::<usize>(slot))?.take()?.value)
     }
 
     /// Returns a value.
     pub fn get(&self, id: K) -> Option<&V> {
         let slot = self.index.find(hash(Some(id)), |slot| id_in(&self.slots, *slot) == Some(id))?;
-        Some(&self.slots.get(wide(*slot))?.as_ref()?.value)
+        Some(&self.slots.get(lossless::<usize>(*slot))?.as_ref()?.value)
     }
 
     /// Returns the number of values.

@@ -4,6 +4,7 @@ use super::Shape;
 use alloc::string::String;
 use alloc::vec::Vec;
 use arbitrary::{Result, Unstructured};
+use codec_common::invariant::certain;
 
 /// The largest number of items in a list.
 const MAX_ITEMS: u8 = 12;
@@ -99,7 +100,7 @@ fn integer(source: &mut Unstructured<'_>, len: usize, out: &mut Vec<u8>) -> Resu
 fn random(source: &mut Unstructured<'_>, len: usize, out: &mut Vec<u8>) -> Result<()> {
     let start = out.len();
     out.resize(start.saturating_add(len), 0);
-    source.fill_buffer(out.get_mut(start..).unwrap_or_default())
+    source.fill_buffer(certain(out.get_mut(start..)))
 }
 
 fn put_length(prefix: usize, length: usize, out: &mut Vec<u8>) {

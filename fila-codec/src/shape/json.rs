@@ -24,6 +24,7 @@ use crate::{deployed, layout::Layout};
 use alloc::borrow::Cow;
 use alloc::{vec, vec::Vec};
 use codec_common::inspect::Value;
+use codec_common::invariant::{certain, lossless};
 use codec_common::{Field, FieldRef, FirstError, Reader, Uuid};
 use core::cell::RefCell;
 use core::fmt;
@@ -226,7 +227,7 @@ impl Encode<'_, '_> {
             Shape::Signed => (8, i128::from(i64::MIN)),
             _ => return Err(E::invalid_type(Unexpected::Other("an integer"), &self)),
         };
-        let bits = u32::try_from(len).unwrap_or_default().saturating_mul(8);
+        let bits = lossless::<u32>(len).saturating_mul(8);
         let most = if least < 0 { i128::from(i64::MAX) } else { 1i128.wrapping_shl(bits).saturating_sub(1) };
         if !(least..=most).contains(&number) {
             return Err(E::custom(format_args!(
@@ -234,7 +235,7 @@ impl Encode<'_, '_> {
             )));
         }
         let bytes = number.to_be_bytes();
-        self.out.extend_from_slice(bytes.get(bytes.len().saturating_sub(len)..).unwrap_or_default());
+        self.out.extend_from_slice(certain(bytes.get(bytes.len().saturating_sub(len)..)));
         Ok(())
     }
 
@@ -410,14 +411,14 @@ struct Hex<'a>(&'a [u8]);
 impl fmt::Display for Hex<'_> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         const DIGITS: &[u8; 16] = b"0123456789abcdef";
-        let digit = |nibble: u8| DIGITS.get(usize::from(nibble)).copied().unwrap_or_default();
+        let digit = |nibble: u8| certain(DIGITS.get(usize::from(nibble)).copied());
         let mut text = [[0; 2]; 64];
         for bytes in self.0.chunks(text.len()) {
             for (pair, byte) in text.iter_mut().zip(bytes) {
                 *pair = [digit(byte >> 4), digit(byte & 0xF)];
             }
-            let text = text.get(..bytes.len()).unwrap_or_default().as_flattened();
-            f.write_str(core::str::from_utf8(text).unwrap_or_default())?;
+            let text = certain(text.get(..bytes.len())).as_flattened();
+            f.write_str(certain(core::str::from_utf8(text).ok()))?;
         }
         Ok(())
     }

@@ -2,6 +2,7 @@
 
 use core::ops::Range;
 
+use codec_common::invariant::lossless;
 use codec_common::{
     FieldRef,
     frame::PREFIX,
@@ -22,7 +23,7 @@ impl<'a> Envelope<'a> {
     ///
     /// Ranges are offsets in the frame. Those of strings include the quotes, but their values do not. Escapes are not resolved.
     pub fn inspect(&self, visitor: &mut dyn Visitor) {
-        let length = u64::try_from(self.text.len()).unwrap_or(u64::MAX);
+        let length = lossless::<u64>(self.text.len());
         visitor.value(&fields::LENGTH, 0..PREFIX, Value::Unsigned(length));
         let range = self.range(self.object().as_str());
         visitor.enter(&fields::MESSAGE, range.start, None);

@@ -15,6 +15,7 @@ use core::str::from_utf8;
 #[cfg(feature = "std")]
 use simdutf8::compat::from_utf8;
 
+use codec_common::invariant::lossless;
 use codec_common::{Buffer, DecodeError, EncodeReason, FieldRef, Limits, Reason, Rule, frame::PREFIX};
 
 use crate::{
@@ -82,7 +83,7 @@ impl<'a> Envelope<'a> {
             return Err(DecodeError::truncated(PREFIX, frame.len(), 0, &fields::ENVELOPE));
         };
         if usize::try_from(u32::from_be_bytes(*prefix)) != Ok(text.len()) {
-            let length = usize::try_from(u32::from_be_bytes(*prefix)).unwrap_or(usize::MAX);
+            let length = lossless::<usize>(u32::from_be_bytes(*prefix));
             return Err(DecodeError::bad_length(length, &LENGTH, 0, &fields::ENVELOPE));
         }
         Self::from_bytes(text, limits, PREFIX)

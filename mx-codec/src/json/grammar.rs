@@ -3,6 +3,7 @@
 //! All are inlined into the scanner, so that `rest` stays in registers.
 
 use codec_common::Rule;
+use codec_common::invariant::certain;
 
 use super::{Kind, plain::skip_plain, steps};
 
@@ -121,7 +122,7 @@ pub(super) fn scalar(rest: &[u8]) -> Step<'_, Kind> {
 #[inline(always)]
 fn number(rest: &[u8]) -> Step<'_, Kind> {
     let mut rest = match rest {
-        [b'0', b'0'..=b'9', ..] => return broken(rest.get(1..).unwrap_or_default(), &ZERO),
+        [b'0', b'0'..=b'9', ..] => return broken(certain(rest.get(1..)), &ZERO),
         [b'0', tail @ ..] => tail,
         _ => digits(rest)?.0,
     };

@@ -1,6 +1,7 @@
 //! Finds the end of plain text: the inner loop of every string.
 
 use super::steps;
+use codec_common::invariant::{certain, lossless};
 
 /// The number of words to check one by one before checking whole blocks. Most strings of an envelope are
 /// shorter.
@@ -90,8 +91,8 @@ fn by_bytes(mut bytes: &[u8]) -> &[u8] {
 /// Skips to the byte that has the lowest bit in `found`.
 #[inline]
 fn at_lowest(bytes: &[u8], found: u64) -> &[u8] {
-    let index = usize::try_from(found.trailing_zeros() / 8).unwrap_or_default();
-    bytes.get(index..).unwrap_or_default()
+    let index = lossless::<usize>(found.trailing_zeros() / 8);
+    certain(bytes.get(index..))
 }
 
 /// Returns true if a string can contain this byte only as an escape.

@@ -1,5 +1,6 @@
 //! A scanner that checks JSON text and finds its values.
 
+use codec_common::invariant::certain;
 use codec_common::{DecodeError, FieldRef, Reason};
 
 use super::{
@@ -74,7 +75,7 @@ impl<'a> Scanner<'a> {
     /// of both.
     #[inline]
     pub(crate) fn since(&self, start: usize) -> &'a str {
-        self.text.get(start..self.index()).unwrap_or_default()
+        certain(self.text.get(start..self.index()))
     }
 
     #[cold]
@@ -138,7 +139,7 @@ impl<'a> Scanner<'a> {
         };
         let name = self.take(grammar::name(rest))?;
         let (start, end) = (self.index_of(name.start), self.index_of(name.end).wrapping_sub(1));
-        let text = self.text.get(start..end).unwrap_or_default();
+        let text = certain(self.text.get(start..end));
         Ok(Some(Text::scanned(text, name.escaped)))
     }
 
@@ -338,7 +339,7 @@ impl<'a> Many<'a> {
     fn look_up(&mut self, rest: &[u8]) {
         self.lowest = self.level.saturating_sub(Self::LEVELS).saturating_add(1);
         let mut level = 0usize;
-        let mut before = self.text.get(..self.text.len().wrapping_sub(rest.len())).unwrap_or_default();
+        let mut before = certain(self.text.get(..self.text.len().wrapping_sub(rest.len())));
         while let [byte, tail @ ..] = before {
             steps::add(1);
             before = tail;

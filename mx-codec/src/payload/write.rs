@@ -32,7 +32,7 @@ macro_rules! value {
                 $(if self.$field.is_present() {
                     let (key, len) = &const { write::key(stringify!($field)) };
                     sink.json(separators.next().unwrap_or(b","));
-                    sink.json(key.get(..*len).unwrap_or_default());
+                    sink.json(codec_common::invariant::certain(key.get(..*len)));
                     write::Value::write(&self.$field, sink);
                 })*
                 sink.json(b"}");

@@ -1,5 +1,6 @@
 //! The receive buffer of both sides.
 
+use codec_common::invariant::{certain, lossless};
 use codec_common::session::space;
 
 use super::error::Fatal;
@@ -50,8 +51,7 @@ pub(super) struct Unread<'i> {
 
 impl<'i> Unread<'i> {
     pub(super) fn bytes(&self) -> &'i [u8] {
-        debug_assert!(*self.handled <= self.frames.buffered());
-        self.frames.pending().get(*self.handled..).unwrap_or_default()
+        certain(self.frames.pending().get(*self.handled..))
     }
 
     pub(super) fn next(&mut self) -> Result<Option<Envelope<'i>>, Fatal> {
@@ -65,7 +65,7 @@ impl<'i> Unread<'i> {
     #[cold]
     fn locate(&self, error: FrameError) -> FrameError {
         let mut decoder = FrameDecoder::new(LIMITS);
-        decoder.reset_at(self.frames.offset().wrapping_add(u64::try_from(*self.handled).unwrap_or(u64::MAX)));
+        decoder.reset_at(self.frames.offset().wrapping_add(lossless::<u64>(*self.handled)));
         decoder.frames(self.bytes()).next().err().unwrap_or(error)
     }
 }

@@ -15,6 +15,7 @@ use alloc::vec::Vec;
 use base64::engine::general_purpose::{GeneralPurpose, PAD};
 use base64::{Engine, alphabet};
 use codec_common::inspect::Value;
+use codec_common::invariant::certain;
 use codec_common::{DecodeError, Field, FieldRef, Reason, Rule};
 
 static UNKNOWN: Field = Field::new(crate::PROTOCOL, "JSON", "unknown");
@@ -180,8 +181,7 @@ impl<'a, 'r, 'l> Reader<'a, 'r, 'l> {
         let mut unescaped = Vec::new();
         loop {
             let plain = self.rest.iter().position(|byte| matches!(byte, b'"' | b'\\'));
-            let (plain, rest) =
-                self.rest.split_at_checked(plain.unwrap_or(self.rest.len())).unwrap_or_default();
+            let (plain, rest) = certain(self.rest.split_at_checked(plain.unwrap_or(self.rest.len())));
             self.rest = rest;
             if let [b'"', rest @ ..] = rest {
                 self.rest = rest;
@@ -229,7 +229,7 @@ impl<'a, 'r, 'l> Reader<'a, 'r, 'l> {
     fn word(&mut self) -> &'a [u8] {
         let is_word = |byte: &u8| byte.is_ascii_alphanumeric() || matches!(byte, b'-' | b'+' | b'.');
         let len = self.rest.iter().position(|byte| !is_word(byte)).unwrap_or(self.rest.len());
-        let (word, rest) = self.rest.split_at_checked(len).unwrap_or_default();
+        let (word, rest) = certain(self.rest.split_at_checked(len));
         self.rest = rest;
         word
     }
@@ -274,7 +274,7 @@ impl<'a, 'r, 'l> Reader<'a, 'r, 'l> {
         // What was read since, with its quotes.
         let read = |this: &Self| {
             let len = text.len().saturating_sub(this.rest.len());
-            (start..this.offset(), text.get(..len).unwrap_or_default())
+            (start..this.offset(), certain(text.get(..len)))
         };
         match shape {
             Shape::Optional(shape) => return self.value(shape, tag, at),
@@ -316,7 +316,7 @@ impl<'a, 'r, 'l> Reader<'a, 'r, 'l> {
                 };
                 ber::put(tag, &value, &mut |bytes| self.out.extend_from_slice(bytes));
                 let (span, quoted) = read(self);
-                let inside = quoted.get(1..quoted.len().saturating_sub(1)).unwrap_or_default();
+                let inside = certain(quoted.get(1..quoted.len().saturating_sub(1)));
                 self.listener.value(at, span, Value::Text(inside));
             }
             Shape::Binary | Shape::Secret => {
@@ -361,7 +361,7 @@ impl<'a, 'r, 'l> Reader<'a, 'r, 'l> {
             } else {
                 self.skip(at)?;
                 let len = text.len().saturating_sub(self.rest.len());
-                let skipped = text.get(..len).unwrap_or_default();
+                let skipped = certain(text.get(..len));
                 self.listener.value(&UNKNOWN, start..self.offset(), Value::Filler(skipped));
                 self.listener.found(DecodeError::refused(&SKIPPED, start, at));
             }
@@ -510,7 +510,7 @@ fn parse(text: &[u8]) -> Result<i128, &'static Rule> {
         text => (false, text),
     };
     let len = text.iter().take_while(|byte| byte.is_ascii_digit()).count();
-    let (digits, fraction) = text.split_at_checked(len).unwrap_or_default();
+    let (digits, fraction) = certain(text.split_at_checked(len));
     let is_whole = match fraction {
         [] => true,
         [b'.', zeros @ ..] => !zeros.is_empty() && zeros.iter().all(|zero| *zero == b'0'),
@@ -536,13 +536,13 @@ fn is_number(text: &[u8]) -> bool {
     if whole == 0 || (whole > 1 && text.starts_with(b"0")) {
         return false;
     }
-    let mut rest = text.get(whole..).unwrap_or_default();
+    let mut rest = certain(text.get(whole..));
     if let [b'.', fraction @ ..] = rest {
         let len = digits(fraction);
         if len == 0 {
             return false;
         }
-        rest = fraction.get(len..).unwrap_or_default();
+        rest = certain(fraction.get(len..));
     }
     match rest {
         [] => true,

@@ -2,6 +2,7 @@
 
 use alloc::{boxed::Box, string::String, vec::Vec};
 use bytes::Bytes;
+use codec_common::invariant::{certain, lossless};
 use codec_common::{DecodeError, FieldRef, Limits, Reader, Reason, Rule};
 
 use super::codes;
@@ -280,7 +281,7 @@ fn character(reader: &mut Reader<'_>, at: FieldRef) -> Result<char, DecodeError>
 
 /// Reads a length of four bytes. A length that does not fit `usize` is longer than any input.
 fn wide_length(reader: &mut Reader<'_>, at: FieldRef) -> Result<usize, DecodeError> {
-    reader.u32(at).map(|length| usize::try_from(length).unwrap_or(usize::MAX))
+    reader.u32(at).map(lossless)
 }
 
 /// Reads the bytes of a value of variable width. Codes `0xA_` have a length of one byte, codes `0xB_` one of
@@ -305,8 +306,8 @@ pub(super) fn symbol(code: u8, reader: &mut Reader<'_>, at: FieldRef) -> Result<
         Ok(text) if text.is_ascii() => Ok(text.into()),
         _ => {
             let start = reader.offset().saturating_sub(bytes.len());
-            let bad = bytes.iter().position(|byte| !byte.is_ascii()).unwrap_or_default();
-            let value = bytes.get(bad).copied().unwrap_or_default();
+            let bad = certain(bytes.iter().position(|byte| !byte.is_ascii()));
+            let value = certain(bytes.get(bad).copied());
             Err(DecodeError::bad_value(value.into(), &ASCII, start.saturating_add(bad), at))
         }
     }

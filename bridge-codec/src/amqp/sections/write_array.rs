@@ -1,5 +1,6 @@
 //! Writes arrays: one constructor, then the items without constructors.
 
+use codec_common::invariant::certain;
 use codec_common::{EncodeError, FieldRef, Rule};
 use core::mem::discriminant;
 
@@ -88,7 +89,7 @@ impl Output<'_> {
     /// Writes all bytes of a number, or only the last one.
     fn low<const N: usize>(&mut self, bytes: [u8; N], narrow: bool) {
         let skipped = if narrow { N.saturating_sub(1) } else { 0 };
-        self.put(bytes.get(skipped..).unwrap_or_default());
+        self.put(certain(bytes.get(skipped..)));
     }
 
     /// Writes a length, then the bytes.

@@ -9,6 +9,7 @@ use super::scan::{Parts, malformed, scan};
 use super::{MqttPacket, MqttPacketError};
 use crate::mqtt::{MAX_METADATA, MqttPublish, limits::is_response_topic};
 use crate::{Counter, Poison, PoisonClass, Settle};
+use codec_common::invariant::certain;
 
 impl MqttPacket {
     /// Reads exactly one packet, with its fixed header. The payload is a slice of `packet`.
@@ -30,7 +31,7 @@ impl MqttPacket {
         if let Some(class) = poison(&parts) {
             return dropped(class);
         }
-        let head = packet.get(parts.start..parts.payload).unwrap_or_default();
+        let head = certain(packet.get(parts.start..parts.payload));
         let (read, _) = Publish::parse(parts.flags, head.into())
             .map_err(|_| malformed(parts.start, "a property is invalid or repeated"))?;
         let publish = MqttPublish {

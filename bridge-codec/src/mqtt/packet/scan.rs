@@ -2,6 +2,7 @@
 
 use super::MqttPacketError;
 use crate::mqtt::user::MAX_USER_PROPERTIES;
+use codec_common::invariant::certain;
 
 /// The parts of a packet. Offsets count from its first byte.
 #[derive(Debug)]
@@ -58,7 +59,7 @@ pub(super) fn scan(packet: &[u8]) -> Result<Parts, MqttPacketError> {
     if end > packet.len() {
         return Err(malformed(length_offset, "the properties are longer than the packet"));
     }
-    let mut inside = Cursor { packet: packet.get(..end).unwrap_or_default(), offset: cursor.offset };
+    let mut inside = Cursor { packet: certain(packet.get(..end)), offset: cursor.offset };
     let mut users = 0_usize;
     let mut metadata = topic.saturating_add(properties).saturating_add(13);
     while inside.offset < end {

@@ -1,9 +1,13 @@
-//! Padding to whole words: `n` bytes with the value `n`, from 1 to 4 (`docs/blazingmq-wire-format.md#s3.4`).
+//! Padding to whole words of 4 bytes: `n` bytes with the value `n`, from 1 to 4.
+//!
+//! BlazingMQ pads this way (`docs/blazingmq-wire-format.md#s3.4`).
 
-use codec_common::{DecodeError, FieldRef, Reason};
+use crate::{DecodeError, FieldRef, Reason};
 
 /// The padding after `len` bytes.
-pub(crate) const fn word_padding(len: usize) -> &'static [u8] {
+#[inline]
+#[must_use]
+pub const fn word_padding(len: usize) -> &'static [u8] {
     match len & 3 {
         0 => &[4; 4],
         1 => &[3; 3],
@@ -13,13 +17,17 @@ pub(crate) const fn word_padding(len: usize) -> &'static [u8] {
 }
 
 /// The length of `len` bytes with their padding.
-pub(crate) const fn padded_len(len: usize) -> usize {
+#[inline]
+#[must_use]
+pub const fn padded_len(len: usize) -> usize {
     len.saturating_add(word_padding(len).len())
 }
 
-/// Splits bytes from their padding. As in the official decoder, only the last byte decides: if it is not 1 to 4, there is no
-/// padding.
-pub(crate) fn split_padding(area: &[u8]) -> (&[u8], &[u8]) {
+/// Splits bytes from their padding. As in BlazingMQ's decoder, only the last byte decides: if it is not 1
+/// to 4, there is no padding.
+#[inline]
+#[must_use]
+pub fn split_padding(area: &[u8]) -> (&[u8], &[u8]) {
     let len = match area.last() {
         Some(len @ 1..=4) => usize::from(*len),
         _ => 0,
@@ -28,12 +36,9 @@ pub(crate) fn split_padding(area: &[u8]) -> (&[u8], &[u8]) {
 }
 
 /// The error for padding that is not canonical: wrong values, or too few bytes. `data` precedes it and has this offset.
-pub(crate) fn padding_finding(
-    data: &[u8],
-    padding: &[u8],
-    offset: usize,
-    at: FieldRef,
-) -> Option<DecodeError> {
+#[inline]
+#[must_use]
+pub fn padding_finding(data: &[u8], padding: &[u8], offset: usize, at: FieldRef) -> Option<DecodeError> {
     if padding == word_padding(data.len()) {
         return None;
     }
