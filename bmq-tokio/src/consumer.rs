@@ -60,7 +60,7 @@ impl Consumer {
     pub fn discard(&self, guid: MessageGuid) {
         self.queue.shared().call(|session| {
             let Some(slot) = session.queues.get_mut(&self.queue.handle) else { return };
-            for message in slot.inbox.unreadable.extract_if(.., |message| message.guid() == guid) {
+            for message in slot.inbox.unreadable.extract_if(.., |message| message.id() == guid) {
                 session.output.confirm(message);
             }
         });
@@ -96,7 +96,7 @@ impl Consumer {
         match message {
             Ok(message) => Ok(Message { message, unconfirmed, queue: self.queue.clone() }),
             Err(error) => {
-                let guid = unconfirmed.guid();
+                let guid = unconfirmed.id();
                 if let Ok(slot) = self.queue.shared().lock().slot(self.queue.handle) {
                     slot.inbox.set_aside(unconfirmed);
                 }

@@ -114,7 +114,7 @@ impl Session {
         match event {
             ClientEvent::Ack(ack) => self.outbox.acknowledge(&ack, &self.output),
             ClientEvent::Delivered(unconfirmed, message) => {
-                let handle = unconfirmed.handle();
+                let handle = unconfirmed.queue();
                 let limit = self.output.is_broadcast(handle).then_some(options.max_broadcast_bytes);
                 self.slot(handle).ok()?.inbox.push((unconfirmed, message.bytes().into()), limit);
                 Some(())

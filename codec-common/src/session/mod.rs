@@ -1,4 +1,7 @@
 //! The parts of a session that do not depend on the protocol.
+//!
+//! [`Pending`], [`Heartbeat`], [`space`] and [`transmit_into`] are parts from which the codecs build their
+//! sessions. Programs do not need them: use the module `session` of your protocol's crate.
 
 mod pending;
 

@@ -250,7 +250,7 @@ impl<'q> Client<'q> {
                 ClientEvent::Delivered(unconfirmed, message) => {
                     let mut inflater = Inflater::new();
                     let payload = message.contents(&mut inflater, limits::PAYLOAD_SOFT_MAX).unwrap().payload;
-                    let text = format!("{}got {}", app(unconfirmed.handle()), label(payload));
+                    let text = format!("{}got {}", app(unconfirmed.queue()), label(payload));
                     let subscription = unconfirmed.subscription();
                     self.delivered.push(message.bytes().to_vec());
                     self.unconfirmed.push_back(unconfirmed);

@@ -14,6 +14,7 @@ use alloc::vec::Vec;
 use codec_common::session::Heartbeat;
 use core::time::Duration;
 
+/// # Answering requests
 impl Output {
     /// Accepts a request. Does nothing after the session has ended.
     ///

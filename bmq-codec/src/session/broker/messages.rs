@@ -3,7 +3,7 @@
 use super::output::{Client, Output};
 use super::{DeliverOptions, Found, Unacknowledged};
 use crate::message::{Message, cursor::Cursor};
-use crate::schema::ClientType;
+use crate::schema::{ClientType, QueueFlags};
 use crate::session::{Error, Handle};
 use crate::{
     AckMessage, AckStatus, Confirms, Contents, DecodeError, Dialect, Event, Kind, MessageGuid, MessageOption,
@@ -25,34 +25,8 @@ pub struct Delivery {
     pub is_redelivery: bool,
 }
 
+/// # Delivering
 impl Output {
-    /// Acknowledges a message: with `SUCCESS` after you have stored it, otherwise with the reason of the
-    /// failure.
-    ///
-    /// The client gets an acknowledgement if it asked for one, or if the message failed.
-    /// It gets none after it has closed the queue or disconnected: that would crash the official client.
-    #[inline]
-    pub fn ack(&mut self, put: Unacknowledged, status: AckStatus) {
-        let is_needed = put.is_wanted || status != AckStatus::SUCCESS;
-        if is_needed && self.queues.get(put.handle).is_some_and(|queue| Some(queue.grant) == put.grant) {
-            self.send_ack(&put, status);
-        }
-    }
-
-    #[inline(always)]
-    fn send_ack(&mut self, put: &Unacknowledged, status: AckStatus) {
-        let status = match (self.client().map(|client| client.dialect), status) {
-            (Some(Dialect::NodeSdk), AckStatus::STORAGE_FAILURE) => AckStatus(3),
-            (Some(Dialect::NodeSdk), AckStatus::NOT_READY) => AckStatus(15),
-            // The field has 4 bits.
-            (_, AckStatus(16..)) => AckStatus::UNKNOWN,
-            (_, status) => status,
-        };
-        let ack = AckMessage::new(status, put.correlation_id, put.guid, put.handle.queue_id);
-        let written = self.outgoing.messages::<AckMessage>().push(&ack);
-        debug_assert!(written.is_ok(), "all fields fit, and a long event is not continued");
-    }
-
     /// Delivers a message that a client sent on this or another connection.
     ///
     /// Returns false, and sends nothing, if the client has closed the queue, replaced the subscription or
@@ -128,6 +102,52 @@ impl Output {
             NewPush { schema_id: SchemaId(0), properties: &properties, payload: contents.payload, ..push };
         self.outgoing.messages::<Push>().push(&push)?;
         Ok(true)
+    }
+
+    /// Returns what the client may do with a queue: `READ`, `WRITE`, both, or nothing if it is not open.
+    #[must_use]
+    pub fn queue_flags(&self, handle: Handle) -> QueueFlags {
+        let flag = |is_set, flag| if is_set { flag } else { QueueFlags::empty() };
+        self.queues.get(handle).map_or(QueueFlags::empty(), |queue| {
+            flag(queue.consumer.is_some(), QueueFlags::READ) | flag(queue.writers > 0, QueueFlags::WRITE)
+        })
+    }
+
+    /// Returns true if you can deliver messages to this subscription.
+    #[must_use]
+    #[inline]
+    pub fn is_subscribed(&self, handle: Handle, subscription: u32) -> bool {
+        self.queues.consumer(handle).is_some_and(|consumer| consumer.subscriptions.contains(&subscription))
+    }
+}
+
+/// # Acknowledging
+impl Output {
+    /// Acknowledges a message: with `SUCCESS` after you have stored it, otherwise with the reason of the
+    /// failure.
+    ///
+    /// The client gets an acknowledgement if it asked for one, or if the message failed.
+    /// It gets none after it has closed the queue or disconnected: that would crash the official client.
+    #[inline]
+    pub fn ack(&mut self, put: Unacknowledged, status: AckStatus) {
+        let is_needed = put.is_wanted || status != AckStatus::SUCCESS;
+        if is_needed && self.queues.get(put.handle).is_some_and(|queue| Some(queue.grant) == put.grant) {
+            self.send_ack(&put, status);
+        }
+    }
+
+    #[inline(always)]
+    fn send_ack(&mut self, put: &Unacknowledged, status: AckStatus) {
+        let status = match (self.client().map(|client| client.dialect), status) {
+            (Some(Dialect::NodeSdk), AckStatus::STORAGE_FAILURE) => AckStatus(3),
+            (Some(Dialect::NodeSdk), AckStatus::NOT_READY) => AckStatus(15),
+            // The field has 4 bits.
+            (_, AckStatus(16..)) => AckStatus::UNKNOWN,
+            (_, status) => status,
+        };
+        let ack = AckMessage::new(status, put.correlation_id, put.guid, put.handle.queue_id);
+        let written = self.outgoing.messages::<AckMessage>().push(&ack);
+        debug_assert!(written.is_ok(), "all fields fit, and a long event is not continued");
     }
 
     /// Reads further confirmations of consumers. A limited number at a time keeps the list short.
@@ -206,10 +226,8 @@ const fn entry(subscription: u32) -> SubQueueInfo {
 fn rebuild(message: &PutMessage<'_>, rebuilt: &mut Vec<u8>) -> Result<(), DecodeError> {
     rebuilt.clear();
     rebuilt.extend_from_slice(message.bytes());
-    if let Some(fields) = rebuilt.get_mut(28..).and_then(<[u8]>::first_chunk_mut::<6>) {
-        let [a, b, c, d] = crc::crc32c(message.app_data()).to_be_bytes();
-        *fields = [a, b, c, d, 0, 0];
-    }
+    Put::CRC.set_bytes(rebuilt, crc::crc32c(message.app_data()).to_be_bytes());
+    Put::SCHEMA_ID.set_bytes(rebuilt, [0; 2]);
     PutMessage::decode(rebuilt)?.app()?;
     Ok(())
 }

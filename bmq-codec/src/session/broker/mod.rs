@@ -31,11 +31,18 @@
 //! # Ok::<(), Box<dyn std::error::Error>>(())
 //! ```
 
-mod answers;
-mod messages;
 mod options;
-mod output;
 mod queues;
+
+// Rustdoc lists methods in the order of these modules. The empty lines keep rustfmt from sorting them.
+mod output;
+
+mod answers;
+
+mod messages;
+
+mod fill;
+
 mod requests;
 
 pub use messages::Delivery;
@@ -226,6 +233,7 @@ pub struct Input {
     rebuilt: Secret<Vec<u8>>,
 }
 
+/// # The loop
 impl Input {
     /// Returns the buffer to read into.
     pub fn space(&mut self) -> &mut [u8] {

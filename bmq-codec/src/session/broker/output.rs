@@ -1,11 +1,11 @@
-//! The state of a connection, its timers and its limits.
+//! The state of a connection, and its timers.
 
 use super::queues::Queues;
 use super::{Found, Settings};
 use crate::build::{HEARTBEAT_REQ, HEARTBEAT_RSP};
 use crate::compression::Inflater;
 use crate::message::cursor::Cursor;
-use crate::schema::{ClientType, QueueFlags};
+use crate::schema::ClientType;
 use crate::session::outgoing::Outgoing;
 use crate::session::{Error, Guids, Handle};
 use crate::{Body, Dialect, EncodingType, Event, MessageGuid};
@@ -27,7 +27,7 @@ pub struct Output {
     pub(super) has_held_input: bool,
     pub(super) unanswered: usize,
     pub(super) max_unanswered: usize,
-    max_untransmitted: usize,
+    pub(super) max_untransmitted: usize,
     pub(super) heartbeat: Heartbeat,
     /// The end of the lifetime of the credentials.
     pub(super) expires: Option<Duration>,
@@ -69,6 +69,7 @@ pub(super) struct Client {
     pub(super) reads_new_properties: bool,
 }
 
+/// # The loop
 impl Output {
     pub(super) fn new(settings: Settings, now: Duration) -> Self {
         Self {
@@ -102,55 +103,6 @@ impl Output {
     /// Moves the bytes to send to the end of `buffer`. A reused buffer saves allocations.
     pub fn transmit_into(&mut self, buffer: &mut Vec<u8>) {
         self.outgoing.transmit_into(buffer);
-    }
-
-    /// Returns the number of bytes to send.
-    #[must_use]
-    pub const fn untransmitted_bytes(&self) -> usize {
-        self.outgoing.len()
-    }
-
-    /// Limits the bytes to send: the session ends if it receives bytes while more are waiting. The default is
-    /// 256 MiB. A loop that transmits before it reads never reaches the limit.
-    pub const fn set_max_untransmitted_bytes(&mut self, max: usize) {
-        self.max_untransmitted = max;
-    }
-
-    /// Returns the number of requests that you have neither accepted nor refused.
-    #[must_use]
-    pub const fn unanswered_requests(&self) -> usize {
-        self.unanswered
-    }
-
-    /// Limits the unanswered requests. The default is 100,000.
-    ///
-    /// At the limit, the session refuses to open and configure queues, with `E_NOT_READY`, and further
-    /// credentials end it. The client can still send, confirm, close and disconnect.
-    pub const fn set_max_unanswered_requests(&mut self, max: usize) {
-        self.max_unanswered = max;
-    }
-
-    /// Returns what the client may do with a queue: `READ`, `WRITE`, both, or nothing if it is not open.
-    #[must_use]
-    pub fn queue_flags(&self, handle: Handle) -> QueueFlags {
-        let flag = |is_set, flag| if is_set { flag } else { QueueFlags::empty() };
-        self.queues.get(handle).map_or(QueueFlags::empty(), |queue| {
-            flag(queue.consumer.is_some(), QueueFlags::READ) | flag(queue.writers > 0, QueueFlags::WRITE)
-        })
-    }
-
-    /// Returns true if you can deliver messages to this subscription.
-    #[must_use]
-    #[inline]
-    pub fn is_subscribed(&self, handle: Handle, subscription: u32) -> bool {
-        self.queues.consumer(handle).is_some_and(|consumer| consumer.subscriptions.contains(&subscription))
-    }
-
-    /// Returns true after a disconnect, a refused client or a fatal error. Transmit the remaining bytes, then
-    /// close the connection.
-    #[must_use]
-    pub const fn has_ended(&self) -> bool {
-        matches!(self.state, State::Disconnected | State::Refused(_) | State::Failed(_))
     }
 
     /// Returns the time at which to call [`timed_out`](Self::timed_out) if no bytes arrive before.

@@ -34,6 +34,16 @@ const INVALID: StatusCategory = StatusCategory::E_INVALID_ARGUMENT;
 
 pub(super) const NOT_OPEN: Refusal<'_> = (INVALID, "the queue is not open");
 
+/// # The end
+impl Output {
+    /// Returns true after a disconnect, a refused client or a fatal error. Transmit the remaining bytes, then
+    /// close the connection.
+    #[must_use]
+    pub const fn has_ended(&self) -> bool {
+        matches!(self.state, State::Disconnected | State::Refused(_) | State::Failed(_))
+    }
+}
+
 impl Output {
     pub(super) fn authentication(&mut self, message: &SchemaEvent<'_>) -> Taken<Error> {
         let mut space = Vec::new();

@@ -78,6 +78,7 @@ pub(super) struct Broker {
     has_answered_disconnect: bool,
 }
 
+/// # Credentials
 impl Output {
     /// Replaces the credentials for the next renewal or [`reconnect`](super::Input::reconnect).
     pub fn set_credentials(&mut self, credentials: Credentials) {
@@ -89,7 +90,10 @@ impl Output {
     pub const fn renews_at(&self) -> Option<Duration> {
         self.renews_at
     }
+}
 
+/// # The end
+impl Output {
     /// Ends the session. Continue the loop until [`ClientEvent::Disconnected`], which follows the results of all
     /// earlier calls. Later calls fail.
     ///
@@ -109,6 +113,12 @@ impl Output {
     #[must_use]
     pub const fn is_disconnect_answered(&self) -> bool {
         self.broker.has_answered_disconnect
+    }
+
+    /// Returns true if nothing more happens on this connection, and you have taken all events.
+    #[must_use]
+    pub fn has_ended(&self) -> bool {
+        self.link.is_over() && self.deadline().is_none()
     }
 
     pub(super) fn leave_if_drained(&mut self) {

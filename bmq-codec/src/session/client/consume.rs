@@ -36,6 +36,7 @@ impl Delivering {
     }
 }
 
+/// # Settling
 impl Output {
     /// Confirms a processed message. The broker then deletes it, and does not answer.
     ///

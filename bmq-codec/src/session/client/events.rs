@@ -103,23 +103,11 @@ pub struct Unconfirmed {
 impl Unconfirmed {
     /// The queue.
     #[must_use]
-    pub const fn handle(&self) -> Handle {
-        self.handle
-    }
-
-    /// The GUID of the message.
-    #[must_use]
-    pub const fn guid(&self) -> MessageGuid {
-        self.guid
-    }
-
-    /// The queue, under the name that the clients of all protocols use.
-    #[must_use]
     pub const fn queue(&self) -> Handle {
         self.handle
     }
 
-    /// The GUID, under the name that the clients of all protocols use.
+    /// The GUID of the message.
     #[must_use]
     pub const fn id(&self) -> MessageGuid {
         self.guid
@@ -129,5 +117,19 @@ impl Unconfirmed {
     #[must_use]
     pub const fn subscription(&self) -> u32 {
         self.subscription
+    }
+
+    /// The queue.
+    #[deprecated(note = "use `queue`, as in the clients of the other protocols")]
+    #[must_use]
+    pub const fn handle(&self) -> Handle {
+        self.handle
+    }
+
+    /// The GUID of the message.
+    #[deprecated(note = "use `id`, as in the clients of the other protocols")]
+    #[must_use]
+    pub const fn guid(&self) -> MessageGuid {
+        self.guid
     }
 }

@@ -44,18 +44,26 @@
 //! A message without an acknowledgement is sent again if the broker will recognise its GUID: within the queue's
 //! deduplication time, and not in a broadcast queue. Otherwise its result is [`PutError::Unknown`].
 
-mod connection;
-mod consume;
 mod events;
 mod options;
-mod output;
-mod produce;
 mod queue;
 mod queues;
-mod reconcile;
 mod requests;
 mod routes;
 mod unacknowledged;
+
+// Rustdoc lists methods in the order of these modules. The empty lines keep rustfmt from sorting them.
+mod output;
+
+mod reconcile;
+
+mod produce;
+
+mod consume;
+
+mod fill;
+
+mod connection;
 
 pub use events::{Ack, ClientEvent, PutError, Refusal, Unconfirmed};
 pub use options::{PutOptions, Timeout};
@@ -120,6 +128,7 @@ pub struct Input {
     incoming: Incoming,
 }
 
+/// # The loop
 impl Input {
     /// Returns the buffer to read into.
     pub fn space(&mut self) -> &mut [u8] {

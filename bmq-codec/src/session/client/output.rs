@@ -6,12 +6,12 @@ use super::options::Timeouts;
 use super::queues::Queues;
 use super::routes::Routes;
 use super::unacknowledged::Unacknowledged;
-use super::{ClientEvent, Refusal, Settings, Timeout};
+use super::{ClientEvent, Refusal, Settings};
 use crate::build::{HEARTBEAT_REQ, HEARTBEAT_RSP};
 use crate::compression::Deflater;
 use crate::message::cursor::Cursor;
 use crate::session::outgoing::Outgoing;
-use crate::session::{Error, Fill, Guids, Handle};
+use crate::session::{Error, Guids, Handle};
 use crate::{Body, Event, Push, Strictness};
 use alloc::collections::{BTreeSet, VecDeque};
 use alloc::vec::Vec;
@@ -19,7 +19,7 @@ use codec_common::session::{Heartbeat, IdMap, Pending};
 use core::time::Duration;
 
 /// The number of unsent bytes from which the broker counts as not reading.
-const CONGESTED: usize = 64 * 1024;
+pub(super) const CONGESTED: usize = 64 * 1024;
 
 /// The state of a session, and the bytes to send.
 #[derive(Debug)]
@@ -66,6 +66,7 @@ pub(super) enum Timer {
     Disconnect,
 }
 
+/// # The loop
 impl Output {
     pub(super) fn new(settings: Settings, now: Duration) -> Self {
         let guids = settings.guid_client_id.map(|client_id| Guids { client_id, began: now });
@@ -108,51 +109,6 @@ impl Output {
     pub fn transmit_into(&mut self, buffer: &mut Vec<u8>) {
         self.transmission = self.transmission.wrapping_add(1);
         self.outgoing.transmit_into(buffer);
-    }
-
-    /// Returns how many messages wait for their [`Ack`](super::Ack), and their size.
-    #[must_use]
-    pub fn fill(&self) -> Fill {
-        Fill::new(self.unacknowledged.messages.len(), self.unacknowledged.bytes(), self.outgoing.len())
-    }
-
-    /// Returns true if the limit is reached, or if the last message that got [`Error::Full`] still does not fit.
-    #[must_use]
-    pub fn is_full(&self) -> bool {
-        !self.has_room(self.refused_len.max(1))
-    }
-
-    pub(super) fn has_room(&self, len: usize) -> bool {
-        let max_bytes = self.settings.max_unacknowledged_bytes;
-        // Messages without an acknowledgement occupy only the send buffer.
-        self.outgoing.len() <= max_bytes.saturating_add(CONGESTED)
-            && self.unacknowledged.has_room(len, max_bytes)
-    }
-
-    /// Changes [`Settings::max_unacknowledged_bytes`]. Stored messages remain.
-    pub const fn set_max_stored_bytes(&mut self, max: usize) {
-        self.settings.max_unacknowledged_bytes = max;
-    }
-
-    /// Returns true if nothing more happens on this connection, and you have taken all events.
-    #[must_use]
-    pub fn has_ended(&self) -> bool {
-        self.link.is_over() && self.deadline().is_none()
-    }
-
-    /// Replaces [`Settings::timeout`] for later operations of one kind, and for the current handshake. 0 means
-    /// never.
-    pub fn set_timeout(&mut self, operation: Timeout, time: Duration) {
-        match operation {
-            Timeout::Connect => self.timeouts.connect = time,
-            Timeout::Open => self.timeouts.open = time,
-            Timeout::Configure => self.timeouts.configure = time,
-            Timeout::Close => self.timeouts.close = time,
-            Timeout::Disconnect => self.timeouts.disconnect = time,
-        }
-        if self.link.is_starting() {
-            self.heartbeat.restart(self.timeouts.connect, 0);
-        }
     }
 
     /// Returns the time at which to call [`timed_out`](Self::timed_out) if no bytes arrive before.

@@ -11,6 +11,7 @@ use alloc::vec::Vec;
 use codec_common::Secret;
 use core::time::Duration;
 
+/// # Sending
 impl Output {
     /// Sends a message and returns its number. Exactly one [`Ack`] with this number follows.
     ///

@@ -19,6 +19,7 @@ const RETRY: Duration = Duration::from_secs(1);
 /// The number of queues that may wait for a late answer after the application has lost them.
 const MAX_FORGOTTEN: usize = 16_384;
 
+/// # Queues
 impl Output {
     /// Opens a queue, and returns its handle. [`ClientEvent::Opened`] follows.
     ///

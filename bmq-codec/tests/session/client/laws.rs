@@ -140,7 +140,7 @@ fn one_push_reaches_each_application_and_only_the_last_close_is_final() {
     let b = rig.open("bmq://d/q?id=b");
     rig.answer().expect("open configure", "Opened");
     for option in 0..2 {
-        assert!(rig.push(option).unconfirmed.iter().map(Unconfirmed::handle).eq([a, b]));
+        assert!(rig.push(option).unconfirmed.iter().map(Unconfirmed::queue).eq([a, b]));
         assert_eq!((rig.unconfirmed[1].queue(), rig.unconfirmed[1].id()), (b, MessageGuid([7; 16])));
         rig.confirm().expect("confirm confirm", "Delivered:1 Delivered:1");
     }

@@ -48,7 +48,7 @@ fn a_consumer_sends_the_bytes_of_the_official_client() {
         while let Some(event) = input.next(&mut output).unwrap() {
             match event {
                 ClientEvent::Delivered(unconfirmed, message) => {
-                    assert_eq!(unconfirmed.handle(), queue);
+                    assert_eq!(unconfirmed.queue(), queue);
                     let mut inflater = Inflater::new();
                     let payload = message.contents(&mut inflater, 5000).unwrap().payload;
                     payloads.push(String::from_utf8_lossy(&payload[..payload.len().min(6)]).into_owned());
@@ -246,7 +246,7 @@ impl Pair {
             receive(input, output, &response);
             while let Some(event) = input.next(output).unwrap() {
                 if let ClientEvent::Delivered(unconfirmed, _) = event {
-                    self.delivered.push(unconfirmed.handle());
+                    self.delivered.push(unconfirmed.queue());
                     output.confirm(unconfirmed);
                 }
             }

@@ -165,14 +165,14 @@ impl Client {
                     }
                 }
                 ClientEvent::Delivered(unconfirmed, message) => {
-                    let (uri, payload) = (&self.uris[&unconfirmed.handle()], payload(&message));
+                    let (uri, payload) = (&self.uris[&unconfirmed.queue()], payload(&message));
                     let text = match (uri.split_once("?id="), unconfirmed.subscription()) {
                         (Some((_, app)), _) => format!("got {payload} for {app}"),
                         (None, 0) => format!("got {payload}"),
                         (None, subscription) => format!("got {payload} for {subscription}"),
                     };
                     if !uri.contains(".broadcast/") {
-                        self.owed.push((unconfirmed.handle(), message.guid()));
+                        self.owed.push((unconfirmed.queue(), message.guid()));
                     }
                     self.delivered.push(message.bytes().to_vec());
                     self.output.confirm(unconfirmed);

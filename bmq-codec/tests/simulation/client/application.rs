@@ -149,8 +149,8 @@ impl Application {
                 }
             }
             ClientEvent::Delivered(unconfirmed, message) => {
-                assert!(!self.queue(unconfirmed.handle()).has_failed && unconfirmed.guid() == message.guid());
-                let priority = self.expected.remove(&(message.guid(), unconfirmed.handle()));
+                assert!(!self.queue(unconfirmed.queue()).has_failed && unconfirmed.id() == message.guid());
+                let priority = self.expected.remove(&(message.guid(), unconfirmed.queue()));
                 // An old broker does not say which subscription it means.
                 assert!(peer.is_old || priority == Some(unconfirmed.subscription().cast_signed()));
                 self.unconfirmed.push(unconfirmed);

@@ -35,6 +35,7 @@ impl State {
     }
 }
 
+/// # The end
 impl Output {
     /// Ends the session after all earlier calls. Subscriptions end at once, and later calls fail, so settle your messages first.
     ///
@@ -55,24 +56,6 @@ impl Output {
     #[must_use]
     pub fn has_ended(&self) -> bool {
         matches!(self.state, State::Ended | State::Failed(_)) && self.notices.is_empty()
-    }
-
-    /// Returns the time at which to call [`timed_out`](Self::timed_out) if no bytes arrive before. It is due while an event waits.
-    #[must_use]
-    pub fn deadline(&self) -> Option<Duration> {
-        if self.has_event() || self.has_input {
-            return Some(self.now);
-        }
-        self.pending.deadline(self.now).into_iter().chain(self.heartbeat.deadline()).min()
-    }
-
-    /// Sends a `Ping` if one is due, and reports requests without an answer in time. You can call it at any time.
-    pub fn timed_out(&mut self, now: Duration) {
-        self.set_time(now);
-        // Received messages may contain the answers. `Input::next` runs the timers after them.
-        if !self.has_input {
-            self.run_timers();
-        }
     }
 
     pub(super) fn set_time(&mut self, now: Duration) {

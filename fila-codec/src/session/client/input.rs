@@ -11,6 +11,7 @@ use crate::session::incoming::{Incoming, Stored};
 use crate::wire::{Accepted, Wire, decode_length};
 use crate::{Batch, Opcode, RequestId};
 use codec_common::Reader;
+use codec_common::invariant::certain;
 use codec_common::session::space;
 use core::time::Duration;
 
@@ -32,6 +33,7 @@ enum Step {
     NeedsBytes,
 }
 
+/// # The loop
 impl Input {
     pub(super) fn new() -> Self {
         Self { incoming: Incoming::new(Role::Client), undelivered: 0, position: 0 }
@@ -54,21 +56,6 @@ impl Input {
         if output.peer.is_some() {
             output.heartbeat.heard(output.now);
         }
-    }
-
-    /// Continues the session on a new connection, also after [`Output::disconnect`]. Handle all events first, and discard the
-    /// unsent bytes of the old connection.
-    ///
-    /// Open requests are reported as [`Unanswered`](ClientEvent::Unanswered) or [`NotSettled`](ClientEvent::NotSettled). They are
-    /// not repeated, because a server would store their messages twice.
-    ///
-    /// Accepted subscriptions are restored with their ids and their initial credit. Only a failure makes an event, an error or
-    /// `Unanswered`, which ends the subscription.
-    pub fn reconnect(&mut self, now: Duration, output: &mut Output) {
-        *self = Self::new();
-        output.set_time(now);
-        output.end(State::Ended);
-        output.begin();
     }
 
     /// Returns the next event; `None` if more bytes are needed. Runs due timers after the received messages.
@@ -127,6 +114,21 @@ impl Input {
         }))
     }
 
+    /// Continues the session on a new connection, also after [`Output::disconnect`]. Handle all events first, and discard the
+    /// unsent bytes of the old connection.
+    ///
+    /// Open requests are reported as [`Unanswered`](ClientEvent::Unanswered) or [`NotSettled`](ClientEvent::NotSettled). They are
+    /// not repeated, because a server would store their messages twice.
+    ///
+    /// Accepted subscriptions are restored with their ids and their initial credit. Only a failure makes an event, an error or
+    /// `Unanswered`, which ends the subscription.
+    pub fn reconnect(&mut self, now: Duration, output: &mut Output) {
+        *self = Self::new();
+        output.set_time(now);
+        output.end(State::Ended);
+        output.begin();
+    }
+
     fn has_input(&self) -> bool {
         self.undelivered > 0 || self.incoming.has_frame()
     }
@@ -156,7 +158,7 @@ impl Input {
     fn delivered(&mut self, output: &mut Output) -> Result<ClientEvent<'_>, Error> {
         let Stored { header, body } = &self.incoming.message;
         debug_assert!(self.position < body.len());
-        let mut reader = Reader::new(body.get(self.position..).unwrap_or_default());
+        let mut reader = Reader::new(certain(body.get(self.position..)));
         let message = DeliveredMessage::decode_again(&mut reader, Delivery::ITEMS, Accepted(()))?;
         self.undelivered = self.undelivered.saturating_sub(1);
         self.position = self.position.saturating_add(reader.offset());

@@ -32,12 +32,18 @@
 //! ```
 
 mod answers;
-mod connection;
 mod held;
 mod input;
-mod output;
-mod settle;
 mod subscriptions;
+
+// Rustdoc lists methods in the order of these modules. The empty lines keep rustfmt from sorting them.
+mod output;
+
+mod settle;
+
+mod fill;
+
+mod connection;
 
 pub use input::Input;
 pub use output::Output;

@@ -1,4 +1,4 @@
-//! Requests to bytes, within the limits.
+//! The state of a client, and the sending of requests.
 
 use super::Settings;
 use super::connection::State;
@@ -7,7 +7,7 @@ use super::subscriptions::Subscriptions;
 use crate::message::{CancelConsume, Credit, Enqueue, Message, MessageType};
 use crate::session::incoming::Stored;
 use crate::session::peer::{Peer, body_len};
-use crate::session::{Error, Fill, Request};
+use crate::session::{Error, Request};
 use crate::wire::{Wire, field};
 use crate::{EncodeError, ErrorCode, LIMITS, Layout, Opcode, RequestId, RequestIds, Uuid};
 use alloc::collections::{BTreeSet, VecDeque};
@@ -20,15 +20,12 @@ use core::time::Duration;
 /// Room for the fields that a server adds when it delivers a message.
 const DELIVERY_FIELDS: usize = 256;
 
-/// The requests and bytes by which settlements and `Pong`s may exceed the limits.
-const RESERVE: (usize, usize) = (1 << 16, 4 << 20);
-
 /// The state of a connection, and the bytes to send.
 #[derive(Debug)]
 pub struct Output {
     pub(super) settings: Settings,
     pub(super) max_message: usize,
-    max_stored_bytes: usize,
+    pub(super) max_stored_bytes: usize,
 
     pub(super) state: State,
     /// `None` until the server has accepted the connection.
@@ -86,6 +83,7 @@ pub(super) enum Notice {
     Unsendable(RequestId, Error),
 }
 
+/// # The loop
 impl Output {
     pub(super) fn new(settings: Settings, now: Duration) -> Self {
         Self {
@@ -112,6 +110,44 @@ impl Output {
         }
     }
 
+    /// Removes and returns the bytes to send.
+    #[must_use = "the session does not keep the bytes"]
+    pub fn transmit(&mut self) -> Vec<u8> {
+        let mut bytes = Vec::new();
+        self.transmit_into(&mut bytes);
+        bytes
+    }
+
+    /// Moves the bytes to send to the end of `buffer`. Reusing it saves allocations.
+    pub fn transmit_into(&mut self, buffer: &mut Vec<u8>) {
+        self.flush();
+        if self.peer.is_some() {
+            self.transmissions = self.transmissions.wrapping_add(1);
+        }
+        transmit_into(&mut self.outgoing.0, buffer);
+    }
+
+    /// Returns the time at which to call [`timed_out`](Self::timed_out) if no bytes arrive before. It is due while an event waits.
+    #[must_use]
+    pub fn deadline(&self) -> Option<Duration> {
+        if self.has_event() || self.has_input {
+            return Some(self.now);
+        }
+        self.pending.deadline(self.now).into_iter().chain(self.heartbeat.deadline()).min()
+    }
+
+    /// Sends a `Ping` if one is due, and reports requests without an answer in time. You can call it at any time.
+    pub fn timed_out(&mut self, now: Duration) {
+        self.set_time(now);
+        // Received messages may contain the answers. `Input::next` runs the timers after them.
+        if !self.has_input {
+            self.run_timers();
+        }
+    }
+}
+
+/// # Sending
+impl Output {
     /// Sends a request. Its answer arrives as [`Response`](super::ClientEvent::Response) with the same id. Requests leave in the
     /// order of the calls.
     ///
@@ -159,65 +195,10 @@ impl Output {
         self.subscriptions.grant(subscription, credit);
     }
 
-    /// Removes and returns the bytes to send.
-    #[must_use = "the session does not keep the bytes"]
-    pub fn transmit(&mut self) -> Vec<u8> {
-        let mut bytes = Vec::new();
-        self.transmit_into(&mut bytes);
-        bytes
-    }
-
-    /// Moves the bytes to send to the end of `buffer`. Reusing it saves allocations.
-    pub fn transmit_into(&mut self, buffer: &mut Vec<u8>) {
-        self.flush();
-        if self.peer.is_some() {
-            self.transmissions = self.transmissions.wrapping_add(1);
-        }
-        transmit_into(&mut self.outgoing.0, buffer);
-    }
-
     /// Returns the layout of the server; `None` until it has accepted the connection.
     #[must_use]
     pub fn layout(&self) -> Option<&'static Layout> {
         self.peer.map(|peer| peer.layout)
-    }
-
-    /// Returns the fill level. Settlements that share a frame are one request, and their bytes are estimated.
-    #[must_use]
-    pub fn fill(&self) -> Fill {
-        let collected = self.settlements.bytes();
-        let bytes = self.outgoing.0.len().saturating_add(collected);
-        let (stored, unsent) = match self.peer {
-            Some(_) => (bytes, bytes),
-            None => (self.waiting_bytes.saturating_add(collected), self.outgoing.0.len()),
-        };
-        Fill::new(self.pending.len().saturating_add(usize::from(collected > 0)), stored, unsent)
-    }
-
-    /// Returns true if [`Settings::max_pending`] or the [limit of stored bytes](Self::set_max_stored_bytes) is reached. Results and
-    /// transmitting make room. Messages can be settled at any fill level.
-    #[must_use]
-    pub fn is_full(&self) -> bool {
-        self.calls >= self.settings.max_pending || self.fill().stored_bytes >= self.max_stored_bytes.max(1)
-    }
-
-    pub(super) fn has_reserve(&self) -> bool {
-        self.calls.saturating_sub(self.settings.max_pending) < RESERVE.0
-            && self.fill().stored_bytes.saturating_sub(self.max_stored_bytes) < RESERVE.1
-    }
-
-    /// Limits the bytes that wait for the connection or for [`transmit`](Self::transmit). One request can exceed the limit. The
-    /// default is 64 MiB.
-    pub const fn set_max_stored_bytes(&mut self, bytes: usize) {
-        self.max_stored_bytes = bytes;
-    }
-
-    /// Limits the body of a delivery or an answer. A longer frame ends the connection. The default is 64 MiB.
-    ///
-    /// [`send`](Self::send) refuses to enqueue a message that this session could not receive. It leaves 256 bytes for the fields
-    /// that a server adds.
-    pub const fn set_max_message(&mut self, bytes: usize) {
-        self.max_message = bytes;
     }
 
     /// Returns true if the connection ended before a request was transmitted, so that it is safe to send it again. Ask when you

@@ -108,6 +108,7 @@ impl Settlements {
     }
 }
 
+/// # Settling
 impl Output {
     /// Acknowledges a message, which deletes it. Only a failure makes an event: [`NotSettled`](super::ClientEvent::NotSettled).
     pub fn ack(&mut self, message: Unsettled) {

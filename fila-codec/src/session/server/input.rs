@@ -17,6 +17,7 @@ pub struct Input {
     incoming: Incoming,
 }
 
+/// # The loop
 impl Input {
     pub(super) fn new() -> Self {
         Self { incoming: Incoming::new(Role::Server) }

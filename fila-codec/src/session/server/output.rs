@@ -16,6 +16,7 @@ use alloc::collections::{BTreeMap, VecDeque};
 use alloc::vec::Vec;
 use codec_common::Secret;
 use codec_common::frame::PREFIX;
+use codec_common::invariant::lossless;
 use codec_common::session::{Heartbeat, transmit_into};
 use core::time::Duration;
 
@@ -70,6 +71,7 @@ pub(super) struct Subscription {
     pub arrival: u64,
 }
 
+/// # The loop
 impl Output {
     pub(super) fn new(settings: Settings, now: Duration) -> Self {
         Self {
@@ -89,6 +91,39 @@ impl Output {
         }
     }
 
+    /// Removes and returns the bytes to send.
+    #[must_use = "the session does not keep the bytes"]
+    pub fn transmit(&mut self) -> Vec<u8> {
+        core::mem::take(&mut self.outgoing.0)
+    }
+
+    /// Moves the bytes to send to the end of `buffer`. Reusing it saves allocations.
+    pub fn transmit_into(&mut self, buffer: &mut Vec<u8>) {
+        transmit_into(&mut self.outgoing.0, buffer);
+    }
+
+    /// Returns the time at which to call [`timed_out`](Self::timed_out) if no bytes arrive before. It is due while an event waits.
+    #[must_use]
+    pub fn deadline(&self) -> Option<Duration> {
+        if self.has_event() { Some(self.now) } else { self.heartbeat.deadline() }
+    }
+
+    /// Sends a `Ping` if one is due, and detects a silent client. You can call it at any time.
+    pub fn timed_out(&mut self, now: Duration) {
+        self.now = now;
+        if self.heartbeat.ask(now)
+            && let Some(id) = self.ids.next_free(|_| false)
+        {
+            self.emit(Ping {}, id);
+        }
+        if self.heartbeat.is_dead() {
+            self.end(State::Failing(Error::Silent));
+        }
+    }
+}
+
+/// # Answering requests
+impl Output {
     /// Accepts a client, unless the session has ended.
     pub fn welcome(&mut self, request: Unanswered<Handshake<'static>>) {
         if self.state != State::Deciding {
@@ -152,7 +187,10 @@ impl Output {
         }
         is_accepted
     }
+}
 
+/// # Delivering
+impl Output {
     /// Delivers a message to a subscription.
     ///
     /// Returns false, and sends nothing, if the subscription has ended or has no credit left.
@@ -187,12 +225,18 @@ impl Output {
     pub fn credit(&self, subscription: RequestId) -> Option<u32> {
         self.subscriptions.get(&subscription).map_or(Some(0), |state| state.credit.balance())
     }
+}
 
+/// # Limits
+impl Output {
     /// Limits the body of a request or a delivery. A longer request is refused. The default is 64 MiB.
     pub const fn set_max_message(&mut self, bytes: usize) {
         self.max_message = bytes;
     }
+}
 
+/// # The end
+impl Output {
     /// Tells the client that the server closes the connection. Transmit the pending bytes, then close it. Later answers are not sent.
     pub fn disconnect(&mut self) {
         if self.state.is_open() || self.state == State::ClientLeft {
@@ -207,43 +251,13 @@ impl Output {
         !self.state.is_open() && !self.has_event()
     }
 
-    /// Removes and returns the bytes to send.
-    #[must_use = "the session does not keep the bytes"]
-    pub fn transmit(&mut self) -> Vec<u8> {
-        core::mem::take(&mut self.outgoing.0)
-    }
-
-    /// Moves the bytes to send to the end of `buffer`. Reusing it saves allocations.
-    pub fn transmit_into(&mut self, buffer: &mut Vec<u8>) {
-        transmit_into(&mut self.outgoing.0, buffer);
-    }
-
-    /// Returns the time at which to call [`timed_out`](Self::timed_out) if no bytes arrive before. It is due while an event waits.
-    #[must_use]
-    pub fn deadline(&self) -> Option<Duration> {
-        if self.has_event() { Some(self.now) } else { self.heartbeat.deadline() }
-    }
-
-    /// Sends a `Ping` if one is due, and detects a silent client. You can call it at any time.
-    pub fn timed_out(&mut self, now: Duration) {
-        self.now = now;
-        if self.heartbeat.ask(now)
-            && let Some(id) = self.ids.next_free(|_| false)
-        {
-            self.emit(Ping {}, id);
-        }
-        if self.heartbeat.is_dead() {
-            self.end(State::Failing(Error::Silent));
-        }
-    }
-
     fn has_event(&self) -> bool {
         !self.events.is_empty()
             || matches!((self.state, self.has_input), (State::Failing(_), _) | (State::Ready, true))
     }
 
     pub(super) fn max_frame(&self) -> usize {
-        usize::try_from(self.peer.max_frame.get()).unwrap_or(usize::MAX)
+        lossless::<usize>(self.peer.max_frame.get())
     }
 
     pub(super) fn end(&mut self, state: State) {

@@ -160,6 +160,7 @@ pub struct Input {
     incoming: Incoming,
 }
 
+/// # The loop
 impl Input {
     /// Returns the buffer to read into.
     pub fn space(&mut self) -> &mut [u8] {
@@ -215,42 +216,8 @@ pub struct Output {
     now: Duration,
 }
 
+/// # The loop
 impl Output {
-    /// Accepts a command. Accepting `AUTH` logs the client in.
-    ///
-    /// If the command causes deliveries, send them first, as the official broker does.
-    pub fn accept<'r, C: Request>(&mut self, command: Unanswered<C>, response: &C::Response<'r>)
-    where
-        C::Response<'r>: Serialize,
-    {
-        let is_sent = self.succeed(&command.request_id, response);
-        if command.is_auth {
-            self.login = if is_sent { Login::Done } else { Login::Missing };
-        }
-    }
-
-    /// Refuses a command with one of the [error codes](names::ERROR_CODES) and a description for people.
-    pub fn refuse<C>(&mut self, command: Unanswered<C>, code: &str, message: &str) {
-        if command.is_auth {
-            self.login = Login::Missing;
-        }
-        self.fail(&command.request_id, code, message);
-    }
-
-    /// Sends a message to a consumer.
-    ///
-    /// # Errors
-    /// `too_long` if the message does not fit into a frame. The official broker then treats it as a dead letter.
-    pub fn deliver(&mut self, message: &MessageDelivered<'_>) -> Result<(), EncodeError> {
-        message.encode(&mut self.outgoing.0).map(drop)
-    }
-
-    /// Returns true after an error of [`Input::next`]. Close the connection.
-    #[must_use]
-    pub const fn has_ended(&self) -> bool {
-        self.failure.is_some()
-    }
-
     /// Removes and returns the bytes to send.
     #[must_use = "the session does not keep the bytes"]
     pub fn transmit(&mut self) -> Vec<u8> {
@@ -278,6 +245,50 @@ impl Output {
     /// Detects a client that does not log in. You can call this at any time.
     pub const fn timed_out(&mut self, now: Duration) {
         self.now = now;
+    }
+}
+
+/// # Answering requests
+impl Output {
+    /// Accepts a command. Accepting `AUTH` logs the client in.
+    ///
+    /// If the command causes deliveries, send them first, as the official broker does.
+    pub fn accept<'r, C: Request>(&mut self, command: Unanswered<C>, response: &C::Response<'r>)
+    where
+        C::Response<'r>: Serialize,
+    {
+        let is_sent = self.succeed(&command.request_id, response);
+        if command.is_auth {
+            self.login = if is_sent { Login::Done } else { Login::Missing };
+        }
+    }
+
+    /// Refuses a command with one of the [error codes](names::ERROR_CODES) and a description for people.
+    pub fn refuse<C>(&mut self, command: Unanswered<C>, code: &str, message: &str) {
+        if command.is_auth {
+            self.login = Login::Missing;
+        }
+        self.fail(&command.request_id, code, message);
+    }
+}
+
+/// # Delivering
+impl Output {
+    /// Sends a message to a consumer.
+    ///
+    /// # Errors
+    /// `too_long` if the message does not fit into a frame. The official broker then treats it as a dead letter.
+    pub fn deliver(&mut self, message: &MessageDelivered<'_>) -> Result<(), EncodeError> {
+        message.encode(&mut self.outgoing.0).map(drop)
+    }
+}
+
+/// # The end
+impl Output {
+    /// Returns true after an error of [`Input::next`]. Close the connection.
+    #[must_use]
+    pub const fn has_ended(&self) -> bool {
+        self.failure.is_some()
     }
 
     /// Returns false if the client gets an error instead.

@@ -39,6 +39,7 @@ impl Link {
     }
 }
 
+/// # The end
 impl Output {
     /// Ends the session when all earlier commands have their results. Continue the loop until
     /// [`has_ended`](Self::has_ended).

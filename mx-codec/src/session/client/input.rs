@@ -19,6 +19,7 @@ pub struct Input {
     pub(super) incoming: Incoming,
 }
 
+/// # The loop
 impl Input {
     /// Returns the buffer to read into.
     pub fn space(&mut self) -> &mut [u8] {

@@ -49,13 +49,16 @@
 //! - The broker takes unsettled messages back. Settling them sends nothing.
 
 mod commands;
-mod connection;
 mod consumers;
 mod events;
 mod input;
 mod line;
-mod output;
 mod timers;
+
+// Rustdoc lists methods in the order of these modules. The empty lines keep rustfmt from sorting them.
+mod output;
+
+mod connection;
 
 use alloc::string::String;
 use core::fmt;

@@ -53,6 +53,7 @@ pub struct Output {
     pub(super) now: Duration,
 }
 
+/// # The loop
 impl Output {
     pub(super) fn new(settings: Settings, now: Duration) -> Self {
         let mut output = Self {
@@ -79,6 +80,43 @@ impl Output {
         output
     }
 
+    /// Removes and returns the bytes to send.
+    #[must_use = "the session does not keep the bytes"]
+    pub fn transmit(&mut self) -> Vec<u8> {
+        let mut bytes = Vec::new();
+        self.transmit_into(&mut bytes);
+        bytes
+    }
+
+    /// Moves the bytes to send to the end of `buffer`, whose memory you can use again.
+    pub fn transmit_into(&mut self, buffer: &mut Vec<u8>) {
+        self.transmission = self.transmission.wrapping_add(1);
+        transmit_into(&mut self.outgoing.0, buffer);
+    }
+
+    /// Returns the time at which to call [`timed_out`](Self::timed_out) if no bytes arrive before.
+    ///
+    /// It is due at once if an event waits, or if a new command needs the time for its timeout.
+    #[must_use]
+    pub fn deadline(&self) -> Option<Duration> {
+        // The protocol has no message for a disconnect, so no bytes would wake the loop.
+        let is_ending = self.has_just_left || matches!(self.link, Link::Failed { is_reported: false, .. });
+        if is_ending || !self.unanswered.is_empty() {
+            return Some(self.now);
+        }
+        self.running.deadline(self.now)
+    }
+
+    /// Reports commands without a response in time. Handle all received bytes first: they may contain the response.
+    pub fn timed_out(&mut self, now: Duration) {
+        self.now = now;
+        self.run_timers();
+        self.running.start(now);
+    }
+}
+
+/// # Sending
+impl Output {
     /// Sends a command. Its result is one [`Response`](super::ClientEvent::Response) or
     /// [`Unanswered`](super::ClientEvent::Unanswered) with the same id.
     ///
@@ -106,6 +144,17 @@ impl Output {
         Ok(self.last)
     }
 
+    /// Returns true if an `Unanswered` command did not leave the session, so that it is safe to repeat it.
+    ///
+    /// Ask when you get the event: a later reconnect discards this information.
+    #[must_use]
+    pub fn was_never_sent(&self, command: CommandId) -> bool {
+        self.never_sent.contains(&command)
+    }
+}
+
+/// # Settling
+impl Output {
     /// Confirms a message. The broker then deletes it. This also works if the session is full.
     ///
     /// The command overtakes those that were stored before the message arrived. If a later one is stored too, it
@@ -126,15 +175,10 @@ impl Output {
     pub fn can_settle(&self, message: &Unsettled) -> bool {
         Arc::ptr_eq(&message.connection, &self.connection) && !self.link.is_over()
     }
+}
 
-    /// Returns true if an `Unanswered` command did not leave the session, so that it is safe to repeat it.
-    ///
-    /// Ask when you get the event: a later reconnect discards this information.
-    #[must_use]
-    pub fn was_never_sent(&self, command: CommandId) -> bool {
-        self.never_sent.contains(&command)
-    }
-
+/// # Limits
+impl Output {
     /// Returns the number and the size of your commands that have no result yet.
     #[must_use]
     pub fn fill(&self) -> Fill {
@@ -153,20 +197,6 @@ impl Output {
     /// it, so an empty session accepts a command of any size.
     pub fn set_max_stored_bytes(&mut self, bytes: usize) {
         self.max_stored_bytes = bytes.max(1);
-    }
-
-    /// Removes and returns the bytes to send.
-    #[must_use = "the session does not keep the bytes"]
-    pub fn transmit(&mut self) -> Vec<u8> {
-        let mut bytes = Vec::new();
-        self.transmit_into(&mut bytes);
-        bytes
-    }
-
-    /// Moves the bytes to send to the end of `buffer`, whose memory you can use again.
-    pub fn transmit_into(&mut self, buffer: &mut Vec<u8>) {
-        self.transmission = self.transmission.wrapping_add(1);
-        transmit_into(&mut self.outgoing.0, buffer);
     }
 
     fn settle(&mut self, message: &Unsettled, request: &impl Request) -> CommandId {

@@ -3,7 +3,6 @@
 use core::time::Duration;
 
 use super::Output;
-use super::connection::Link;
 use crate::session::error::Fatal;
 
 /// The number of timeouts without any byte after which a broker counts as dead.
@@ -31,26 +30,6 @@ impl Silence {
 }
 
 impl Output {
-    /// Returns the time at which to call [`timed_out`](Self::timed_out) if no bytes arrive before.
-    ///
-    /// It is due at once if an event waits, or if a new command needs the time for its timeout.
-    #[must_use]
-    pub fn deadline(&self) -> Option<Duration> {
-        // The protocol has no message for a disconnect, so no bytes would wake the loop.
-        let is_ending = self.has_just_left || matches!(self.link, Link::Failed { is_reported: false, .. });
-        if is_ending || !self.unanswered.is_empty() {
-            return Some(self.now);
-        }
-        self.running.deadline(self.now)
-    }
-
-    /// Reports commands without a response in time. Handle all received bytes first: they may contain the response.
-    pub fn timed_out(&mut self, now: Duration) {
-        self.now = now;
-        self.run_timers();
-        self.running.start(now);
-    }
-
     pub(super) fn received(&mut self, len: usize, now: Duration) {
         self.now = now;
         self.running.start(now);

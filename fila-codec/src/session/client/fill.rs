@@ -1,0 +1,49 @@
+//! The fill level of the session, and its limits.
+
+use super::Output;
+use codec_common::session::Fill;
+
+/// The requests and bytes by which settlements and `Pong`s may exceed the limits.
+const RESERVE: (usize, usize) = (1 << 16, 4 << 20);
+
+/// # Limits
+impl Output {
+    /// Returns the fill level. Settlements that share a frame are one request, and their bytes are estimated.
+    #[must_use]
+    pub fn fill(&self) -> Fill {
+        let collected = self.settlements.bytes();
+        let bytes = self.outgoing.0.len().saturating_add(collected);
+        let (stored, unsent) = match self.peer {
+            Some(_) => (bytes, bytes),
+            None => (self.waiting_bytes.saturating_add(collected), self.outgoing.0.len()),
+        };
+        Fill::new(self.pending.len().saturating_add(usize::from(collected > 0)), stored, unsent)
+    }
+
+    /// Returns true if [`Settings::max_pending`](super::Settings::max_pending) or the
+    /// [limit of stored bytes](Self::set_max_stored_bytes) is reached. Results and
+    /// transmitting make room. Messages can be settled at any fill level.
+    #[must_use]
+    pub fn is_full(&self) -> bool {
+        self.calls >= self.settings.max_pending || self.fill().stored_bytes >= self.max_stored_bytes.max(1)
+    }
+
+    pub(super) fn has_reserve(&self) -> bool {
+        self.calls.saturating_sub(self.settings.max_pending) < RESERVE.0
+            && self.fill().stored_bytes.saturating_sub(self.max_stored_bytes) < RESERVE.1
+    }
+
+    /// Limits the bytes that wait for the connection or for [`transmit`](Self::transmit). One request can exceed the limit. The
+    /// default is 64 MiB.
+    pub const fn set_max_stored_bytes(&mut self, bytes: usize) {
+        self.max_stored_bytes = bytes;
+    }
+
+    /// Limits the body of a delivery or an answer. A longer frame ends the connection. The default is 64 MiB.
+    ///
+    /// [`send`](Self::send) refuses to enqueue a message that this session could not receive. It leaves 256 bytes for the fields
+    /// that a server adds.
+    pub const fn set_max_message(&mut self, bytes: usize) {
+        self.max_message = bytes;
+    }
+}
