@@ -175,5 +175,5 @@ pub fn kept_after([mut client, mut server]: Pair, len: usize) -> u64 {
     server.transmit(&mut wire);
     assert_eq!(read_all(&mut *client, &wire), 1);
     client.transmit(&mut Vec::new());
-    crate::alloc_count::owned_by(client)
+    codec_testkit::alloc_count::owned_by(client)
 }

@@ -1,9 +1,5 @@
 //! One set of workloads for Criterion, for a quick table, and for checks of what can be counted. See README.md.
 
-// Including the file saves compiling the whole test kit with optimisation.
-#[allow(dead_code, reason = "the oracles use the rest")]
-#[path = "../../codec-testkit/src/alloc_count.rs"]
-mod alloc_count;
 mod bmq;
 mod bridge;
 mod counts;
@@ -19,7 +15,7 @@ use criterion::Criterion;
 use meter::Meter;
 use table::Table;
 
-count_allocations!();
+codec_testkit::count_allocations!();
 
 /// Returns all workloads. Those about growth compare each of `sizes` with 10.
 fn workloads(sizes: &'static [usize]) -> Table {

@@ -3,7 +3,7 @@
 use std::hint::black_box;
 use std::time::Instant;
 
-use crate::alloc_count;
+use codec_testkit::alloc_count;
 
 /// Does some work, and tells the meter which part of it counts.
 pub type Work = Box<dyn FnMut(&mut Meter)>;

@@ -1,16 +1,28 @@
 //! Reads the fixtures of the workspace.
 
-mod outside;
-
-pub use outside::outside;
-
+use base64::prelude::{BASE64_STANDARD, Engine as _};
 use std::fs;
+use std::io::{BufRead as _, BufReader};
 use std::path::{Path, PathBuf};
 
 /// Returns the path of `testdata`.
 #[must_use]
 pub fn testdata() -> PathBuf {
     Path::new(env!("CARGO_MANIFEST_DIR")).join("../testdata")
+}
+
+/// Returns a subfolder of `BROKER_CODECS_CAPTURES`, which contains data of other projects. Tests that call this
+/// are ignored, and their names start with `outside_`.
+///
+/// # Panics
+/// Panics if the folder does not exist.
+#[must_use]
+pub fn outside(name: &str) -> PathBuf {
+    let root = std::env::var_os("BROKER_CODECS_CAPTURES");
+    let folder =
+        PathBuf::from(root.expect("BROKER_CODECS_CAPTURES is not set; see testdata/README.md")).join(name);
+    assert!(folder.is_dir(), "{} does not exist", folder.display());
+    folder
 }
 
 /// Reads a file.
@@ -29,6 +41,27 @@ pub fn read(path: &Path) -> Vec<u8> {
 #[must_use]
 pub fn read_testdata(name: &str) -> Vec<u8> {
     read(&testdata().join(name))
+}
+
+/// Returns the values of a file of JSON lines in `testdata`.
+///
+/// # Panics
+/// Panics if the file cannot be read, or a line is not JSON.
+#[must_use]
+pub fn json_lines(name: &str) -> Vec<serde_json::Value> {
+    let text = String::from_utf8(read_testdata(name)).expect("text");
+    text.lines().map(|line| serde_json::from_str(line).expect("JSON")).collect()
+}
+
+/// Returns the inputs that fuzzing found for a target and that reach additional code, the shortest ones first.
+///
+/// # Panics
+/// Panics if the file of the target cannot be read, or a line is not Base64.
+pub fn kept(target: &str) -> impl Iterator<Item = Vec<u8>> + use<> {
+    let path = testdata().join(format!("fuzz/{target}.txt"));
+    let file = fs::File::open(&path).unwrap_or_else(|error| panic!("{}: {error}", path.display()));
+    // Miri needs only the first lines, and is too slow to read the rest.
+    BufReader::new(file).lines().map(|line| BASE64_STANDARD.decode(line.expect("text")).expect("Base64"))
 }
 
 /// Returns the `.bin` files of a folder and its subfolders, sorted by path.

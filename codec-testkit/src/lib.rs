@@ -1,15 +1,25 @@
-//! Shared code for the tests, fuzz targets and benchmarks of the broker codecs: generators of valid values,
-//! oracles that check the codecs with any input, seeds for them, and a counter of allocations.
+//! Shared code for the tests, fuzz targets and benchmarks of the broker codecs: fixtures, generators of valid
+//! values, oracles and simulations that check the codecs with any input, and a counter of allocations.
+//!
+//! `Cargo.toml` describes the features.
 
 pub mod alloc_count;
+#[cfg(feature = "awkward")]
+pub mod awkward;
 pub mod fila;
 pub mod fixtures;
+#[cfg(feature = "oracles")]
 pub mod generate;
 pub mod mx;
+#[cfg(feature = "oracles")]
 pub mod oracle;
 pub mod packets;
+#[cfg(feature = "peers")]
+pub mod peers;
+#[cfg(feature = "oracles")]
 pub mod seeds;
+pub mod simulation;
 
-#[cfg(doctest)]
+#[cfg(all(doctest, feature = "oracles"))]
 #[doc = include_str!("../../fuzz/README.md")]
 struct FuzzReadme;

@@ -44,6 +44,7 @@ pub struct Capture {
     /// The bytes of the file.
     pub bytes: Vec<u8>,
     packets: u32,
+    connections: u16,
     /// The link-layer header before each IP packet.
     link: Vec<u8>,
 }
@@ -60,7 +61,7 @@ impl Capture {
     pub fn of_link(kind: u32, link: &[u8]) -> Self {
         let words: [u32; 6] = [0xA1B2_C3D4, 0x0004_0002, 0, 0, 65_535, kind];
         let bytes = words.iter().flat_map(|word| word.to_le_bytes()).collect();
-        Self { bytes, packets: 0, link: link.to_vec() }
+        Self { bytes, packets: 0, connections: 0, link: link.to_vec() }
     }
 
     /// Adds a segment with the bytes at `offset` of the sender's stream.
@@ -89,6 +90,18 @@ impl Capture {
             ACK,
             &[],
         );
+    }
+
+    /// Adds a connection whose client sends `stream`. Wireshark assigns no protocol to its ports.
+    pub fn connection(&mut self, stream: &[u8]) {
+        const SEGMENT: usize = 1400;
+        self.connections += 1;
+        let client =
+            Peer { from: ([192, 0, 2, 1], 52_000 + self.connections), to: (SERVER.0, 40_001), seq: 1 };
+        self.push(&client, 0, SYN, &[]);
+        for (index, part) in stream.chunks(SEGMENT).enumerate() {
+            self.push(&client, 1 + index * SEGMENT, ACK, part);
+        }
     }
 
     fn segment(&mut self, peer: &Peer, seq: u32, ack: u32, flags: u8, payload: &[u8]) {

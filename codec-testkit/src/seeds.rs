@@ -1,13 +1,12 @@
 //! Seeds for fuzzing and for the tests of the oracles.
 
 use crate::fila::vectors;
-use crate::fixtures::testdata;
+use crate::fixtures::{bins, testdata};
 use crate::generate::bmq::samples;
 use crate::mx::captures;
 use crate::oracle::stream;
-use base64::prelude::{BASE64_STANDARD, Engine as _};
-use std::fs::{self, File};
-use std::io::{self, BufRead as _, BufReader};
+use std::fs;
+use std::io;
 use std::path::{Path, PathBuf};
 
 /// The name and the bytes of a seed.
@@ -42,10 +41,10 @@ pub fn of_target(target: &str) -> io::Result<Vec<Seed>> {
         // The time of plain decoding depends only on the length.
         seeds.retain(|(_, bytes)| bytes.len() <= 512);
     } else if target.ends_with("_inspect") {
-        let plain = kept(&format!("{protocol}_decode"), usize::MAX)?;
+        let plain = kept(&format!("{protocol}_decode"), usize::MAX);
         seeds.extend(plain.into_iter().map(|(name, bytes)| (format!("decode-{name}"), bytes)));
     }
-    seeds.extend(kept(target, usize::MAX)?);
+    seeds.extend(kept(target, usize::MAX));
     Ok(seeds)
 }
 
@@ -62,20 +61,12 @@ pub fn write(target: &str, corpus: &Path) -> io::Result<usize> {
 }
 
 /// Returns up to `most` inputs that fuzzing found and that reach additional code, the shortest ones first.
-///
-/// # Errors
-/// Returns an error if the file cannot be read, or a line is not Base64.
-pub fn kept(target: &str, most: usize) -> io::Result<Vec<Seed>> {
-    let path = testdata().join("fuzz").join(format!("{target}.txt"));
-    if !path.is_file() {
-        return Ok(Vec::new());
+pub fn kept(target: &str, most: usize) -> Vec<Seed> {
+    // A new target has none yet.
+    if !testdata().join(format!("fuzz/{target}.txt")).is_file() {
+        return Vec::new();
     }
-    let invalid = |error| io::Error::other(format!("{}: {error}", path.display()));
-    let lines = BufReader::new(File::open(&path)?).lines().take(most).enumerate();
-    let seed = |(index, line): (usize, io::Result<String>)| {
-        Ok((format!("kept-{}", index + 1), BASE64_STANDARD.decode(line?).map_err(invalid)?))
-    };
-    lines.map(seed).collect()
+    (1..).map(|number| format!("kept-{number}")).zip(crate::fixtures::kept(target)).take(most).collect()
 }
 
 /// Returns subscription expressions with every operator between every kind of operand.
@@ -134,7 +125,7 @@ fn streams() -> io::Result<Vec<Seed>> {
 /// Returns an error if a fixture cannot be read.
 pub fn of_protocol(protocol: &str) -> io::Result<Vec<Seed>> {
     let mut seeds = built(protocol);
-    for path in fixtures(protocol)? {
+    for path in fixtures(protocol) {
         if fs::metadata(&path)?.len() <= MAX_SEED {
             let name = path.file_name().unwrap_or_default().to_string_lossy().into_owned();
             seeds.push((name, fs::read(&path)?));
@@ -144,24 +135,9 @@ pub fn of_protocol(protocol: &str) -> io::Result<Vec<Seed>> {
 }
 
 /// Returns the binary files in `testdata/<protocol>`, if that folder exists.
-///
-/// # Errors
-/// Returns an error if a folder cannot be read.
-pub fn fixtures(protocol: &str) -> io::Result<Vec<PathBuf>> {
-    let mut found = Vec::new();
-    let mut folders = vec![testdata().join(protocol)];
-    while let Some(folder) = folders.pop().filter(|folder| folder.is_dir()) {
-        for entry in fs::read_dir(folder)? {
-            let path = entry?.path();
-            if path.is_dir() {
-                folders.push(path);
-            } else if path.extension().is_some_and(|extension| extension == "bin") {
-                found.push(path);
-            }
-        }
-    }
-    found.sort();
-    Ok(found)
+pub fn fixtures(protocol: &str) -> Vec<PathBuf> {
+    let folder = testdata().join(protocol);
+    if folder.is_dir() { bins(&folder) } else { Vec::new() }
 }
 
 /// Returns a frame of every type. For Fila, returns the test vectors.

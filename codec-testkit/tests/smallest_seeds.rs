@@ -36,7 +36,7 @@ fn the_smallest_seeds_pass() {
     for (target, oracle) in oracle::ALL {
         let mut seeds = if cfg!(miri) {
             // Miri is slow: a few seeds take as long as thousands do without it.
-            seeds::kept(target, 2).unwrap()
+            seeds::kept(target, 2)
         } else {
             let mut seeds = seeds::of_target(target).unwrap();
             seeds.sort_by_key(|(_, bytes)| bytes.len());

@@ -2,13 +2,10 @@
 #![cfg(feature = "serde")]
 #![allow(clippy::indexing_slicing, clippy::unwrap_used, reason = "tests")]
 
-#[allow(dead_code, reason = "each test uses a part")]
-mod recorded;
-
+use codec_testkit::fila::vectors::{recorded, recording};
 use fila_codec::connection::{Phase, Role, Rules};
 use fila_codec::deployed::Message;
 use fila_codec::{FrameDecoder, FrameEncoder, LIMITS, Layout, Opcode, Operation, Reassembler, Validate as _};
-use recorded::{stream, streams};
 
 /// Passes every operation of a stream to `check`. Returns the first error, if any.
 fn operations(stream: &[u8], mut check: impl FnMut(&Operation<'_>)) -> Result<(), String> {
@@ -29,7 +26,7 @@ fn operations(stream: &[u8], mut check: impl FnMut(&Operation<'_>)) -> Result<()
 #[test]
 fn recorded_streams_decode_and_encode_to_the_same_bytes() {
     let mut count = 0;
-    for (name, stream) in streams() {
+    for (name, stream) in recorded() {
         // These were made for this project, with errors.
         if name.ends_with(".c2s") && (name.starts_with("probe-edges") || name.starts_with("raw-")) {
             continue;
@@ -69,7 +66,7 @@ fn deliberate_errors_are_found() {
         ("probe-edges.32.c2s", "fila EnqueueMessage.queue at byte 16: not UTF-8"),
         ("probe-edges.45.c2s", "fila CreateApiKey.is_superadmin at byte 21: bool byte is 2, must be 0 or 1"),
     ] {
-        assert_eq!(operations(&stream(name), |_| {}), Err(expected.to_owned()), "{name}");
+        assert_eq!(operations(&recording(name), |_| {}), Err(expected.to_owned()), "{name}");
     }
 }
 
@@ -131,7 +128,7 @@ fn fields_have_the_values_that_the_programs_sent() {
         ("auth-wrong-key.c2s", 0x01, r#"{"protocol_version":1,"api_key":{"redacted":5}}"#),
     ] {
         let mut found = None;
-        let result = operations(&stream(name), |operation| {
+        let result = operations(&recording(name), |operation| {
             if operation.opcode() == Opcode(opcode) && found.is_none() {
                 found = Some(serde_json::to_string(&Message::of(operation).unwrap().0).unwrap());
             }

@@ -1,4 +1,2 @@
 #![no_main]
-#[path = "../../bmq-codec/tests/simulation/broker.rs"]
-mod simulation;
-fuzz::target!(simulation::run);
+fuzz::target!(codec_testkit::simulation::bmq::broker::run);

@@ -1,4 +1,2 @@
 #![no_main]
-#[path = "../../mx-codec/tests/simulation/client/mod.rs"]
-mod simulation;
-fuzz::target!(simulation::run);
+fuzz::target!(codec_testkit::simulation::mx::client::run);

@@ -2,11 +2,11 @@
 
 use assert_cmd::Command;
 use std::io::{Read, Write};
-use std::path::{Path, PathBuf};
+use std::path::PathBuf;
 use std::process::Stdio;
 
 fn capture(name: &str) -> PathBuf {
-    Path::new(env!("CARGO_MANIFEST_DIR")).join("../testdata/bmq").join(name)
+    codec_testkit::fixtures::testdata().join("bmq").join(name)
 }
 
 fn wirescope() -> Command {

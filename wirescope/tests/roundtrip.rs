@@ -1,11 +1,11 @@
 //! Lines contain everything in a stream: they encode to the same bytes.
 
 use serde_json::Value;
-use std::path::{Path, PathBuf};
+use std::path::PathBuf;
 use wirescope::{Encoder, Line, Options, Stream, protocol::Protocol};
 
 fn testdata() -> PathBuf {
-    Path::new(env!("CARGO_MANIFEST_DIR")).join("../testdata/bmq")
+    codec_testkit::fixtures::testdata().join("bmq")
 }
 
 fn streams(folder: &str) -> Vec<(String, Vec<u8>)> {

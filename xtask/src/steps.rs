@@ -39,12 +39,14 @@ pub(crate) const STEPS: &[Step] = &[
     Step::new("clippy", "there are no lints, with any features", clippy),
     Step::new("scripts", "new Python and TypeScript files have no lints", scripts::check),
     Step::new("tests", "the README's test command passes", |ws| ws.cmd(TESTS).run()),
-    Step::new("tools", "the oracles accept their seeds, and the tests of the tools pass", |ws| {
-        ws.cmd(TOOL_TESTS).run()
-    }),
+    Step::new("tools", "the tests of the tools and examples pass", |ws| ws.cmd(TOOL_TESTS).run()),
     Step::new("long", "the tests that take too long for `tests` pass", long),
     Step::new("no-std", "tests of the core crates pass without std, and without alloc", no_std),
-    Step::new("programs", "Wireshark, shells and other programs work with wirescope", programs),
+    Step::new(
+        "programs",
+        "Wireshark and shells work with wirescope, and examples with mini-broker",
+        programs,
+    ),
     Step::new("recordings", "the codecs agree with data of other projects", recordings),
     Step::new("sessions", "the official BlazingMQ client works with mini-broker and bmq-tokio", sessions),
     Step::new("peers", "Mosquitto, RabbitMQ, Proton and moto accept what bridge-codec sends", bridge_peers),
@@ -88,7 +90,8 @@ const CLIPPY: &str = "cargo clippy --workspace --all-targets --all-features -- -
 pub(crate) const TESTS: &str = "cargo test --all-features";
 
 /// Runs the tests of the other members. Each selection of packages is a build of its own, so there are only these two.
-const TOOL_TESTS: &str = "cargo test --all-features -p codec-testkit -p wirescope-web -p xtask -p benches -p mqtt-bridge -p tls-client";
+const TOOL_TESTS: &str =
+    "cargo test --all-features -p wirescope-web -p xtask -p benches -p mqtt-bridge -p tls-client";
 
 /// Builds mini-broker and wirescope with the features that `tests` uses, so that nothing is compiled twice.
 pub(crate) fn build_programs(ws: &Workspace) -> Result<()> {
@@ -138,7 +141,10 @@ fn long(ws: &Workspace) -> Result<()> {
 
 /// Runs the ignored tests that need a program.
 fn programs(ws: &Workspace) -> Result<()> {
-    ws.cmd(&format!("{TESTS} --test dissector --test inspector -- --ignored --skip ::slow_")).run()
+    ws.cmd(&format!("{TESTS} --test dissector --test inspector -- --ignored --skip ::slow_")).run()?;
+    // Without a choice of targets, Cargo also builds the examples.
+    ws.cmd(TESTS).arg("--no-run").run()?;
+    ws.cmd(&format!("{TESTS} --test broker -- --ignored examples::")).run()
 }
 
 /// Runs the ignored tests that need data from outside the repository.
@@ -155,7 +161,9 @@ fn recordings(ws: &Workspace) -> Result<()> {
 /// Tests bridge-codec with third-party brokers and clients.
 fn bridge_peers(ws: &Workspace) -> Result<()> {
     let python = peers::BRIDGE.python(ws)?;
-    ws.cmd(&format!("{TOOL_TESTS} --test bridge_peers -- --ignored")).hidden_env("PEERS_PYTHON", python).run()
+    [TESTS, TOOL_TESTS].iter().try_for_each(|tests| {
+        ws.cmd(&format!("{tests} --test bridge_peers -- --ignored")).hidden_env("PEERS_PYTHON", &python).run()
+    })
 }
 
 /// Tests the example broker with the official BlazingMQ client, directly and through `wirescope proxy`.

@@ -1,6 +1,5 @@
 //! Recordings of real clients, compared with an index that an independent program wrote (`index.json`), and written again.
 
-use crate::fixtures::{read_testdata, to_hex};
 use bmq_codec::build::schema_event;
 use bmq_codec::compression::Inflater;
 use bmq_codec::{
@@ -8,6 +7,7 @@ use bmq_codec::{
     NewProperty, NewPush, NewPut, PropertyValue, Push, PushBuilder, Put, PutBuilder, PutMessage, SliceBuffer,
     Split, Strictness, limits, split_frame,
 };
+use codec_testkit::fixtures::{read_testdata, to_hex};
 use serde_json::Value;
 
 fn index() -> serde_json::Map<String, Value> {

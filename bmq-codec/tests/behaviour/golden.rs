@@ -1,8 +1,6 @@
 //! Events written by the official C++ library, and fixtures of the official Java SDK. They are not part of the repository.
 
-use crate::fixtures::{bins, read, read_testdata};
 use crate::outcome;
-use crate::outside::outside;
 use bmq_codec::Strictness::{Lenient, Official};
 use bmq_codec::build::{HEARTBEAT_REQ, StorageBuilder, replication_receipt_event};
 use bmq_codec::compression::Inflater;
@@ -13,6 +11,7 @@ use bmq_codec::{
     PushBuilder, PushFlags, PutBuilder, PutFlags, Rda, RejectBuilder, RejectMessage, SchemaId, Split,
     SubQueueInfo, SubQueueInfos, limits, split_frame,
 };
+use codec_testkit::fixtures::{bins, outside, read, read_testdata};
 use sha2::{Digest, Sha256};
 use std::path::Path;
 

@@ -14,13 +14,12 @@ mod building;
 mod captures;
 mod empty_events;
 mod expressions;
-mod fixtures;
 mod forwarding;
 mod golden;
 mod interbroker;
 mod outcome;
-#[path = "../../../codec-testkit/src/fixtures/outside.rs"]
-mod outside;
+#[cfg(feature = "std")]
+mod proxy;
 #[cfg(feature = "serde")]
 mod serialising;
 mod tolerance;

@@ -1,12 +1,12 @@
 //! Unusual bytes, which are accepted or refused as the table in `docs/strictness.md` says.
 
-use crate::fixtures::{hex, read_testdata};
 use crate::outcome::read;
 use bmq_codec::Strictness::{Lenient, Official};
 use bmq_codec::{
     AckBuilder, AckMessage, AckStatus, CorrelationId, MessageGuid, NewProperty, NewPush, NewPut,
     PropertyValue, PushBuilder, PutBuilder, SchemaId,
 };
+use codec_testkit::fixtures::{hex, read_testdata};
 
 fn check(name: &str, bytes: &[u8], official: &str, lenient: &str) {
     let (strict, relaxed) = (read(bytes, Official), read(bytes, Lenient));

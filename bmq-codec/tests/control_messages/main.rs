@@ -22,13 +22,7 @@ use bmq_codec::schema::{
     Schema, StateNotification, Status, StatusCategory, StreamParameters, Style, Text,
 };
 use bmq_codec::{Body, DecodeError, EncodingType, Event, Limits, build::control_event};
-
-/// Bytes from hexadecimal digits; spaces are ignored.
-fn hex(text: &str) -> Vec<u8> {
-    let digits: Vec<char> = text.chars().filter(|char| *char != ' ').collect();
-    let byte = |pair: &[char]| u8::from_str_radix(&String::from_iter(pair), 16).unwrap();
-    digits.chunks(2).map(byte).collect()
-}
+use codec_testkit::fixtures::hex;
 
 /// The outcome with the name of the error's reason.
 fn named<T>(result: Result<T, DecodeError>) -> Result<T, &'static str> {

@@ -96,5 +96,5 @@ fn twenty_megabytes_for_an_idle_consumer_need_little_memory() {
         client.close().await.unwrap();
     };
     let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build().unwrap();
-    crate::alloc_count::at_most("the client", 4 << 20, || runtime.block_on(work));
+    codec_testkit::alloc_count::at_most("the client", 4 << 20, || runtime.block_on(work));
 }

@@ -1,9 +1,5 @@
 //! The client with mini-broker, or with the broker in `BMQ_BROKER`.
 
-// Including the file saves compiling the whole test kit for the example and the benchmark.
-#[allow(dead_code, reason = "the oracles use the rest")]
-#[path = "../../../codec-testkit/src/alloc_count.rs"]
-mod alloc_count;
 mod load;
 mod queues;
 mod timers;
@@ -15,7 +11,7 @@ use bmq_tokio::{Client, Consumer, Options};
 use mini_broker::MiniBroker;
 use tokio::net::TcpStream;
 
-count_allocations!();
+codec_testkit::count_allocations!();
 
 const PRIORITY: &str = "bmq.test.persistent.priority";
 const FANOUT: &str = "bmq.test.persistent.fanout";

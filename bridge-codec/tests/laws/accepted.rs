@@ -2,8 +2,8 @@
 //! the crate's constants.
 
 use super::NOW;
-use super::awkward::{envelope, text};
 use bridge_codec::*;
+use codec_testkit::awkward::{envelope, text};
 use proptest::prelude::*;
 
 fn is_mqtt_text(text: &str) -> bool {

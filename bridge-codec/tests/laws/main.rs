@@ -8,7 +8,6 @@
 )]
 
 mod accepted;
-mod awkward;
 mod make;
 mod reported;
 
@@ -19,10 +18,9 @@ use bridge_codec::{
     envelope_to_asb, envelope_to_fila, envelope_to_mqtt, envelope_to_sqs, mqtt, mqtt_to_envelope, names, sqs,
     sqs_to_envelope,
 };
+use codec_testkit::awkward::NOW;
 use make::{amqp_message, envelope, publish, route, sqs_message};
 use proptest::prelude::*;
-
-const NOW: Timestamp = Timestamp::from_millis(1_772_366_400_000);
 
 fn new_id() -> Identity {
     Identity::new("fresh").unwrap()

@@ -1,8 +1,8 @@
 //! Everything that is lost or changed is in the report, and nothing else is.
 
-use super::awkward::envelope;
 use super::{NOW, new_id};
 use bridge_codec::*;
+use codec_testkit::awkward::envelope;
 use mx_codec::json::Object;
 use proptest::prelude::*;
 use std::fmt::Debug;

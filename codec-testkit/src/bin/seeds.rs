@@ -1,5 +1,6 @@
 //! Writes seeds for fuzzing, made from the fixtures and from one event of every type. `cargo run -p
-//! codec-testkit --bin seeds -- fuzz/corpus` writes them to `fuzz/corpus/<target>/<name>`.
+//! codec-testkit --features oracles --bin seeds -- fuzz/corpus` writes them to
+//! `fuzz/corpus/<target>/<name>`.
 
 use codec_testkit::oracle;
 use codec_testkit::seeds;

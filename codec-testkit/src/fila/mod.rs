@@ -1,5 +1,5 @@
 //! Fila: the test vectors in `testdata/fila`, and a simple model of reassembly.
 
+#[cfg(feature = "oracles")]
 pub mod model;
-mod read;
 pub mod vectors;

@@ -3,4 +3,3 @@
 pub mod bmq;
 pub mod bridge;
 pub mod control;
-pub mod mx;

@@ -1,7 +1,7 @@
 //! Reads the cases in `testdata/mx`. The README in that folder explains their notation.
 
 use super::frame;
-use crate::fixtures::{hex, read_testdata};
+use crate::fixtures::{hex, json_lines};
 use serde_json::Value;
 
 /// A valid frame.
@@ -31,7 +31,7 @@ pub fn good() -> Vec<Good> {
         frame: whole_frame(case),
         canonical: case["canonical"].as_bool().expect("a bool"),
     };
-    read("good.jsonl").iter().map(case).collect()
+    cases("good.jsonl").iter().map(case).collect()
 }
 
 /// Returns the cases of `bad.jsonl`, except those about encoding.
@@ -40,25 +40,24 @@ pub fn bad() -> Vec<Bad> {
         let is_message = case["expect"]["layer"] == "envelope";
         Bad {
             name: text(&case["name"]),
-            bytes: if is_message { whole_frame(case) } else { forms(&case["bytes"]) },
+            bytes: if is_message { whole_frame(case) } else { stream(&case["bytes"]) },
             reason: is_message.then(|| text(&case["expect"]["reason"])),
         }
     };
-    read("bad.jsonl").iter().filter(|case| case["direction"] != "encode").map(case).collect()
+    cases("bad.jsonl").iter().filter(|case| case["direction"] != "encode").map(case).collect()
 }
 
 /// Returns the name and bytes of every case: valid and invalid frames, and the streams of `stream.jsonl`.
 pub fn all() -> impl Iterator<Item = (String, Vec<u8>)> {
     let good = good().into_iter().map(|case| (case.name, case.frame));
     let bad = bad().into_iter().map(|case| (case.name, case.bytes));
-    let streams = read("stream.jsonl").into_iter().map(|case| (text(&case["name"]), forms(&case["bytes"])));
+    let streams = cases("stream.jsonl").into_iter().map(|case| (text(&case["name"]), stream(&case["bytes"])));
     good.chain(bad).chain(streams)
 }
 
-/// Returns the lines of a file.
-fn read(file: &str) -> Vec<Value> {
-    let lines = String::from_utf8(read_testdata(&format!("mx/{file}"))).expect("text");
-    lines.lines().map(|line| serde_json::from_str(line).expect("JSON")).collect()
+/// Returns the cases of a file.
+pub fn cases(file: &str) -> Vec<Value> {
+    json_lines(&format!("mx/{file}"))
 }
 
 fn text(value: &Value) -> String {
@@ -66,27 +65,29 @@ fn text(value: &Value) -> String {
 }
 
 /// Returns the frame of a case, which is hexadecimal or generated.
-fn whole_frame(case: &Value) -> Vec<u8> {
+pub fn whole_frame(case: &Value) -> Vec<u8> {
     match case["frame"].as_str() {
         Some(digits) => hex(digits),
-        None => generated(&case["generator"]),
+        None => frame(generated(&case["generator"]).as_bytes()),
     }
 }
 
 /// Returns the bytes of a stream.
-fn forms(value: &Value) -> Vec<u8> {
+pub fn stream(value: &Value) -> Vec<u8> {
     let bytes = |form: &Value| match form {
         Value::String(digits) => hex(digits),
-        _ if form["prefix"].is_string() => generated(form),
+        _ if form["prefix"].is_string() => frame(generated(form).as_bytes()),
         _ => hex(&text(&form["repeat"])).repeat(times(form)),
     };
     value.as_array().expect("a list").iter().flat_map(bytes).collect()
 }
 
-/// Returns the frame that a generator describes.
-fn generated(value: &Value) -> Vec<u8> {
-    let part = |name: &str| text(&value[name]);
-    frame((part("prefix") + &part("repeat").repeat(times(value)) + &part("suffix")).as_bytes())
+/// Returns a text, or the text that a generator describes.
+pub fn generated(value: &Value) -> String {
+    if value.is_string() {
+        return text(value);
+    }
+    text(&value["prefix"]) + &text(&value["repeat"]).repeat(times(value)) + &text(&value["suffix"])
 }
 
 fn times(value: &Value) -> usize {

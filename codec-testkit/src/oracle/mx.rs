@@ -3,10 +3,10 @@
 use super::spans::Spans;
 use super::{change_json, hides, points_at_the_fault, show, show_error};
 use crate::alloc_count;
-use crate::generate::mx as generate;
 use crate::mx::{fields, frame, payload};
 use arbitrary::Unstructured;
 use codec_common::{DecodeError, Limits, Reason};
+use mx_codec::generate;
 use mx_codec::json::Raw;
 use mx_codec::{
     Encode, Envelope, LIMITS, MAX_TEXT, Message, MessageType, Mx, SliceBuffer, Split, Unchecked, split_frame,

@@ -39,7 +39,7 @@ fn samples() -> &'static [Line] {
         // Miri is slow, and would take minutes for all lines.
         let most = if cfg!(miri) { 3 } else { usize::MAX };
         bmq::samples().iter().take(most).for_each(|(_, event)| add(Protocol::Bmq, event));
-        mx::KNOWN.iter().take(most).for_each(|known| add(Protocol::Mx, &mx::frame(known.as_bytes())));
+        mx::SAMPLES.iter().take(most).for_each(|known| add(Protocol::Mx, &mx::frame(known.as_bytes())));
         add(
             Protocol::Fila,
             b"\0\0\0\x21\x17\0\0\0\0\x06\0\0\0\x01\0\x05mails\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0\x07",

@@ -1,12 +1,12 @@
 //! Tests with Qpid Proton.
 
-use super::process::{free_port, run, script};
 use super::{NOW, awkward_messages, envelope, new_id};
 use bridge_codec::{
     AmqpBody, AmqpMessage, AmqpReceiver, AmqpSections, AmqpSender, AmqpValue, Envelope, HeaderValue, Limits,
     PoisonClass, Settle, amqp_to_envelope, envelope_to_amqp,
 };
 use codec_testkit::fixtures::{hex, to_hex};
+use codec_testkit::peers::process::{free_port, run, script};
 use serde_json::{Value, json};
 
 /// Sends messages through Proton and returns what it received.

@@ -4,21 +4,15 @@
 //! `PEERS_PYTHON` is the Python with the necessary packages, by default `python3`. `cargo xtask` sets it.
 
 mod amqp;
-#[path = "../../../bridge-codec/tests/laws/awkward.rs"]
-mod awkward;
-mod mosquitto;
 mod mqtt;
-mod process;
 mod rabbitmq;
 mod raw_mqtt;
 mod sqs;
 
-use bridge_codec::{Envelope, HeaderValue, Identity, MapError, Mapped, Timestamp};
+use bridge_codec::{Envelope, HeaderValue, Identity, MapError, Mapped};
+use codec_testkit::awkward::{self, NOW};
 use proptest::strategy::{Strategy, ValueTree};
 use proptest::test_runner::TestRunner;
-
-/// The current time in all tests.
-const NOW: Timestamp = Timestamp::from_millis(1_772_366_400_000);
 
 fn new_id() -> Identity {
     Identity::new("fresh").unwrap()

@@ -1,7 +1,5 @@
 //! Tests with the broker mosquitto and the client Paho.
 
-use super::mosquitto::broker;
-use super::process::{Running, run, script};
 use super::raw_mqtt::RawMqtt;
 use super::{NOW, awkward_messages, envelope, new_id};
 use bridge_codec::{
@@ -9,6 +7,8 @@ use bridge_codec::{
     mqtt_to_envelope,
 };
 use codec_testkit::fixtures::to_hex;
+use codec_testkit::peers::mosquitto::broker;
+use codec_testkit::peers::process::{Running, run, script};
 use serde_json::{Value, json};
 use std::io::BufRead;
 use std::num::NonZeroU16;

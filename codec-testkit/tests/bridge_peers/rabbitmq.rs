@@ -1,9 +1,9 @@
 //! Tests with the broker RabbitMQ and the client pika.
 
-use super::process::{Running, free_port, program, run, script};
 use super::{NOW, awkward_messages, envelope};
 use bridge_codec::{Amqp091Message, Amqp091Sender, AmqpValue, Envelope, envelope_to_amqp091};
 use codec_testkit::fixtures::to_hex;
+use codec_testkit::peers::process::{Running, free_port, program, run, script};
 use serde_json::{Value, json};
 use std::process::{Command, Stdio};
 

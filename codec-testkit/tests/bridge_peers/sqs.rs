@@ -1,12 +1,12 @@
 //! Tests with moto's SQS server and the client boto3.
 
-use super::process::{Running, free_port, python, run, script};
 use super::{NOW, awkward_messages, envelope, new_id};
 use bridge_codec::sqs::api::{
     SqsBackstop, SqsDestination, read_error, read_receive_message, read_send_message,
     read_send_message_batch, receive_message, send_message, send_message_batch,
 };
 use bridge_codec::{Code, HeaderValue, SqsMessage, SqsReceiver, SqsSender, envelope_to_sqs, sqs_to_envelope};
+use codec_testkit::peers::process::{Running, free_port, python, run, script};
 use serde_json::{Value, json};
 use std::io::{Read, Write};
 use std::net::TcpStream;

@@ -1,12 +1,12 @@
 //! Runs the oracles of the fuzz targets with fixtures and seeds: complete, truncated, and with single bytes
 //! changed.
 
+use codec_testkit::fixtures::testdata;
 use codec_testkit::oracle::{self, Oracle};
 use codec_testkit::{alloc_count, seeds};
 use std::collections::BTreeSet;
+use std::fs;
 use std::panic::{AssertUnwindSafe, catch_unwind, resume_unwind};
-use std::path::Path;
-use std::{env, fs};
 
 /// Runs an oracle. If it panics, reports the input.
 fn run(oracle: Oracle, name: &str, input: &[u8]) {
@@ -38,11 +38,11 @@ fn counts_allocations() {
 
 #[test]
 fn every_fuzz_target_has_a_tested_oracle() {
-    let folder = Path::new(env!("CARGO_MANIFEST_DIR")).join("../fuzz/fuzz_targets");
+    let folder = testdata().join("../fuzz/fuzz_targets");
     let targets: BTreeSet<String> = fs::read_dir(folder)
         .unwrap()
         .map(|entry| entry.unwrap().path().file_stem().unwrap().to_string_lossy().into_owned())
-        // The tests of each codec replay these.
+        // The test `session` replays these.
         .filter(|target| !target.starts_with("session_"))
         .filter(|target| cfg!(feature = "inspector") || !target.starts_with("wirescope_"))
         .collect();
@@ -52,7 +52,7 @@ fn every_fuzz_target_has_a_tested_oracle() {
 
 #[test]
 fn fixtures_pass() {
-    for path in seeds::fixtures("bmq").unwrap() {
+    for path in seeds::fixtures("bmq") {
         let bytes = fs::read(&path).unwrap();
         for (name, oracle) in bmq_oracles() {
             run(oracle, &format!("{name} on {}", path.display()), &bytes);

@@ -8,7 +8,7 @@ mod bmq_properties;
 mod bridge_messagex;
 mod bridge_oracles;
 mod fila_oracles;
+#[cfg(feature = "inspector")]
 mod gobridge_cases;
 mod mx_oracles;
 mod wirescope_oracles;
-mod wirescope_schema;

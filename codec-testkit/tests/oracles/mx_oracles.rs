@@ -1,6 +1,6 @@
 //! Runs the oracles of the MessageX fuzz targets with seeds, changed seeds, random bytes and hostile texts.
 
-use codec_testkit::mx::{KNOWN, frame};
+use codec_testkit::mx::{SAMPLES, frame};
 use codec_testkit::oracle::{self, Oracle};
 use codec_testkit::{alloc_count, seeds};
 use proptest::prelude::*;
@@ -56,7 +56,7 @@ fn seeds_with_a_changed_byte_pass() {
 
 #[test]
 fn samples_with_any_changed_byte_pass() {
-    for text in KNOWN {
+    for text in SAMPLES {
         for at in 0..text.len() {
             for byte in [0, b' ', b'"', b'\\', b'0', b'{', b'}', b'[', b',', b'a', 0x80, 0xff] {
                 let mut bytes = text.as_bytes().to_vec();

@@ -16,7 +16,7 @@ fn seeds_pass() {
 
 #[test]
 fn streams_pass_in_every_format_and_with_every_option() {
-    for path in seeds::fixtures("bmq").unwrap().into_iter().take(20) {
+    for path in seeds::fixtures("bmq").into_iter().take(20) {
         let bytes = fs::read(&path).unwrap();
         let bytes = &bytes[..bytes.len().min(2000)];
         for choice in 0..40 {

@@ -1,15 +1,10 @@
 //! The bridge between Mosquitto and mini-broker.
 
-#[path = "../../../codec-testkit/tests/bridge_peers/mosquitto.rs"]
-mod mosquitto;
-#[allow(dead_code, reason = "other tests use the rest")]
-#[path = "../../../codec-testkit/tests/bridge_peers/process.rs"]
-mod process;
-
 use std::io::BufRead;
 use std::process::{Command, Stdio};
 use std::time::Duration;
 
+use codec_testkit::peers::{mosquitto, process};
 use mini_broker::MiniBroker;
 use rumqttc::v5::mqttbytes::QoS;
 use rumqttc::v5::mqttbytes::v5::{Packet, PublishProperties};

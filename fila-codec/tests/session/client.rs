@@ -2,7 +2,8 @@
 
 mod laws;
 
-use crate::{deployed, operations, recorded, specified};
+use crate::{deployed, operations, specified};
+use codec_testkit::fila::vectors;
 use fila_codec::message::*;
 use fila_codec::metadata::Advice;
 use fila_codec::session::Error;
@@ -110,7 +111,7 @@ fn delivery(id: u32, message_ids: &[u128]) -> Vec<u8> {
 #[test]
 fn sends_the_same_bytes_as_the_official_sdk() {
     let (expected, answers) =
-        (recorded::stream("sdk-fairness-dlq.c2s"), recorded::stream("sdk-fairness-dlq.s2c"));
+        (vectors::recording("sdk-fairness-dlq.c2s"), vectors::recording("sdk-fairness-dlq.s2c"));
     let mut frames = Vec::new();
     operations(&answers, |operation| {
         let mut frame = Vec::new();
@@ -173,7 +174,7 @@ fn tells_which_node_leads_a_queue() {
     let mut client = Client::new(Settings::default());
     client.output.send(&Consume { queue: "q2".into(), ..Default::default() }).unwrap();
     let mut answers = Vec::new();
-    operations(&recorded::stream("cluster-raw-n1.s2c"), |operation| {
+    operations(&vectors::recording("cluster-raw-n1.s2c"), |operation| {
         if [Opcode::HANDSHAKE_OK, Opcode::ERROR].contains(&operation.opcode()) {
             // The recorded request had the id 2.
             let id = RequestId(operation.request_id().0 / 2);
@@ -199,7 +200,7 @@ fn reports_that_the_server_refused_the_connection() {
         ("auth-wrong-key.s2c", "refused: Unauthorized invalid API key"),
     ] {
         let mut client = Client::new(Settings { api_key: Some("wrong".into()), ..Settings::default() });
-        client.receive(&recorded::stream(name)).unwrap();
+        client.receive(&vectors::recording(name)).unwrap();
         assert_eq!(client.events(), [expected]);
         assert!(!format!("{client:?}", client = client.output).contains("wrong"));
     }

@@ -1,6 +1,7 @@
 //! Damaged streams: no session panics, or sends much more than it receives.
 
-use crate::{recorded, specified};
+use crate::specified;
+use codec_testkit::fila::vectors;
 use fila_codec::Capabilities;
 use fila_codec::message::*;
 use fila_codec::session::{client, server};
@@ -101,7 +102,7 @@ proptest! {
         repetitions in 1..4_usize,
     ) {
         static STREAMS: LazyLock<Vec<Vec<u8>>> = LazyLock::new(|| {
-            let recorded = recorded::streams().into_iter().map(|(_, stream)| stream);
+            let recorded = vectors::recorded().into_iter().map(|(_, stream)| stream);
             recorded.chain(std::iter::repeat_n(specified_streams(), 20).flatten()).collect()
         });
         let mut stream = index.get(&STREAMS).repeat(repetitions);

@@ -2,7 +2,8 @@
 
 mod laws;
 
-use crate::{deployed, operations, recorded, specified};
+use crate::{deployed, operations, specified};
+use codec_testkit::fila::vectors;
 use fila_codec::message::*;
 use fila_codec::session::Error;
 use fila_codec::session::server::{Input, Output, ServerEvent, Settings, accept};
@@ -139,7 +140,7 @@ const DIFFERENCES: &[(&str, &str)] = &[
 // The recordings contain the official SDK, and tests that found the limits of a real server.
 #[test]
 fn answers_as_a_real_server_did() {
-    let streams: BTreeMap<_, _> = recorded::streams().into_iter().collect();
+    let streams: BTreeMap<_, _> = vectors::recorded().into_iter().collect();
     let mut differences = Vec::new();
     for (name, sent) in &streams {
         let Some(name) = name.strip_suffix(".c2s") else { continue };

@@ -1,6 +1,6 @@
 //! A receiver that collects operations and errors.
 
-use crate::read::to_hex;
+use codec_testkit::fila::vectors::to_hex;
 use fila_codec::shape::Style;
 use fila_codec::{
     Frame, FrameDecoder, FrameError, FrameReason, Header, Limits, Opcode, Operation, Reassembler,

@@ -11,10 +11,8 @@
 )]
 
 mod drive;
-#[allow(unreachable_pub, reason = "codec-testkit exports these functions")]
-#[path = "../../../codec-testkit/src/fila/read.rs"]
-mod read;
 
+use codec_testkit::fila::vectors::{self, expand, hex, lines, text, to_hex};
 use drive::{Event, Failure, Feed, fields, receive};
 use fila_codec::connection::{Phase, Role, Rules};
 use fila_codec::message::{Consume, Enqueue, EnqueueMessage, GetThrottleBucket, Message, Nack, NackItem};
@@ -23,14 +21,13 @@ use fila_codec::{
     Direction, ErrorCode, FrameEncoder, LIMITS, Limits, MaxFrame, Opcode, Operation, RequestId, Split, Uuid,
     Validate, split_frame,
 };
-use read::{expand, hex, lines, text, to_hex};
 use serde_json::Value;
 use sha2::{Digest, Sha256};
 
 const NEVER: usize = usize::MAX;
 
 fn opcode(value: &Value) -> Opcode {
-    Opcode(u8::from_str_radix(value.as_str().unwrap().strip_prefix("0x").unwrap(), 16).unwrap())
+    Opcode(vectors::opcode(value))
 }
 
 fn body_of(opcode: Opcode, fields: &Value) -> Vec<u8> {

@@ -2,8 +2,6 @@
 
 #[path = "../common/mod.rs"]
 mod common;
-#[path = "../../../codec-testkit/src/fixtures/outside.rs"]
-mod outside;
 
 mod bmq_wire;
 mod crossing;

@@ -24,7 +24,7 @@ const SESSIONS: [&str; 9] = [
 #[test]
 #[ignore = "needs outside data: cargo xtask test --only recordings"]
 fn outside_recorded_clients_get_the_answers_of_the_official_broker() {
-    let folder = crate::outside::outside("mx/real");
+    let folder = codec_testkit::fixtures::outside("mx/real");
     for session in SESSIONS {
         let recorded = |side| texts(&fs::read(folder.join(format!("{session}.{side}.bin"))).unwrap());
         let (mut commands, expected) = (recorded("c2b"), recorded("b2c"));

@@ -1,7 +1,7 @@
 //! Recorded clients of the third-party Node.js SDK, which uses a different dialect.
 
+use codec_testkit::fixtures::read_testdata;
 use std::io::{Read, Write};
-use std::path::Path;
 
 use crate::common::{Broker, bmq};
 use bmq_codec::compression::Inflater;
@@ -9,8 +9,7 @@ use bmq_codec::{Body, Dialect, Event, FrameDecoder, Kind, limits};
 
 /// Returns the events that a recorded client sent.
 fn recorded(name: &str) -> Vec<Vec<u8>> {
-    let path = Path::new(env!("CARGO_MANIFEST_DIR")).join("../testdata/bmq");
-    let bytes = std::fs::read(path.join(format!("{name}.c2b.bin"))).unwrap();
+    let bytes = read_testdata(&format!("bmq/{name}.c2b.bin"));
     let mut decoder = FrameDecoder::new(limits::broker());
     let (mut frames, mut events) = (decoder.frames(&bytes), Vec::new());
     while let Some(frame) = frames.next().unwrap() {

@@ -1,7 +1,7 @@
 //! The cases in `testdata/mx`, whose README explains their notation.
 
-use std::path::Path;
-
+use codec_testkit::fixtures::to_hex;
+use codec_testkit::mx::captures::{cases, generated, stream, whole_frame};
 use mx_codec::{
     Command, Encode, Envelope, Event, Failure, FrameDecoder, FrameError, FrameReason, LIMITS, Limits,
     Message, Outcome, Response, Unchecked, json::Raw,
@@ -9,46 +9,10 @@ use mx_codec::{
 use serde_json::{Value, json};
 use sha2::{Digest, Sha256};
 
-use crate::{chunks, frame, payload};
-
-/// The cases of a file.
-fn cases(name: &str) -> Vec<Value> {
-    let path = Path::new(env!("CARGO_MANIFEST_DIR")).join("../testdata/mx").join(name);
-    let lines = std::fs::read_to_string(&path).unwrap_or_else(|error| panic!("{}: {error}", path.display()));
-    lines.lines().map(|line| serde_json::from_str(line).unwrap()).collect()
-}
+use crate::{chunks, payload};
 
 fn text(value: &Value) -> &str {
     value.as_str().unwrap()
-}
-
-fn hex(digits: &str) -> Vec<u8> {
-    let byte = |at| u8::from_str_radix(&digits[at..at + 2], 16).unwrap();
-    (0..digits.len()).step_by(2).map(byte).collect()
-}
-
-/// The text of a payload, which a generator can describe.
-fn generated(value: &Value) -> String {
-    if let Some(text) = value.as_str() {
-        return text.to_owned();
-    }
-    let times = usize::try_from(value["times"].as_u64().unwrap()).unwrap();
-    [text(&value["prefix"]), &text(&value["repeat"]).repeat(times), text(&value["suffix"])].concat()
-}
-
-/// The bytes of a stream.
-fn stream(parts: &Value) -> Vec<u8> {
-    let bytes = |part: &Value| match part {
-        Value::String(digits) => hex(digits),
-        _ if part["prefix"].is_string() => frame(generated(part).as_bytes()),
-        _ => hex(text(&part["repeat"])).repeat(usize::try_from(part["times"].as_u64().unwrap()).unwrap()),
-    };
-    parts.as_array().unwrap().iter().flat_map(bytes).collect()
-}
-
-/// The frame of a case.
-fn whole_frame(case: &Value) -> Vec<u8> {
-    case["frame"].as_str().map_or_else(|| frame(generated(&case["generator"]).as_bytes()), hex)
 }
 
 fn limits(case: &Value) -> Limits {
@@ -57,7 +21,7 @@ fn limits(case: &Value) -> Limits {
 }
 
 fn sha256(bytes: &[u8]) -> String {
-    Sha256::digest(bytes).iter().map(|byte| format!("{byte:02x}")).collect()
+    to_hex(&Sha256::digest(bytes))
 }
 
 /// The members of a message, without the payload.

@@ -9,7 +9,7 @@ use mx_codec::{Encode, Envelope, FrameDecoder, LIMITS};
 
 /// The folder of the recordings.
 pub(crate) fn folder() -> PathBuf {
-    crate::outside::outside("mx/real")
+    codec_testkit::fixtures::outside("mx/real")
 }
 
 /// The `.bin` files of a folder, with their names.

@@ -1,14 +1,13 @@
 //! Checks that tshark with the generated Wireshark dissector shows the same fields as our decoder.
 
 mod bmq;
-mod capture;
 mod fila;
 mod mx;
 mod pdml;
 mod schema;
 mod tshark;
 
-use capture::Capture;
+use codec_testkit::packets::Capture;
 use pdml::Node;
 use std::path::{Path, PathBuf};
 use tshark::Tshark;
@@ -17,7 +16,13 @@ use wirescope::protocol::Protocol;
 use wirescope::{Line, Options, Stream};
 
 fn testdata(name: &str) -> PathBuf {
-    Path::new(env!("CARGO_MANIFEST_DIR")).join("../testdata").join(name)
+    codec_testkit::fixtures::testdata().join(name)
+}
+
+fn file_of(capture: &Capture) -> tempfile::NamedTempFile {
+    let file = tempfile::NamedTempFile::new().unwrap();
+    std::fs::write(&file, &capture.bytes).unwrap();
+    file
 }
 
 fn lines(protocol: Protocol, bytes: &[u8]) -> Vec<Line> {
@@ -116,7 +121,7 @@ fn shows_every_type_like_our_decoder() {
             capture.connection(&stream);
         }
     }
-    let file = capture.write();
+    let file = file_of(&capture);
     assert_eq!(compare(&tshark, file.path()), expected);
 }
 
@@ -149,7 +154,7 @@ fn reports_malformed_frames_without_lua_errors() {
     }
     bad.iter().for_each(|stream| capture.connection(stream));
     for file in
-        [capture.write().path(), &testdata("pcap/snaplen-68.pcap"), &testdata("pcap/snaplen-128.pcap")]
+        [file_of(&capture).path(), &testdata("pcap/snaplen-68.pcap"), &testdata("pcap/snaplen-128.pcap")]
     {
         let text = tshark.text(file);
         for line in text.lines() {
@@ -159,7 +164,7 @@ fn reports_malformed_frames_without_lua_errors() {
         assert!(text.contains("Expert Info"), "{}", file.display());
     }
     // Frames that are not shown are checked too.
-    let file = capture.write();
+    let file = file_of(&capture);
     let expert = |args: &[&str]| -> Vec<String> {
         let text = tshark.run(file.path(), args);
         let (_, list) = text.split_once("\nErrors (").expect("there are errors");
@@ -172,7 +177,7 @@ fn reports_malformed_frames_without_lua_errors() {
     assert_eq!(expert(&["-q", "-z", "expert"]), expert(&["-V", "-z", "expert"]));
     // The dissector and our decoder find the same truncated frames.
     let mut told = 0;
-    for direction in tshark.directions(capture.write().path()) {
+    for direction in tshark.directions(file_of(&capture).path()) {
         let Some(first) = direction.frames.first() else { continue };
         let Some(protocol) = Protocol::from_name(&first.name) else { continue };
         let lines = lines(protocol, &direction.bytes);
@@ -249,7 +254,7 @@ fn hides_messagex_passwords() {
     }
     capture.connection(&command("CONNECT", r#"{"clientName":"billing","pass\u0077ord":"mellon"}"#));
     capture.connection(&command("CONNECT", r#"{"clientName":"billing"}"#));
-    let text = tshark.text(capture.write().path());
+    let text = tshark.text(file_of(&capture).path());
     assert!(!text.contains("mellon"), "{text}");
     assert_eq!(text.matches("may contain a password").count(), 3, "{text}");
     assert!(text.contains("AUTH") && text.contains("billing"), "{text}");
@@ -265,7 +270,7 @@ fn reads_messagex_deliveries_with_any_nesting() {
     );
     let mut capture = Capture::new();
     capture.connection(&codec_testkit::mx::frame(text.as_bytes()));
-    let shown = tshark.text(capture.write().path());
+    let shown = tshark.text(file_of(&capture).path());
     assert!(shown.contains("EVENT MESSAGE_DELIVERED") && !shown.contains("Malformed"), "{shown}");
 }
 
@@ -315,7 +320,7 @@ fn reads_the_deployed_layout_of_fila() {
     );
     let mut capture = Capture::new();
     capture.connection(&stream);
-    assert_eq!(compare(&tshark, capture.write().path()), 200);
+    assert_eq!(compare(&tshark, file_of(&capture).path()), 200);
 }
 
 #[test]
@@ -329,6 +334,6 @@ fn no_field_contains_the_password_of_an_admin_answer() {
         capture.connection(&wirescope::Encoder::new().encode(line.as_object().unwrap()).unwrap());
     }
     // tshark refuses a protocol that is not registered for TLS.
-    let fields = tshark.run(capture.write().path(), &["-T", "json", "-d", "tls.port==1,bmq"]);
+    let fields = tshark.run(file_of(&capture).path(), &["-T", "json", "-d", "tls.port==1,bmq"]);
     assert!(fields.matches("bmq.secret").count() == 2 && !fields.contains("mellon"), "{fields}");
 }

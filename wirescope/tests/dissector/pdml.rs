@@ -82,7 +82,7 @@ impl Node {
             return Vec::new();
         }
         let digits: String = self.value.chars().filter(char::is_ascii_hexdigit).collect();
-        (0..digits.len() / 2).map(|at| u8::from_str_radix(&digits[at * 2..at * 2 + 2], 16).unwrap()).collect()
+        codec_testkit::fixtures::hex(&digits[..digits.len() / 2 * 2])
     }
 
     pub fn hex(&self) -> String {

@@ -95,9 +95,7 @@ fn both(follow: &str) -> Vec<(String, String, Vec<u8>)> {
         let digits = line.trim();
         if !digits.is_empty() && digits.bytes().all(|digit| digit.is_ascii_hexdigit()) {
             let node = usize::from(line.starts_with('\t'));
-            let bytes =
-                (0..digits.len() / 2).map(|at| u8::from_str_radix(&digits[at * 2..at * 2 + 2], 16).unwrap());
-            found[node].2.extend(bytes);
+            found[node].2.extend(codec_testkit::fixtures::hex(digits));
         }
     }
     found.into()

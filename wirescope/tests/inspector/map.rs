@@ -2,7 +2,6 @@
 
 use assert_cmd::Command;
 use serde_json::{Value, json};
-use std::path::Path;
 
 /// Runs the command with this input. Returns its exit status, standard output and standard error.
 fn run(args: &[&str], input: &str) -> (Option<i32>, String, String) {
@@ -203,7 +202,7 @@ fn wrong_usage_gives_status_2() {
 
 #[test]
 fn runs_cases_and_prints_their_results() {
-    let path = Path::new(env!("CARGO_MANIFEST_DIR")).join("../testdata/gobridge/cases.jsonl");
+    let path = codec_testkit::fixtures::testdata().join("gobridge/cases.jsonl");
     let (status, out, err) = run(&["--cases", path.to_str().unwrap()], "");
     assert_eq!((status, err.as_str()), (Some(0), ""));
     assert_eq!(out.lines().count(), 151);

@@ -2,7 +2,7 @@
 
 use assert_cmd::Command;
 use codec_testkit::mx::captures;
-use codec_testkit::mx::{KNOWN, frame};
+use codec_testkit::mx::{SAMPLES, frame};
 use serde_json::{Map, Value, json};
 use wirescope::filter::Selection;
 use wirescope::{Encoder, Line, Options, Stream, protocol::Protocol};
@@ -40,7 +40,7 @@ fn lines_use_the_names_of_the_messagex_documentation() {
             "payload": { "name": "orders", "durable": true },
         },
     });
-    assert_eq!(Value::Object(line(KNOWN[0])).to_string(), expected.to_string());
+    assert_eq!(Value::Object(line(SAMPLES[0])).to_string(), expected.to_string());
 }
 
 #[test]
@@ -126,12 +126,12 @@ fn unknown_members_are_shown_and_survive_an_edit() {
 
 #[test]
 fn encodes_raw_only_if_it_matches_the_fields() {
-    let text = format!(" {}", KNOWN[2]);
+    let text = format!(" {}", SAMPLES[2]);
     let mut line = line(&text);
     assert!(line.contains_key("raw"));
     assert_eq!(encode(&line).unwrap(), frame(text.as_bytes()));
     line["message"]["event"] = "E".into();
-    assert_eq!(encode(&line).unwrap(), frame(KNOWN[2].replace("MESSAGE_DELIVERED", "E").as_bytes()));
+    assert_eq!(encode(&line).unwrap(), frame(SAMPLES[2].replace("MESSAGE_DELIVERED", "E").as_bytes()));
 }
 
 #[test]
@@ -148,7 +148,7 @@ fn encoding_errors_name_the_invalid_member() {
         ),
         ("members", json!([{"name": "a"}]), "message.members[0].value: is missing"),
     ] {
-        let mut line = line(KNOWN[0]);
+        let mut line = line(SAMPLES[0]);
         let place = if path == "type" { &mut line } else { line["message"].as_object_mut().unwrap() };
         place.insert(path.into(), value);
         assert_eq!(encode(&line).unwrap_err(), text);
@@ -170,7 +170,7 @@ fn detects_a_messagex_stream() {
 fn the_program_decodes_explains_and_encodes() {
     let folder = tempfile::tempdir().unwrap();
     let path = folder.path().join("stream.bin");
-    let stream: Vec<u8> = KNOWN.iter().flat_map(|text| frame(text.as_bytes())).collect();
+    let stream: Vec<u8> = SAMPLES.iter().flat_map(|text| frame(text.as_bytes())).collect();
     std::fs::write(&path, &stream).unwrap();
     let run = |args: &[&str]| {
         let output = Command::cargo_bin("wirescope").unwrap().args(args).arg(&path).output().unwrap();

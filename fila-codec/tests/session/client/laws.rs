@@ -1,7 +1,8 @@
 //! Ending, reconnecting, credit, limits and timers.
 
 use super::{Client, SECOND, START, delivery, hello};
-use crate::{deployed, operations, recorded, specified};
+use crate::{deployed, operations, specified};
+use codec_testkit::fila::vectors;
 use fila_codec::message::{self, *};
 use fila_codec::session::client::{NackOptions, Settings, Unsettled};
 use fila_codec::session::{Error, Refusal, server};
@@ -342,7 +343,7 @@ fn a_deployed_server_gets_a_delay_of_zero_but_no_field_is_dropped() {
 #[test]
 fn replays_the_official_command_line() {
     let mut count = 0;
-    for (name, requests) in recorded::streams() {
+    for (name, requests) in vectors::recorded() {
         let Some(name) = name.strip_suffix(".c2s").filter(|name| name.starts_with("cli-")) else { continue };
         let mut client = Client::new(Settings::default());
         client.sent();
@@ -368,7 +369,7 @@ fn replays_the_official_command_line() {
                 other => panic!("{name}: {other:?}"),
             }
         }
-        let events = client.answer(&recorded::stream(&format!("{name}.s2c")));
+        let events = client.answer(&vectors::recording(&format!("{name}.s2c")));
         assert!(events[1].starts_with("2: ") && !events[1].contains("InvalidFrame"), "{name}: {events:?}");
         assert_eq!(client.sent(), requests[13..], "{name}");
         count += 1;

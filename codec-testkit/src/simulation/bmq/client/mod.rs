@@ -1,0 +1,208 @@
+//! A client session with a scripted broker. Bytes choose the calls, answers, splits, times and lost
+//! connections, and the laws of a session are asserted after every step. Tests and a fuzz target run it.
+
+mod application;
+pub mod peer;
+
+use application::{Application, MAX_BYTES, Trouble};
+use bmq_codec::schema::StatusCategory;
+use bmq_codec::session::Error;
+use bmq_codec::session::client::{Input, Output, Settings, connect};
+use bmq_codec::{EncodingType, MessageGuid};
+use peer::{Connection, Peer};
+use std::time::Duration;
+
+const TIMEOUT: Duration = Duration::from_secs(10);
+
+struct World {
+    input: Input,
+    output: Output,
+    application: Application,
+    peer: Peer,
+    now: Duration,
+    /// The last time at which the broker owed the client nothing.
+    calm_at: Duration,
+    pushes: u128,
+}
+
+/// Runs the steps that the bytes describe.
+pub fn run(bytes: &[u8]) {
+    let Some((&setup, steps)) = bytes.split_first() else { return };
+    let is_set = |bits: u8| setup & bits == bits;
+    let settings = Settings {
+        guid_client_id: (!is_set(0x03)).then_some([1; 6]),
+        encoding: if is_set(0x05) { EncodingType::JSON } else { EncodingType::BER },
+        timeout: TIMEOUT,
+        max_unacknowledged_bytes: MAX_BYTES,
+        ..Settings::new([1; 6])
+    };
+    let peer = Peer {
+        is_old: is_set(0x18),
+        max_missed_heartbeats: if is_set(0x20) { 4 } else { 0 },
+        deduplication: if is_set(0xC0) { Duration::ZERO } else { TIMEOUT * 2 },
+        ..Peer::default()
+    };
+    let (now, application) = (Duration::ZERO, Application::default());
+    let (input, output) = connect(settings, now);
+    let mut world = World { input, output, application, peer, now, calm_at: now, pushes: 0 };
+    world.turn();
+    for (index, step) in steps.chunks_exact(2).enumerate().take(1000) {
+        if step[0] == u8::MAX && step[1] >= 0xC0 {
+            return world.receive_damage(&steps[2 * index + 2..]);
+        }
+        world.step(step[0], step[1].into());
+        world.turn();
+    }
+    world.recover();
+    world.application.is_leaving = true;
+    world.output.disconnect();
+    world.answer_all();
+    assert!(world.application.has_left && world.output.deadline().is_none());
+}
+
+impl World {
+    fn step(&mut self, kind: u8, choice: usize) {
+        let Self { application, output, peer, .. } = self;
+        let handle = application.queues.keys().cycle().nth(choice % 7).copied();
+        match (kind % 32, handle) {
+            (0..=2, _) => application.open(output, choice),
+            (3..=5, Some(handle)) => application.configure(output, handle, choice),
+            (6, Some(handle)) => application.close(output, handle),
+            (7..=10, Some(handle)) => application.put(output, handle, choice >= 50),
+            (11, _) => application.unconfirmed.drain(..).for_each(|message| output.confirm(message)),
+            (12..=14, Some(handle)) if !peer.connection.has_ended => {
+                self.pushes += 1;
+                let guid = MessageGuid(self.pushes.to_be_bytes());
+                for (handle, priority) in peer.push(handle.queue_id, guid, choice) {
+                    application.expected.insert((guid, handle), priority);
+                }
+            }
+            (15..=19, _) if !peer.connection.held.is_empty() => {
+                peer.release(choice % peer.connection.held.len())
+            }
+            (20..=23, _) => self.receive(choice * 2),
+            (24, _) => self.answer_all(),
+            (25 | 26, _) => self.wait(Duration::from_millis(50) * u32::try_from(choice).unwrap(), kind < 128),
+            (27, _) if choice < 192 => {
+                peer.refusals
+                    .push_back(Some([StatusCategory::E_REFUSED, StatusCategory::E_NOT_READY][choice % 2]));
+            }
+            (28, _) => peer.is_full = choice < 64,
+            (29, _) if choice < 128 || application.has_left || application.trouble.has_failed => {
+                self.reconnect()
+            }
+            (30, _) if choice < 40 => {
+                application.is_leaving = true;
+                output.disconnect();
+            }
+            (31, _) if choice < 64 => self.recover(),
+            _ => {}
+        }
+    }
+
+    /// Runs the documented loop until it would sleep.
+    fn turn(&mut self) {
+        let trouble = &mut self.application.trouble;
+        trouble.has_refused |= !self.peer.refusals.is_empty();
+        for round in 0.. {
+            while let Some(result) = self.input.next(&mut self.output).transpose() {
+                let trouble = &mut self.application.trouble;
+                match result {
+                    Ok(event) => self.application.handle(event, &self.output, &self.peer),
+                    Err(error) => {
+                        assert!(matches!(error, Error::Silent | Error::Ended(_)), "{error}");
+                        assert!(
+                            trouble.is_slow || (trouble.has_refused && error != Error::Silent),
+                            "{error}"
+                        );
+                        trouble.has_failed = true;
+                        break;
+                    }
+                }
+            }
+            self.peer.read(&self.output.transmit(), self.now);
+            if self.output.deadline().is_none_or(|deadline| deadline > self.now) {
+                break;
+            }
+            assert!(round < 5, "the loop never sleeps");
+            self.output.timed_out(self.now);
+        }
+        self.application.check(&self.output, &self.peer);
+    }
+
+    fn receive(&mut self, most: usize) {
+        let wire = &mut self.peer.connection.wire;
+        let len = most.min(wire.len());
+        self.input.space().iter_mut().zip(wire.drain(..len)).for_each(|(to, from)| *to = from);
+        self.input.received(len, self.now, &mut self.output);
+    }
+
+    fn is_calm(&self) -> bool {
+        self.peer.connection.held.is_empty() && self.peer.connection.wire.is_empty()
+    }
+
+    fn wait(&mut self, time: Duration, is_busy: bool) {
+        self.now += time;
+        if self.is_calm() && !self.application.is_leaving {
+            self.calm_at = self.now;
+        }
+        self.application.trouble.is_slow |= self.now >= self.calm_at + TIMEOUT;
+        if is_busy { self.receive(1) } else { self.output.timed_out(self.now) }
+    }
+
+    fn answer_all(&mut self) {
+        self.turn();
+        while !self.is_calm() {
+            (0..self.peer.connection.held.len()).for_each(|_| self.peer.release(0));
+            self.receive(4096);
+            self.turn();
+        }
+    }
+
+    fn reconnect(&mut self) {
+        self.now += Duration::from_millis(1);
+        self.calm_at = self.now;
+        self.peer.connection = Connection::default();
+        self.peer.connection.since = self.now;
+        self.application.expected.clear();
+        self.application.trouble = Trouble { is_cut: true, ..Trouble::default() };
+        self.input.reconnect(self.now, &mut self.output);
+        self.turn();
+        let application = &mut self.application;
+        assert_eq!(application.is_leaving, application.has_left);
+        (application.is_leaving, application.has_left, application.trouble.is_cut) = (false, false, false);
+    }
+
+    /// Lets the broker behave until both sides must agree.
+    fn recover(&mut self) {
+        self.peer.refusals.clear();
+        self.answer_all();
+        self.wait(Duration::from_secs(1), false);
+        self.answer_all();
+        if self.application.is_leaving || self.application.trouble.has_failed {
+            self.reconnect();
+            self.answer_all();
+        }
+        self.application.assert_agreement(&self.output, &self.peer);
+        self.application.trouble = Trouble::default();
+    }
+
+    /// Damages the broker's bytes and adds arbitrary ones. Each message must still get its result.
+    fn receive_damage(mut self, damage: &[u8]) {
+        (0..self.peer.connection.held.len()).for_each(|_| self.peer.release(0));
+        let wire = &mut self.peer.connection.wire;
+        let (edits, tail) = damage.split_at(damage.len().min(4));
+        for edit in edits.chunks_exact(2) {
+            wire.get_mut(edit[0].into()).into_iter().for_each(|byte| *byte ^= edit[1]);
+        }
+        wire.extend(tail);
+        self.receive(4096);
+        for _ in 0..4 {
+            while self.input.next(&mut self.output).map_or_else(|e| !e.is_fatal(), |event| event.is_some()) {}
+            self.output.disconnect();
+            self.wait(TIMEOUT, false);
+            self.output.timed_out(self.now);
+        }
+        assert_eq!(self.output.fill().pending, 0);
+    }
+}

@@ -1,0 +1,321 @@
+//! Drives a client with arbitrary calls, answers, damage, times and lost connections, and asserts the laws of a session.
+
+mod peer;
+
+use fila_codec::message::{Consume, Disconnect, Enqueue, Ping};
+use fila_codec::session::Error;
+use fila_codec::session::client::{ClientEvent, Input, Output, Settings, Unsettled, connect};
+use fila_codec::{ErrorCode, RequestId, Uuid};
+use peer::{Peer, Request, damage};
+use std::collections::{BTreeMap, BTreeSet};
+use std::time::Duration;
+
+const TIMEOUT: Duration = Duration::from_secs(30);
+const MAX_PENDING: usize = 6;
+
+/// Each pair of bytes is a step and its argument.
+pub fn run(bytes: &[u8]) {
+    let Some((first, steps)) = bytes.split_first() else { return };
+    let (input, output) =
+        connect(Settings { max_pending: MAX_PENDING, ..Settings::default() }, Duration::ZERO);
+    let peer = Peer { is_deployed: first.is_multiple_of(2) };
+    let mut world =
+        World { input, output, peer, now: Duration::ZERO, app: App::default(), link: Link::default() };
+    for step in steps.chunks_exact(2) {
+        world.step(step[0], step[1].into());
+        world.events();
+        world.check();
+    }
+    // Any bytes can follow, and each open call still gets one result.
+    for chunk in steps.chunks(100) {
+        world.receive(chunk);
+    }
+    for _ in 0..2 {
+        while let Ok(Some(event)) = world.input.next(&mut world.output) {
+            if let ClientEvent::Response(id, _) | ClientEvent::Unanswered(id) = event {
+                let is_subscription =
+                    world.app.subscriptions.contains(&id) || world.link.restoring.contains(&id);
+                assert!(world.app.calls.remove(&id).is_some() || is_subscription);
+            }
+        }
+        world.input.reconnect(world.now, &mut world.output);
+    }
+    assert!(world.app.calls.is_empty());
+}
+
+struct World {
+    input: Input,
+    output: Output,
+    peer: Peer,
+    now: Duration,
+    app: App,
+    link: Link,
+}
+
+/// The knowledge that outlasts a connection.
+#[derive(Default)]
+struct App {
+    /// Calls without a result, and their times.
+    calls: BTreeMap<RequestId, Duration>,
+    settling: BTreeMap<Uuid, Duration>,
+    subscriptions: BTreeSet<RequestId>,
+    unsettled: Vec<Unsettled>,
+    transmitted: BTreeSet<RequestId>,
+    last_message: u128,
+}
+
+/// One connection.
+#[derive(Default)]
+struct Link {
+    began: Duration,
+    heard: Duration,
+    is_connected: bool,
+    is_leaving: bool,
+    has_sent_disconnect: bool,
+    /// The simulation has ended the connection.
+    is_ending: bool,
+    has_ended: bool,
+    restoring: BTreeSet<RequestId>,
+    /// The requests that the server can answer.
+    requests: Vec<(RequestId, Request)>,
+    /// The server's subscriptions, and the credit that each has used.
+    used: BTreeMap<RequestId, u32>,
+    delivered: BTreeSet<Uuid>,
+    /// The answer of this step, and the code that the client must report for it.
+    answered: Option<(RequestId, Option<ErrorCode>)>,
+}
+
+impl World {
+    fn step(&mut self, step: u8, choice: usize) {
+        let is_ready = self.link.is_connected && !self.link.has_ended;
+        self.link.answered = None;
+        match step % 32 {
+            0..=3 => self.call(choice.is_multiple_of(3)),
+            4..=9 => self.transmit(),
+            10..=16 if !self.link.requests.is_empty() && !self.link.has_ended => self.answer(choice),
+            17..=20 if is_ready => self.deliver(choice),
+            21..=24 if !self.app.unsettled.is_empty() => {
+                let message = self.app.unsettled.remove(choice % self.app.unsettled.len());
+                self.app.settling.insert(message.id(), self.now);
+                if choice < 128 { self.output.ack(message) } else { self.output.nack(message, "no") }
+            }
+            25 if choice < 64 => {
+                let Some(id) = self.app.subscriptions.pop_first() else { return };
+                self.output.cancel(id);
+                self.app.calls.remove(&id);
+                self.link.restoring.remove(&id);
+            }
+            26 | 27 => {
+                self.output.timed_out(self.now);
+                self.now += Duration::from_secs(choice as u64 % 20);
+                if is_ready && choice < 64 {
+                    self.feed(&self.peer.shared(RequestId(u32::MAX), Ping {}), choice);
+                } else {
+                    self.output.timed_out(self.now);
+                }
+            }
+            28 if choice < 32 => {
+                self.output.disconnect();
+                self.link.is_leaving = true;
+                self.link.restoring.clear();
+                self.app.subscriptions.clear();
+            }
+            29 if choice < 32 && is_ready => {
+                let id = RequestId::HANDSHAKE;
+                self.link.is_ending = true;
+                self.feed(
+                    &[self.peer.shared(id, Disconnect {}), self.peer.refusal(id), vec![0; 4]][choice % 3],
+                    choice,
+                );
+            }
+            30 | 31 if choice < 24 || self.link.has_ended => self.reconnect(choice.is_multiple_of(2)),
+            _ => {}
+        }
+    }
+
+    fn call(&mut self, is_consume: bool) {
+        let result = match is_consume {
+            true => self.output.send(&Consume { credit: 3, ..Default::default() }),
+            false => self.output.send(&Enqueue::default()),
+        };
+        if self.link.is_leaving || self.link.has_ended {
+            result.unwrap_err();
+        } else if self.app.calls.len() == MAX_PENDING {
+            assert_eq!(result, Err(Error::Full));
+        } else if is_consume
+            && self.peer.is_deployed
+            && self.link.is_connected
+            && !self.app.subscriptions.is_empty()
+        {
+            assert!(matches!(result, Err(Error::Encode(_))));
+        } else {
+            assert_eq!(self.app.calls.insert(result.unwrap(), self.now), None);
+            self.app.subscriptions.extend(result.ok().filter(|_| is_consume));
+        }
+    }
+
+    fn transmit(&mut self) {
+        let Self { app, link, .. } = self;
+        for (id, request) in self.peer.read(&self.output.transmit()) {
+            assert!(!link.has_sent_disconnect && !link.has_ended, "{request:?} follows the end");
+            match request {
+                Request::Heartbeat => {}
+                Request::Disconnect => link.has_sent_disconnect = true,
+                Request::Cancel => _ = link.used.remove(&id),
+                Request::Credit(credit) => {
+                    link.used.entry(id).and_modify(|used| *used = used.checked_sub(credit).unwrap());
+                }
+                _ => {
+                    let may_repeat = matches!(request, Request::Handshake | Request::Consume);
+                    assert!(app.transmitted.insert(id) || may_repeat, "{id} was sent twice");
+                    if matches!(request, Request::Consume) {
+                        assert_eq!(link.used.insert(id, 0), None);
+                    }
+                    link.requests.push((id, request));
+                }
+            }
+        }
+        if link.is_connected && !link.is_leaving && !link.has_ended {
+            assert!(link.used.keys().eq(&app.subscriptions), "the sides disagree about the subscriptions");
+            for (id, used) in &link.used {
+                let held = app.unsettled.iter().filter(|message| {
+                    message.subscription() == *id && link.delivered.contains(&message.id())
+                });
+                assert!(
+                    self.peer.is_deployed || held.count() == *used as usize,
+                    "credit was lost or invented"
+                );
+            }
+        }
+    }
+
+    fn answer(&mut self, choice: usize) {
+        let (id, request) = self.link.requests.remove(choice % self.link.requests.len());
+        let (frame, code) = match choice {
+            0..16 => {
+                self.link.used.remove(&id);
+                (self.peer.refusal(id), Some(ErrorCode::Forbidden))
+            }
+            16..32 => (damage(self.peer.answer(id, &request)), Some(ErrorCode::InvalidFrame)),
+            _ => (self.peer.answer(id, &request), None),
+        };
+        self.link.is_ending |= id == RequestId::HANDSHAKE && code.is_some();
+        self.link.answered = Some((id, code));
+        self.feed(&frame, choice);
+        assert!(!self.app.calls.contains_key(&id), "the answer to {id} was dropped");
+        assert!(!self.link.restoring.remove(&id) || code.is_none(), "{id} ended silently");
+        if let Request::Ack(ids) | Request::Nack(ids) = request {
+            for id in ids {
+                assert!(self.app.settling.remove(&id).is_none() || code.is_none(), "{id} failed silently");
+            }
+        }
+    }
+
+    fn deliver(&mut self, choice: usize) {
+        let index = choice % self.link.used.len().max(1);
+        let Some((&id, used)) = self.link.used.iter_mut().nth(index) else { return };
+        *used += 1;
+        self.app.last_message += 1;
+        let message = Uuid::from_u128(self.app.last_message);
+        let frame = self.peer.delivery(id, message);
+        if choice < 8 {
+            self.link.answered = Some((id, Some(ErrorCode::InvalidFrame)));
+            self.feed(&damage(frame), choice);
+        } else {
+            self.feed(&frame, choice);
+        }
+        assert_eq!(self.link.delivered.contains(&message), self.app.subscriptions.contains(&id));
+    }
+
+    fn reconnect(&mut self, is_deployed: bool) {
+        self.input.reconnect(self.now, &mut self.output);
+        self.link = Link { began: self.now, heard: self.now, is_ending: true, ..Link::default() };
+        self.events();
+        assert!(self.app.calls.is_empty() && self.app.settling.is_empty());
+        self.link.is_ending = false;
+        self.link.restoring.clone_from(&self.app.subscriptions);
+        self.peer = Peer { is_deployed };
+    }
+
+    fn receive(&mut self, bytes: &[u8]) {
+        self.input.space()[..bytes.len()].copy_from_slice(bytes);
+        self.input.received(bytes.len(), self.now, &mut self.output);
+    }
+
+    fn feed(&mut self, bytes: &[u8], choice: usize) {
+        self.link.heard = self.now;
+        for chunk in bytes.chunks(1 + choice % 50) {
+            self.receive(chunk);
+            self.events();
+        }
+    }
+
+    /// Takes all events. Each must have a cause.
+    fn events(&mut self) {
+        let Self { input, output, app, link, now, peer } = self;
+        let is_silent = *now >= link.heard + if link.is_connected { TIMEOUT * 2 } else { TIMEOUT };
+        let is_lost = link.is_ending || is_silent;
+        loop {
+            let event = match input.next(output) {
+                Ok(Some(event)) => event,
+                Ok(None) => return,
+                Err(error) => {
+                    assert!(
+                        error.is_fatal() && if error == Error::Silent { is_silent } else { link.is_ending },
+                        "{error}"
+                    );
+                    link.has_ended = true;
+                    return;
+                }
+            };
+            match event {
+                ClientEvent::Connected(_) => assert!(!std::mem::replace(&mut link.is_connected, true)),
+                ClientEvent::Refused(_) | ClientEvent::Disconnected => {
+                    assert!(!link.has_ended && (link.is_ending || link.has_sent_disconnect));
+                    link.has_ended = true;
+                }
+                ClientEvent::Response(id, result) => {
+                    let is_second =
+                        result.is_err_and(|error| error.message.as_str().contains("one subscription"));
+                    let code = result.err().map(|error| error.error_code);
+                    assert!(link.answered == Some((id, code)) || is_second && peer.is_deployed, "{result:?}");
+                    let has_ended =
+                        code.is_some() && app.subscriptions.remove(&id) | link.restoring.remove(&id);
+                    assert!(app.calls.remove(&id).is_some() || has_ended, "{id} has two results");
+                }
+                ClientEvent::Unanswered(id) => {
+                    let restored = link.restoring.remove(&id).then_some(link.began);
+                    assert!(app.calls.remove(&id).or(restored).unwrap() + TIMEOUT <= *now || is_lost);
+                    if link.is_ending || output.was_never_sent(id) {
+                        assert_ne!(output.was_never_sent(id), app.transmitted.contains(&id));
+                    }
+                    app.subscriptions.remove(&id);
+                }
+                ClientEvent::NotSettled(id, code) => {
+                    let is_late = app.settling.remove(&id).unwrap() + TIMEOUT <= *now;
+                    match code {
+                        Some(_) => assert_eq!(code, link.answered.unwrap().1),
+                        None => assert!(is_late || is_lost || link.is_leaving),
+                    }
+                }
+                ClientEvent::Delivered(unsettled, message) => {
+                    assert!(link.delivered.insert(message.message_id) && message.attempt_count == 1);
+                    app.unsettled.push(unsettled);
+                }
+            }
+        }
+    }
+
+    fn check(&self) {
+        let Self { output, app, link, .. } = self;
+        assert_eq!(output.has_ended(), link.has_ended);
+        assert_eq!(output.is_full(), app.calls.len() == MAX_PENDING);
+        if link.is_ending || link.has_ended {
+            assert!(link.has_ended && app.calls.is_empty() && app.settling.is_empty());
+            assert_eq!((output.fill(), output.deadline()), Default::default());
+        }
+        if let Some(oldest) = app.calls.values().min() {
+            assert!(*oldest + TIMEOUT > self.now && output.deadline().unwrap() <= *oldest + TIMEOUT);
+        }
+    }
+}

@@ -1,0 +1,350 @@
+//! Drives a server with a client on the bare codec that does not wait for the welcome. A model predicts each event and frame.
+
+use fila_codec::message::*;
+use fila_codec::session::Error;
+use fila_codec::session::server::{Input, Output, ServerEvent, Settings, Unanswered, accept};
+use fila_codec::{
+    Capabilities, ErrorCode, FrameEncoder, LIMITS, Layout, RequestId, Split, deployed, split_frame,
+};
+use std::collections::{BTreeMap, VecDeque};
+use std::time::Duration;
+
+const TIMEOUT: Duration = Duration::from_secs(30);
+
+/// Each pair of bytes is a step and its argument.
+pub fn run(bytes: &[u8]) {
+    let Some((first, steps)) = bytes.split_first() else { return };
+    let mut world = World::new(first.is_multiple_of(2));
+    for step in steps.chunks_exact(2) {
+        world.check();
+        world.step(step[0], step[1]);
+    }
+    world.check();
+    // Any bytes can follow, but none opens a session.
+    world.feed(steps, u8::MAX);
+    while let Ok(Some(event)) = world.input.next(&mut world.output) {
+        assert_eq!(world.model.phase, Phase::Ready);
+        event.refuse(&mut world.output, ErrorCode::Forbidden, "no");
+    }
+}
+
+#[derive(Clone, Copy, Debug, Default, PartialEq)]
+enum Phase {
+    #[default]
+    Deciding,
+    Ready,
+    ClientLeft,
+    Closed,
+    Silent,
+    Broken,
+}
+
+/// A frame of the client.
+#[derive(Clone, Copy)]
+enum Sent {
+    Enqueue,
+    Consume,
+    Credit,
+    Cancel,
+    Ping,
+    Damaged,
+    Disconnect,
+    BadLength,
+}
+
+enum Open {
+    Connect(Unanswered<Handshake<'static>>),
+    Enqueue(Unanswered<Enqueue<'static>>),
+    Consume(Unanswered<Consume<'static>>),
+}
+
+#[derive(Default)]
+struct Model {
+    is_deployed: bool,
+    phase: Phase,
+    now: Duration,
+    /// The start of the current timeout.
+    since: Duration,
+    is_asked: bool,
+    last_id: u32,
+    unread: VecDeque<(u32, Sent)>,
+    /// Whether each subscription is accepted, and its credit.
+    subscriptions: BTreeMap<u32, (bool, u32)>,
+    events: Vec<(u32, &'static str)>,
+    frames: Vec<(u32, &'static str)>,
+}
+
+impl Model {
+    fn read(&mut self, id: u32, sent: Sent) {
+        match sent {
+            Sent::Enqueue => self.events.push((id, "Enqueue")),
+            Sent::Consume => {
+                self.subscriptions.insert(id, (false, 2));
+                self.events.push((id, "Consume"));
+            }
+            Sent::Credit => {
+                let Some((_, credit)) = self.subscriptions.get_mut(&id) else { return };
+                *credit += 1;
+                self.events.push((id, "Credit"));
+            }
+            Sent::Cancel => self.cancel(id),
+            Sent::Ping => self.frames.push((id, "Pong")),
+            Sent::Damaged => self.frames.push((id, "Error")),
+            Sent::Disconnect => {
+                self.events.push((0, "Disconnect"));
+                self.end(Phase::ClientLeft);
+            }
+            Sent::BadLength => {
+                self.frames.push((0, "Error"));
+                self.end(Phase::Broken);
+            }
+        }
+    }
+
+    fn answer(&mut self, id: u32, name: &'static str) {
+        if self.phase != Phase::Closed {
+            self.frames.push((id, name));
+        }
+    }
+
+    fn subscribe(&mut self, id: u32) {
+        self.answer(id, "ConsumeOk");
+        let Some((_, credit)) = self.subscriptions.remove(&id) else {
+            return self.events.push((id, "Cancel"));
+        };
+        for (other, (is_accepted, _)) in self.subscriptions.clone() {
+            if is_accepted && self.is_deployed {
+                if other > id {
+                    return self.events.push((id, "Cancel"));
+                }
+                self.cancel(other);
+            }
+        }
+        self.subscriptions.insert(id, (true, credit));
+    }
+
+    fn cancel(&mut self, id: u32) {
+        if let Some((true, _)) = self.subscriptions.remove(&id) {
+            self.events.push((id, "Cancel"));
+        }
+    }
+
+    fn end(&mut self, phase: Phase) {
+        self.phase = phase;
+        self.subscriptions.clear();
+    }
+
+    fn deadline(&self) -> Option<Duration> {
+        (self.phase == Phase::Deciding || self.phase == Phase::Ready && !self.is_deployed)
+            .then_some(self.since + TIMEOUT)
+    }
+
+    fn wait(&mut self, time: Duration) {
+        self.now += time;
+        if self.deadline().is_none_or(|deadline| deadline > self.now) {
+            return;
+        }
+        if self.is_asked || self.phase == Phase::Deciding {
+            return self.end(Phase::Silent);
+        }
+        (self.since, self.is_asked) = (self.now, true);
+        self.frames.push((0, "Ping"));
+    }
+}
+
+struct World {
+    input: Input,
+    output: Output,
+    open: Vec<Open>,
+    model: Model,
+}
+
+impl World {
+    fn new(is_deployed: bool) -> Self {
+        let (input, output) = accept(Settings::default(), Duration::ZERO);
+        let model = Model { is_deployed, events: vec![(0, "Connect")], ..Model::default() };
+        let mut world = Self { input, output, open: Vec::new(), model };
+        let hello = match is_deployed {
+            true => frame(0, deployed::Handshake { protocol_version: 1, api_key: None }),
+            false => frame(
+                0,
+                Handshake {
+                    protocol_version: 1,
+                    api_key: None,
+                    client_capabilities: Capabilities::CREDIT_FLOW_CONTROL,
+                },
+            ),
+        };
+        world.feed(&hello, 5);
+        world
+    }
+
+    fn step(&mut self, step: u8, choice: u8) {
+        let model = &mut self.model;
+        model.last_id += 1;
+        let new = model.last_id;
+        let known = model.subscriptions.keys().nth(usize::from(choice % 3)).copied().unwrap_or(new);
+        match step % 24 {
+            0 | 1 => self.send(new, Sent::Enqueue, choice),
+            2 | 3 => self.send(new, Sent::Consume, choice),
+            4 if !model.is_deployed => self.send(known, Sent::Credit, choice),
+            5 => self.send(known, Sent::Cancel, choice),
+            6 => self.send(new, Sent::Ping, choice),
+            7 => self.send(new, Sent::Damaged, choice),
+            8 if choice < 16 => self.send(0, Sent::Disconnect, choice),
+            8 if choice < 32 => self.send(0, Sent::BadLength, choice),
+            8 if choice < 48 => {
+                self.output.disconnect();
+                if !matches!(model.phase, Phase::Silent | Phase::Broken) {
+                    model.answer(0, "Disconnect");
+                    model.end(Phase::Closed);
+                }
+            }
+            9..=14 if !self.open.is_empty() => self.answer(choice),
+            15..=19 => {
+                let state = model
+                    .subscriptions
+                    .get_mut(&known)
+                    .filter(|(is_accepted, credit)| *is_accepted && *credit > 0);
+                assert_eq!(
+                    self.output.deliver(RequestId(known), &DeliveredMessage::default()),
+                    Ok(state.is_some())
+                );
+                if let Some((_, credit)) = state {
+                    *credit -= u32::from(!model.is_deployed);
+                    model.frames.push((known, "Delivery"));
+                }
+            }
+            20 | 21 => {
+                model.wait(Duration::from_secs(u64::from(choice % 35)));
+                self.output.timed_out(model.now);
+            }
+            22 | 23 if self.output.has_ended() => *self = Self::new(choice.is_multiple_of(2)),
+            _ => {}
+        }
+    }
+
+    fn send(&mut self, id: u32, sent: Sent, choice: u8) {
+        let bytes = match (sent, self.model.is_deployed) {
+            (Sent::Enqueue, false) => frame(id, Enqueue { messages: [Default::default()][..].into() }),
+            (Sent::Enqueue, true) => {
+                frame(id, deployed::Enqueue { messages: [Default::default()][..].into() })
+            }
+            (Sent::Consume, false) => frame(id, Consume { credit: 2, ..Default::default() }),
+            (Sent::Consume, true) => frame(id, deployed::Consume::default()),
+            (Sent::Cancel, false) => frame(id, CancelConsume {}),
+            (Sent::Cancel, true) => frame(id, deployed::CancelConsume {}),
+            (Sent::Credit, _) => frame(id, Credit { additional_credit: 1 }),
+            (Sent::Ping, _) => frame(id, Ping {}),
+            (Sent::Disconnect, _) => frame(id, Disconnect {}),
+            (Sent::BadLength, _) => vec![0; 10],
+            (Sent::Damaged, _) => {
+                // The opcode, the flags or the count.
+                let mut bytes = frame(id, Enqueue::default());
+                bytes[[4, 5, 13][usize::from(choice % 3)]] = 0x42;
+                bytes
+            }
+        };
+        self.model.unread.push_back((id, sent));
+        if self.model.phase == Phase::Ready {
+            (self.model.since, self.model.is_asked) = (self.model.now, false);
+        }
+        let (first, rest) = bytes.split_at(usize::from(choice) % if id == 0 { 4 } else { bytes.len() });
+        self.feed(first, choice);
+        assert!(!matches!(self.input.next(&mut self.output), Ok(Some(_))), "the frame is incomplete");
+        self.feed(rest, choice);
+    }
+
+    fn feed(&mut self, bytes: &[u8], choice: u8) {
+        for chunk in bytes.chunks(1 + usize::from(choice)) {
+            self.input.space()[..chunk.len()].copy_from_slice(chunk);
+            self.input.received(chunk.len(), self.model.now, &mut self.output);
+        }
+    }
+
+    fn answer(&mut self, choice: u8) {
+        let Self { output, model, open, .. } = self;
+        match (open.remove(usize::from(choice) % open.len()), choice >= 32) {
+            (Open::Connect(request), true) => {
+                output.welcome(request);
+                if model.phase == Phase::Deciding {
+                    (model.phase, model.since) = (Phase::Ready, model.now);
+                    model.answer(0, "HandshakeOk");
+                }
+            }
+            (Open::Connect(request), false) => {
+                output.refuse(request, ErrorCode::Unauthorized, "no");
+                model.answer(0, "Error");
+                if model.phase == Phase::Deciding {
+                    model.end(Phase::Closed);
+                }
+            }
+            (Open::Enqueue(request), is_complete) => {
+                model.answer(request.id().0, if is_complete { "EnqueueResult" } else { "Error" });
+                let results = vec![EnqueueItemResult::default(); is_complete.into()];
+                output.accept(request, &EnqueueResult { results: results[..].into(), ..Default::default() });
+            }
+            (Open::Consume(request), true) => {
+                model.subscribe(request.id().0);
+                output.accept(request, &ConsumeOk::default());
+            }
+            (Open::Consume(request), false) => {
+                model.answer(request.id().0, "Error");
+                model.cancel(request.id().0);
+                output.refuse(request, ErrorCode::Forbidden, "no");
+            }
+        }
+    }
+
+    fn check(&mut self) {
+        let Self { input, output, model, open } = self;
+        while model.phase == Phase::Ready
+            && let Some((id, sent)) = model.unread.pop_front()
+        {
+            model.read(id, sent);
+        }
+        for expected in model.events.drain(..) {
+            let (id, name, request) = match input.next(output).unwrap().unwrap() {
+                ServerEvent::Connect(request, _) => (request.id(), "Connect", Some(Open::Connect(request))),
+                ServerEvent::Enqueue(request, _) => (request.id(), "Enqueue", Some(Open::Enqueue(request))),
+                ServerEvent::Consume(request, _) => (request.id(), "Consume", Some(Open::Consume(request))),
+                ServerEvent::Credit(id) => (id, "Credit", None),
+                ServerEvent::Cancel(id) => (id, "Cancel", None),
+                ServerEvent::Disconnect => (RequestId(0), "Disconnect", None),
+                other => panic!("{other:?}"),
+            };
+            assert_eq!((id.0, name), expected);
+            open.extend(request);
+        }
+        match (input.next(output), model.phase) {
+            (Err(Error::Silent), Phase::Silent) | (Err(Error::Frame(_)), Phase::Broken) => {}
+            (Ok(None), Phase::Deciding | Phase::Ready | Phase::ClientLeft | Phase::Closed) => {}
+            other => panic!("{other:?}"),
+        }
+        assert_eq!(output.deadline(), model.deadline());
+        assert_eq!(output.has_ended(), !matches!(model.phase, Phase::Deciding | Phase::Ready));
+
+        let layout = if model.is_deployed { Layout::DEPLOYED } else { Layout::SPECIFIED };
+        let mut buffer = Vec::new();
+        output.transmit_into(&mut buffer);
+        let mut bytes = &buffer[..];
+        for (id, name) in model.frames.drain(..) {
+            let Ok(Split::Frame { frame, rest }) = split_frame(bytes, &LIMITS) else {
+                panic!("{name} is missing")
+            };
+            let header = frame.header();
+            assert_eq!(layout.info(header.opcode).unwrap().name, name);
+            assert!(
+                layout.fits(header.opcode, frame.body()) && (header.request_id.0 == id || name == "Ping")
+            );
+            bytes = rest;
+        }
+        assert!(bytes.is_empty(), "{bytes:?}");
+    }
+}
+
+fn frame<'a>(id: u32, message: impl MessageType<'a>) -> Vec<u8> {
+    let mut bytes = Vec::new();
+    FrameEncoder::default().encode(&message, RequestId(id), &mut bytes).unwrap();
+    bytes
+}

@@ -1,0 +1,372 @@
+//! Runs a client against a scripted broker, and asserts the laws of a session after every step.
+
+mod peer;
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::time::Duration;
+
+use mx_codec::json::{Object, Raw};
+use mx_codec::payload::{Cancel, Consume, Publish, Request};
+use mx_codec::session::Error;
+use mx_codec::session::client::{ClientEvent, CommandId, Input, Output, Settings, Unsettled, connect};
+use mx_codec::{LIMITS, Message, Split, split_frame};
+use peer::{Meaning, Peer, member};
+
+/// Runs the steps that the bytes choose. Then the broker behaves well, and the client must recover and end.
+pub fn run(bytes: &[u8]) {
+    let Some((first, steps)) = bytes.split_first() else { return };
+    let mut world = World::new(usize::from(*first));
+    for (number, step) in steps.chunks_exact(2).enumerate() {
+        world.step(number, step[0], usize::from(step[1]));
+        world.take_events(Vec::new());
+    }
+    world.calm_down();
+    if world.model.connection.is_over {
+        world.reconnect();
+        world.calm_down();
+    }
+    assert!(world.model.open.is_empty() && world.output.deadline().is_none());
+    assert!(
+        world.model.wanted.keys().all(|queue| world.peer.consumers.contains_key(queue)),
+        "a consumer is lost"
+    );
+    world.output.disconnect();
+    assert!(world.output.has_ended());
+}
+
+enum Call {
+    Publish,
+    Consume(String),
+    Cancel(String),
+    /// With the last command since the message arrived.
+    Settle(Option<u64>),
+}
+
+/// The facts that the calls, the events and the transmitted bytes show.
+#[derive(Default)]
+struct Model {
+    /// Calls without a result, and their times.
+    open: BTreeMap<u64, (Call, Duration)>,
+    calls: BTreeSet<u64>,
+    /// The last call of `send`, and the last one that was transmitted.
+    last_call: u64,
+    last_sent: u64,
+    sent: BTreeSet<u64>,
+    never_sent: BTreeSet<u64>,
+    /// The application's tag for each consumed queue.
+    wanted: BTreeMap<String, String>,
+    /// Queues with an unanswered `CONSUME`, which a late response can make wanted.
+    uncertain: BTreeSet<String>,
+    /// Each message with its connection and the last call before it.
+    unsettled: Vec<(Unsettled, usize, u64)>,
+    connection: Connection,
+}
+
+#[derive(Default)]
+struct Connection {
+    number: usize,
+    started: Duration,
+    heard: Duration,
+    is_logged_in: bool,
+    is_leaving: bool,
+    is_over: bool,
+    /// The queues that the session may still restore.
+    restorable: BTreeSet<String>,
+    /// The queue of each running command that restores one.
+    restoring: BTreeMap<u64, String>,
+}
+
+struct World {
+    input: Input,
+    output: Output,
+    settings: Settings,
+    limit: usize,
+    now: Duration,
+    peer: Peer,
+    model: Model,
+}
+
+/// Returns the request id of a command.
+fn number(id: CommandId) -> u64 {
+    format!("{id:?}").trim_matches(|char: char| !char.is_ascii_digit()).parse().unwrap()
+}
+
+impl World {
+    fn new(choice: usize) -> Self {
+        let timeout = Duration::from_secs([15, 15, 2, 0][choice % 4]);
+        let settings = Settings { timeout, max_concurrent: 1 + choice / 4 % 4, ..Settings::default() };
+        let (now, limit) = (Duration::ZERO, [1, 600, 2000, 1 << 20][choice / 16 % 4]);
+        let (input, mut output) = connect(settings.clone(), now);
+        output.set_max_stored_bytes(limit);
+        Self { input, output, settings, limit, now, peer: Peer::default(), model: Model::default() }
+    }
+
+    fn step(&mut self, number: usize, action: u8, choice: usize) {
+        let queue = format!("q{}", choice % 3);
+        let is_busy = self
+            .model
+            .open
+            .values()
+            .any(|(call, _)| matches!(call, Call::Consume(name) | Call::Cancel(name) if *name == queue));
+        match action % 24 {
+            0..=2 => {
+                let (exchange_name, routing_key) = ("e".into(), "".into());
+                self.send(
+                    &Publish { exchange_name, routing_key, message: Raw::NULL, headers: Object::EMPTY },
+                    Call::Publish,
+                );
+            }
+            3 | 4 if !is_busy => {
+                self.send(&Consume { queue_name: (&queue).into() }, Call::Consume(queue.clone()))
+            }
+            5 if !is_busy => {
+                let Some(tag) = self.model.wanted.get(&queue).cloned() else { return };
+                self.send(&Cancel { consumer_tag: (&tag).into() }, Call::Cancel(queue));
+            }
+            6 | 7 if !self.model.unsettled.is_empty() => self.settle(choice),
+            8 | 9 => self.peer.deliver(&queue, number),
+            10 | 11 => self.transmit(choice < 224),
+            12 | 13 => self.peer.respond(choice, 1 + choice / 224),
+            14 | 15 => self.receive(choice),
+            16 | 17 => {
+                self.now += Duration::from_millis(choice as u64 * 80);
+                if choice & 1 == 0 { self.output.timed_out(self.now) } else { self.receive(1) }
+            }
+            18 if choice < 80 || self.model.connection.is_over => self.reconnect(),
+            19 if choice < 24 => {
+                self.model.connection.is_leaving = true;
+                self.output.disconnect();
+            }
+            20 if action < 24 => self.peer.damage(choice),
+            _ => self.exchange(choice),
+        }
+    }
+
+    fn exchange(&mut self, choice: usize) {
+        self.transmit(true);
+        self.peer.respond(choice, 1);
+        self.receive(4096);
+    }
+
+    fn calm_down(&mut self) {
+        while self.output.fill().unsent_bytes + self.peer.responses.len() + self.peer.wire.len() > 0 {
+            self.exchange(0);
+        }
+    }
+
+    fn send(&mut self, request: &impl Request, call: Call) {
+        let is_over = self.model.connection.is_over || self.model.connection.is_leaving;
+        let fill = self.output.fill();
+        match self.output.send(request) {
+            Ok(id) => {
+                assert!(!is_over && fill.stored_bytes < self.limit);
+                self.model.last_call = number(id);
+                self.called(id, call);
+            }
+            Err(error) if error.is_full() => assert!(fill.stored_bytes.max(fill.unsent_bytes) >= self.limit),
+            Err(error) => assert!(is_over, "{error}"),
+        }
+    }
+
+    fn called(&mut self, id: CommandId, call: Call) {
+        assert!(self.model.calls.insert(number(id)), "an id is used twice");
+        self.model.open.insert(number(id), (call, self.now));
+    }
+
+    fn settle(&mut self, choice: usize) {
+        let Model { unsettled, connection, last_call, .. } = &mut self.model;
+        let (message, origin, before) = unsettled.remove(choice % unsettled.len());
+        let is_possible = origin == connection.number && !connection.is_over;
+        let call = Call::Settle((*last_call > before).then_some(*last_call));
+        assert_eq!(self.output.can_settle(&message), is_possible);
+        let id = if choice < 128 { self.output.ack(message) } else { self.output.nack(message, true) };
+        self.called(id, call);
+        if !is_possible {
+            self.take_given_up(number(id));
+        }
+    }
+
+    fn reconnect(&mut self) {
+        self.input.reconnect(self.now, &mut self.output);
+        self.take_given_up(0);
+        self.peer = Peer::default();
+        let Model { wanted, uncertain, connection, .. } = &mut self.model;
+        if connection.is_leaving {
+            wanted.clear();
+            uncertain.clear();
+        }
+        let restorable = wanted.keys().chain(&*uncertain).cloned().collect();
+        *connection = Connection {
+            number: connection.number + 1,
+            started: self.now,
+            restorable,
+            ..Connection::default()
+        };
+    }
+
+    /// Expects that all calls since the one with this id are `Unanswered` at once.
+    fn take_given_up(&mut self, first: u64) {
+        while self.model.open.range(first..).next().is_some() {
+            assert!(self.output.deadline().unwrap() <= self.now);
+            let Ok(Some(ClientEvent::Unanswered(id))) = self.input.next(&mut self.output) else {
+                panic!("a call has no result")
+            };
+            assert_eq!(self.output.was_never_sent(id), !self.model.sent.contains(&number(id)));
+            self.model.unanswered(id, &self.output);
+        }
+    }
+
+    fn transmit(&mut self, succeeds: bool) {
+        let bytes = self.output.transmit();
+        let (mut rest, model) = (&bytes[..], &mut self.model);
+        while let Split::Frame { frame, rest: next } = split_frame(rest, &LIMITS).unwrap() {
+            rest = next;
+            let Message::Command(command) = *frame.decode(&LIMITS).unwrap().message() else { panic!() };
+            let id: u64 = command.request_id.to_cow().parse().unwrap();
+            assert!(!model.connection.is_over && model.connection.is_logged_in == (id > 2));
+            assert!(id <= 2 || (model.sent.insert(id) && !model.never_sent.contains(&id)), "a repetition");
+            match model.open.get(&id) {
+                Some((Call::Settle(after), _)) => assert!(after.is_none_or(|id| model.sent.contains(&id))),
+                Some((call, _)) => {
+                    assert!(std::mem::replace(&mut model.last_sent, id) < id, "the order has changed");
+                    if let Call::Cancel(queue) = call
+                        && model.wanted.contains_key(queue)
+                    {
+                        assert_eq!(member(command.payload, "consumerTag"), self.peer.consumers[queue]);
+                    }
+                }
+                None if id <= 2 || model.calls.contains(&id) => {}
+                None => {
+                    let queue = member(command.payload, "queueName");
+                    assert!(model.connection.restorable.remove(&queue), "an ended consumer is restored");
+                    model.connection.restoring.insert(id, queue);
+                }
+            }
+            self.peer.execute(id, &command, succeeds);
+        }
+        let running = model.open.keys().filter(|id| model.sent.contains(id)).count();
+        assert!(rest.is_empty() && running <= self.settings.max_concurrent);
+    }
+
+    fn receive(&mut self, most: usize) {
+        let (mut bytes, mut arrived) = (Vec::new(), Vec::new());
+        while bytes.len() < most
+            && let Some((frame, _)) = self.peer.wire.front_mut()
+        {
+            bytes.extend(frame.drain(..frame.len().min(most - bytes.len())));
+            self.model.connection.heard = self.now;
+            if frame.is_empty() {
+                arrived.push(self.peer.wire.pop_front().unwrap().1);
+            }
+        }
+        self.input.space()[..bytes.len()].copy_from_slice(&bytes);
+        self.input.received(bytes.len(), self.now, &mut self.output);
+        self.take_events(arrived);
+        assert!(self.output.deadline().is_none_or(|deadline| deadline >= self.now), "a timer did not run");
+    }
+
+    /// Expects the event for each frame that has arrived, and then only the results of timers.
+    fn take_events(&mut self, arrived: Vec<Meaning>) {
+        let mut is_damaged = false;
+        for meaning in arrived {
+            if !self.model.connection.is_over && !is_damaged {
+                is_damaged = meaning == Meaning::Damage;
+                self.take_event(meaning);
+            }
+        }
+        let (now, timeout, model) = (self.now, self.settings.timeout, &mut self.model);
+        let has_waited = |since: Duration, times: u32| !timeout.is_zero() && now >= since + timeout * times;
+        let mut is_early = false;
+        let error = loop {
+            match self.input.next(&mut self.output) {
+                Ok(Some(ClientEvent::Unanswered(id))) => {
+                    is_early |= !has_waited(model.unanswered(id, &self.output), 1)
+                }
+                Ok(Some(event)) => panic!("nothing caused {event:?}"),
+                end => break end.err(),
+            }
+        };
+        let connection = &mut model.connection;
+        let is_starting =
+            !connection.is_logged_in || connection.restorable.len() + connection.restoring.len() > 0;
+        match &error {
+            _ if connection.is_over => {}
+            Some(Error::Silent) => {
+                assert!(has_waited(connection.heard, 3) || (is_starting && has_waited(connection.started, 1)))
+            }
+            Some(error) => assert!(is_damaged && error.is_fatal(), "{error}"),
+            None => assert!(!is_damaged && !is_early),
+        }
+        connection.is_over |= error.is_some() || (connection.is_leaving && model.open.is_empty());
+        assert_eq!(self.output.has_ended(), connection.is_over);
+        let fill = self.output.fill();
+        assert_eq!((fill.pending, fill.stored_bytes == 0), (model.open.len(), model.open.is_empty()));
+        assert!(
+            model.open.is_empty()
+                || (!connection.is_over && self.output.deadline().is_none() == timeout.is_zero())
+        );
+    }
+
+    fn take_event(&mut self, meaning: Meaning) {
+        let Self { input, output, model, .. } = self;
+        let connection = &mut model.connection;
+        match meaning {
+            Meaning::Response(1 | 2, false) => {
+                assert!(matches!(input.next(output), Ok(Some(ClientEvent::Refused(_)))));
+                connection.is_over = true;
+            }
+            Meaning::Response(2, true) if !connection.is_logged_in => {
+                assert!(matches!(input.next(output), Ok(Some(ClientEvent::Connected))));
+                connection.is_logged_in = true;
+            }
+            Meaning::Response(id, succeeded) => {
+                if let Some(name) = connection.restoring.remove(&id)
+                    && !succeeded
+                {
+                    assert!(
+                        matches!(input.next(output), Err(Error::NotRestored { queue, .. }) if queue == name)
+                    );
+                    model.wanted.remove(&name);
+                }
+                let Some((call, _)) = model.open.remove(&id) else { return };
+                let Ok(Some(ClientEvent::Response(command, result))) = input.next(output) else {
+                    panic!("a response is lost")
+                };
+                assert_eq!((number(command), result.is_ok()), (id, succeeded));
+                match (call, result) {
+                    (Call::Consume(queue), Ok(payload)) => {
+                        model.wanted.insert(queue, member(payload.as_object().unwrap(), "consumerTag"));
+                    }
+                    (Call::Cancel(queue), _) => _ = model.wanted.remove(&queue),
+                    _ => {}
+                }
+                connection.is_over = connection.is_leaving && model.open.is_empty();
+            }
+            Meaning::Delivery(id) if !connection.is_leaving => {
+                let Ok(Some(ClientEvent::Delivered(message, _))) = input.next(output) else {
+                    panic!("a message is lost")
+                };
+                assert_eq!(message.id(), id);
+                model.unsettled.push((message, connection.number, model.last_call));
+            }
+            Meaning::Delivery(_) | Meaning::Damage => {}
+        }
+    }
+}
+
+impl Model {
+    /// Records the result, and returns the time of the call.
+    fn unanswered(&mut self, id: CommandId, output: &Output) -> Duration {
+        let (call, time) = self.open.remove(&number(id)).unwrap();
+        if output.was_never_sent(id) {
+            assert!(!self.sent.contains(&number(id)));
+            self.never_sent.insert(number(id));
+        }
+        match call {
+            Call::Consume(queue) => _ = self.uncertain.insert(queue),
+            Call::Cancel(queue) => _ = self.wanted.remove(&queue),
+            Call::Publish | Call::Settle(_) => {}
+        }
+        time
+    }
+}

@@ -1,0 +1,146 @@
+//! The laws of a session, on the side of the broker.
+
+use super::*;
+
+#[test]
+#[ignore = "slow: cargo xtask test --only long"]
+fn slow_keeps_the_laws_with_a_scripted_client() {
+    for seed in 0..100u64 {
+        println!("seed {seed}");
+        let next = |state: &u64| Some(state.wrapping_mul(6_364_136_223_846_793_005).wrapping_add(1));
+        let states = std::iter::successors(Some(seed), next).take(4000);
+        codec_testkit::simulation::bmq::broker::run(
+            &states.map(|state| state.to_be_bytes()[0]).collect::<Vec<_>>(),
+        );
+    }
+}
+
+#[test]
+fn refused_credentials_end_the_session_after_the_response_is_transmitted() {
+    for mut broker in [Broker::new(), Broker::connected(official())] {
+        let request = broker.unanswered(&[credentials(), hello(official())].concat());
+        broker.output.refuse(request, StatusCategory::E_REFUSED, "no");
+        assert!(broker.next(&put(1)).is_none() && broker.output.has_ended());
+        assert!(!broker.sent().is_empty());
+        assert_eq!(broker.output.deadline(), Some(Duration::ZERO));
+        assert!(matches!(broker.receive(&[]), Err(Error::Ended(_))));
+    }
+}
+
+#[test]
+fn an_early_identity_waits_for_the_answer_to_the_credentials() {
+    let mut broker = Broker::new();
+    let request = broker.unanswered(&credentials());
+    assert!(broker.next(&hello(official())).is_none());
+    broker.output.accept(request);
+    assert_eq!(broker.output.deadline(), Some(Duration::ZERO));
+    assert_eq!(broker.unanswered(&[]).client_type(), Some(ClientType::E_TCPCLIENT));
+}
+
+#[test]
+fn credentials_expire_while_bytes_arrive() {
+    let mut broker = Broker::connected(official());
+    let (request, lifetime) = (broker.unanswered(&credentials()), Duration::from_secs(2));
+    broker.output.accept_with(request, &AcceptOptions::new().lifetime(lifetime));
+    assert_eq!(broker.output.deadline(), Some(lifetime));
+    broker.input.space()[..8].copy_from_slice(&HEARTBEAT_REQ);
+    broker.input.received(8, lifetime, &mut broker.output);
+    assert_eq!(broker.receive(&[]), Err(Error::Ended("the credentials of the client have expired")));
+}
+
+#[test]
+fn a_client_cannot_fill_the_buffers() {
+    let mut waiting = Broker::new();
+    let _request = waiting.unanswered(&credentials());
+    let mut unread = Broker::connected(official());
+    unread.output.set_max_untransmitted_bytes(100_000);
+    for mut broker in [waiting, unread] {
+        let result = (0..40).try_for_each(|_| broker.receive(&HEARTBEAT_REQ.repeat(1000)));
+        assert!(matches!(result, Err(Error::Ended(_))), "{result:?}");
+    }
+}
+
+/// A request for subscription 5 of queue 1.
+fn subscribe(expression: &str, consumers: usize) -> Vec<u8> {
+    let consumers = vec![ConsumerInfo::default(); consumers];
+    let mut subscriptions = [Subscription { s_id: 5, consumers: consumers[..].into(), ..Default::default() }];
+    subscriptions[0].expression.text = expression.into();
+    let stream_parameters =
+        StreamParameters { subscriptions: subscriptions[..].into(), ..Default::default() };
+    control(9, ConfigureStream { q_id: 1, stream_parameters })
+}
+
+#[test]
+fn refuses_subscriptions_that_multiply_in_memory() {
+    let mut broker = Broker::connected(official());
+    broker.request(1, OpenQueue { handle_parameters: parameters("bmq://d/q", 1, 0, 2) });
+    for piece in subscribe(&"x".repeat(100_000), 400).chunks(8192) {
+        broker.receive(piece).unwrap();
+    }
+    assert_eq!(summary(&broker.sent()), ["BER E_INVALID_ARGUMENT the subscriptions are too large"]);
+}
+
+#[test]
+fn late_answers_do_not_reach_the_next_user_of_a_handle() {
+    let mut broker = Broker::connected(official());
+    let handle_parameters = parameters("bmq://d/q", 1, 0, 6);
+    broker.request(1, OpenQueue { handle_parameters });
+    let configure = broker.unanswered(&subscribe("", 1));
+    let Some(BrokerEvent::Put(put, _)) = broker.next(&put(1)) else { panic!() };
+    let handle = put.handle();
+    broker.request(2, CloseQueue { handle_parameters, is_final: true });
+    broker.request(3, OpenQueue { handle_parameters });
+    broker.output.ack(put, AckStatus::LIMIT_BYTES);
+    broker.output.accept(configure);
+    assert_eq!(summary(&broker.sent()), ["BER E_INVALID_ARGUMENT the queue is not open"]);
+    assert!(!broker.output.is_subscribed(handle, 5));
+}
+
+#[test]
+fn a_status_that_does_not_fit_is_sent_as_unknown() {
+    let mut broker = Broker::connected(official());
+    broker.request(1, OpenQueue { handle_parameters: parameters("bmq://d/q", 1, 0, 4) });
+    let Some(BrokerEvent::Put(put, _)) = broker.next(&put(1)) else { panic!() };
+    broker.output.ack(put, AckStatus(16));
+    assert_eq!(summary(&broker.sent()), ["ack 0 UNKNOWN"]);
+}
+
+#[test]
+fn announces_routing_and_deduplication_time() {
+    for features in ["PROTOCOL_ENCODING:BER", "PROTOCOL_ENCODING:JSON"] {
+        let mut broker = Broker::connected(ClientIdentity { features: features.into(), ..official() });
+        let open = OpenQueue { handle_parameters: parameters("bmq://d/q?id=foo", 1, 1, 2) };
+        let request = broker.unanswered(&control(1, open));
+        let options =
+            AcceptOptions::new().routing(RoutingFlags(10)).deduplication_time(Duration::from_secs(7));
+        broker.output.accept_with(request, &options);
+        let (bytes, mut space) = (broker.sent(), Vec::new());
+        let Ok(Body::Control(event)) = bmq_codec::Event::decode(&bytes).unwrap().body() else { panic!() };
+        let ControlChoice::OpenQueueResponse(response) = event.control(&mut space).unwrap().choice else {
+            panic!()
+        };
+        assert_eq!(response.original_request, open);
+        assert_eq!((response.routing_configuration.flags.0, response.deduplication_time_ms), (10, 7000));
+    }
+}
+
+#[test]
+fn only_brokers_get_delivery_attempts() {
+    let table: [(_, &[u8]); 2] = [
+        (ClientType::E_TCPCLIENT, &[0x04, 0, 0, 2, 0, 0, 0, 5]),
+        (ClientType::E_TCPBROKER, &[0x0C, 0x40, 0, 3, 0, 0, 0, 5, 0x80, 0, 0, 0]),
+    ];
+    let (stored, handle) = (stored(), Handle { queue_id: 1, sub_queue_id: 0 });
+    let message = PutMessage::decode(&stored).unwrap();
+    let to = Delivery { handle, subscription: 5, guid: message.guid(), is_redelivery: false };
+    for (client_type, option) in table {
+        let mut broker = Broker::connected(ClientIdentity { client_type, ..official() });
+        broker.request(1, OpenQueue { handle_parameters: parameters("bmq://d/q", 1, 0, 2) });
+        broker.receive(&subscribe("", 1)).unwrap();
+        broker.sent();
+        let twice = DeliverOptions::new().also_to(0, 5);
+        assert!(matches!(broker.output.deliver_with(&to, &message, &twice), Err(Error::Usage(_))));
+        assert_eq!(broker.output.deliver(&to, &message), Ok(true));
+        assert!(broker.sent()[40..].starts_with(option));
+    }
+}

@@ -1,0 +1,488 @@
+//! The laws of a session, one situation at a time, with the scripted broker.
+
+use super::{authenticated, authenticating, receive};
+use bmq_codec::build::{HEARTBEAT_REQ, HEARTBEAT_RSP, control_event};
+use bmq_codec::schema::{ControlMessage, QueueFlags, Status, StatusCategory};
+use bmq_codec::session::client::*;
+use bmq_codec::session::{Credentials, Error, Handle, Subscription};
+use bmq_codec::{Body, EncodingType, Event, MessageGuid, NewProperty, PropertyValue};
+use codec_testkit::simulation::bmq::client::peer::{Connection, Peer};
+use proptest::prelude::*;
+use std::time::Duration;
+
+const SECOND: Duration = Duration::from_secs(1);
+
+proptest! {
+    #![proptest_config(ProptestConfig { cases: 1000, max_shrink_iters: 3000, ..ProptestConfig::default() })]
+
+    #[test]
+    fn the_laws_hold_after_every_step(setup: u8, steps in prop::collection::vec(any::<[u8; 2]>(), 0..300)) {
+        codec_testkit::simulation::bmq::client::run(&[&[setup], steps.as_flattened()].concat());
+    }
+}
+
+/// A client with a timeout of 10 s, and a broker that remembers messages for 60 s.
+struct Rig {
+    input: Input,
+    output: Output,
+    peer: Peer,
+    now: Duration,
+    events: Vec<String>,
+    unconfirmed: Vec<Unconfirmed>,
+}
+
+fn subscription(id: u32) -> [Subscription; 1] {
+    [Subscription { id, priority: id.cast_signed(), ..Subscription::default() }]
+}
+
+impl Rig {
+    fn new() -> Self {
+        let settings =
+            Settings { timeout: SECOND * 10, max_unacknowledged_bytes: 5000, ..Settings::new([1; 6]) };
+        let (input, output) = connect(settings, Duration::ZERO);
+        let peer = Peer { deduplication: SECOND * 60, ..Peer::default() };
+        Self { input, output, peer, now: Duration::ZERO, events: Vec::new(), unconfirmed: Vec::new() }
+    }
+
+    fn with(uri: &str) -> (Self, Handle) {
+        let mut rig = Self::new();
+        let handle = rig.open(uri);
+        rig.answer().expect("open configure", "Connected Opened");
+        (rig, handle)
+    }
+
+    fn open(&mut self, uri: &str) -> Handle {
+        let flags = if uri.contains('?') { QueueFlags::READ } else { QueueFlags::READ | QueueFlags::WRITE };
+        self.output.open(uri, flags, &subscription(1)).unwrap()
+    }
+
+    fn put(&mut self, handle: Handle, payload: &str) -> &mut Self {
+        self.output.put(handle, &[], payload.as_bytes()).unwrap();
+        self
+    }
+
+    /// Exchanges bytes, but not the answers that the broker holds back. `timed_out` is never called.
+    fn turn(&mut self) -> &mut Self {
+        for _ in 0..2 {
+            let bytes: Vec<_> = self.peer.connection.wire.drain(..).collect();
+            self.input.space()[..bytes.len()].copy_from_slice(&bytes);
+            self.input.received(bytes.len(), self.now, &mut self.output);
+            while let Ok(Some(event)) = self.input.next(&mut self.output) {
+                let name = format!("{event:?}").split('(').next().unwrap().to_owned();
+                self.events.push(match event {
+                    ClientEvent::Opened(_, Err(refusal)) | ClientEvent::Configured(_, Err(refusal)) => {
+                        format!("{name}:{}", refusal.category.name().unwrap())
+                    }
+                    ClientEvent::Ack(ack) => {
+                        self.output.outcome(&ack).map_or_else(|e| format!("{e:?}"), |_| name)
+                    }
+                    ClientEvent::Delivered(unconfirmed, _) => {
+                        let text = format!("{name}:{}", unconfirmed.subscription());
+                        self.unconfirmed.push(unconfirmed);
+                        text
+                    }
+                    _ => name,
+                });
+            }
+            let mut bytes = Vec::new();
+            self.output.transmit_into(&mut bytes);
+            self.peer.read(&bytes, self.now);
+        }
+        self
+    }
+
+    fn answer(&mut self) -> &mut Self {
+        while !self.turn().peer.connection.held.is_empty() {
+            self.peer.release(0);
+        }
+        self
+    }
+
+    fn wait(&mut self, seconds: u32) -> &mut Self {
+        self.turn().now += SECOND * seconds;
+        self.peer.connection.wire.extend(HEARTBEAT_RSP);
+        self.turn()
+    }
+
+    fn reconnect(&mut self, seconds: u32) -> &mut Self {
+        self.now += SECOND * seconds;
+        self.peer.connection = Connection::default();
+        self.input.reconnect(self.now, &mut self.output);
+        self
+    }
+
+    fn push(&mut self, choice: usize) -> &mut Self {
+        self.turn().peer.push(0, MessageGuid([7; 16]), choice);
+        self.turn()
+    }
+
+    fn confirm(&mut self) -> &mut Self {
+        self.unconfirmed.drain(..).for_each(|message| self.output.confirm(message));
+        self
+    }
+
+    fn has_ended(&mut self) -> bool {
+        matches!(self.input.next(&mut self.output), Err(Error::Ended(_)))
+    }
+
+    /// Asserts what the broker and the application got since the last call.
+    #[track_caller]
+    fn expect(&mut self, sent: &str, events: &str) {
+        self.turn();
+        assert_eq!((&*self.peer.log.join(" "), &*self.events.join(" ")), (sent, events));
+        (self.peer.log, self.events) = Default::default();
+    }
+}
+
+#[test]
+fn one_push_reaches_each_application_and_only_the_last_close_is_final() {
+    let (mut rig, a) = Rig::with("bmq://d/q?id=a");
+    let b = rig.open("bmq://d/q?id=b");
+    rig.answer().expect("open configure", "Opened");
+    for option in 0..2 {
+        assert!(rig.push(option).unconfirmed.iter().map(Unconfirmed::queue).eq([a, b]));
+        assert_eq!((rig.unconfirmed[1].queue(), rig.unconfirmed[1].id()), (b, MessageGuid([7; 16])));
+        rig.confirm().expect("confirm confirm", "Delivered:1 Delivered:1");
+    }
+    rig.output.close(a).and(rig.output.close(b)).unwrap();
+    rig.answer().expect("stop stop close final", "Closed Closed");
+}
+
+#[test]
+fn monitors_the_broker_only_if_it_has_heartbeats() {
+    let (mut rig, _) = Rig::with("bmq://d/q");
+    assert_eq!(rig.output.deadline(), None);
+    rig.peer.connection.wire.extend(HEARTBEAT_REQ);
+    rig.expect("heartbeat", "");
+    rig.peer.max_missed_heartbeats = 1;
+    rig.reconnect(0).answer().wait(2);
+    rig.input.received(0, SECOND * 4, &mut rig.output);
+    assert_eq!(rig.output.deadline(), Some(SECOND * 5));
+    rig.output.timed_out(SECOND * 5);
+    assert_eq!(rig.output.transmit(), HEARTBEAT_REQ);
+    rig.output.timed_out(SECOND * 8);
+    assert_eq!(rig.input.next(&mut rig.output).unwrap_err(), Error::Silent);
+}
+
+#[test]
+fn a_late_configuration_delivers_until_it_is_undone() {
+    let (mut rig, queue) = Rig::with("bmq://d/q");
+    rig.output.configure(queue, &subscription(2)).unwrap();
+    assert_eq!(rig.output.queue_state(queue), Some(QueueState::Configuring));
+    rig.wait(10).push(0).expect("configure", "Configured:E_TIMEOUT Delivered:2");
+    rig.answer().push(0).expect("configure", "Delivered:1");
+}
+
+#[test]
+fn a_refused_configuration_leaves_no_subscription() {
+    let (mut rig, queue) = Rig::with("bmq://d/q");
+    rig.output.configure(queue, &subscription(2)).unwrap();
+    // A refusal replaces the answer, but the scripted broker still delivers for the new subscription.
+    rig.turn();
+    let (_, answer) = rig.peer.connection.held.remove(0);
+    let mut scratch = Vec::new();
+    let Ok(Body::Control(answer)) = Event::decode(&answer).unwrap().body() else { panic!() };
+    let id = answer.control(&mut scratch).unwrap().r_id.unwrap();
+    let (status, mut refusal) =
+        (Status { category: StatusCategory::E_REFUSED, code: -1, message: "".into() }, Vec::new());
+    control_event(&mut refusal, EncodingType::BER, &ControlMessage::new(id, status)).unwrap();
+    rig.peer.connection.wire.extend(refusal);
+    rig.push(0).expect("configure", "Configured:E_REFUSED");
+}
+
+#[test]
+fn the_connection_ends_if_both_sides_cannot_agree() {
+    const REFUSED: Option<StatusCategory> = Some(StatusCategory::E_REFUSED);
+    let (mut rig, queue) = Rig::with("bmq://d/q");
+    rig.output.configure(queue, &subscription(2)).unwrap();
+    assert!(!rig.wait(10).has_ended() && rig.wait(10).has_ended());
+    rig.reconnect(0).answer().output.configure(queue, &subscription(2)).unwrap();
+    rig.wait(10).peer.refusals.push_back(REFUSED);
+    assert!(rig.answer().has_ended());
+    rig.reconnect(0).answer().output.close(queue).unwrap();
+    rig.peer.refusals.extend([REFUSED; 2]);
+    assert!(rig.answer().has_ended());
+    let (mut rig, queue) = Rig::with("bmq://d/q");
+    rig.output.close(queue).unwrap();
+    assert!(!rig.wait(10).has_ended() && rig.wait(10).has_ended());
+}
+
+#[test]
+fn a_stalled_loop_does_not_make_a_message_younger() {
+    let (mut rig, queue) = Rig::with("bmq://d/q");
+    rig.peer.max_missed_heartbeats = 10;
+    rig.reconnect(0).answer().expect("open configure", "Connected Opened");
+    let _lost = rig.put(queue, "x").output.transmit();
+    rig.output.timed_out(SECOND * 3600);
+    rig.reconnect(3600).answer().expect("open configure", "Unknown Connected Opened");
+}
+
+#[test]
+fn a_waiting_error_wakes_the_loop() {
+    let settings = Settings { encoding: EncodingType(5), ..Settings::new([1; 6]) };
+    let (mut input, mut output) = connect(settings, SECOND);
+    assert_eq!(output.deadline(), Some(SECOND));
+    assert!(input.next(&mut output).unwrap_err().is_fatal());
+}
+
+#[test]
+fn a_late_open_harms_no_other_handle() {
+    let (mut rig, _) = Rig::with("bmq://d/q?id=a");
+    rig.open("bmq://d/q?id=b");
+    rig.wait(10).expect("open", "Opened:E_TIMEOUT");
+    rig.open("bmq://d/q?id=b");
+    rig.answer().push(0).expect("open close configure", "Opened Delivered:1");
+}
+
+#[test]
+fn repeats_a_message_only_while_the_broker_remembers_it() {
+    let (mut rig, queue) = Rig::with("bmq://d/q");
+    // The session has not seen the time for an hour.
+    rig.now += SECOND * 3600;
+    rig.put(queue, "old").wait(30).put(queue, "new").expect("put put", "");
+    rig.reconnect(30).answer().expect("open configure put", "Unknown Connected Opened Ack");
+    rig.put(queue, "transmitted");
+    let _lost = rig.output.transmit();
+    rig.put(queue, "not transmitted").reconnect(3600);
+    rig.answer().expect("open configure put", "Unknown Connected Opened Ack");
+    rig.put(queue, "unanswered").wait(59).expect("put", "");
+    rig.wait(1).answer().expect("", "Unknown");
+    rig.put(queue, "shorter memory").turn().peer.deduplication = SECOND;
+    rig.reconnect(2).answer().expect("put open configure", "Connected Unknown Opened");
+}
+
+#[test]
+fn does_not_repeat_a_message_that_expires_as_its_queue_reopens() {
+    let (mut rig, queue) = Rig::with("bmq://d/q");
+    rig.put(queue, "a").wait(0).expect("put", "");
+    rig.reconnect(59);
+    while rig.turn().peer.log != ["open", "configure"] {
+        rig.peer.release(0);
+    }
+    // The last answer and the end of the deduplication time arrive in the same turn.
+    rig.now += SECOND;
+    rig.peer.release(0);
+    rig.expect("open configure", "Connected Opened Unknown");
+}
+
+#[test]
+fn a_slow_reopen_keeps_the_queue_and_its_messages() {
+    for answers in [1, 2] {
+        let (mut rig, queue) = Rig::with("bmq://d/q");
+        rig.reconnect(0).put(queue, "x");
+        (0..answers).for_each(|_| rig.turn().peer.release(0));
+        assert!(rig.wait(10).has_ended());
+        rig.peer.log.clear();
+        rig.reconnect(0).answer().expect("open configure put", "Connected Connected Opened Ack");
+    }
+}
+
+#[test]
+fn asks_again_only_if_the_broker_is_not_ready() {
+    let (mut rig, queue) = Rig::with("bmq://d/q");
+    rig.peer.refusals.push_back(Some(StatusCategory::E_NOT_READY));
+    rig.reconnect(0).put(queue, "a").answer().expect("refused", "Connected");
+    rig.wait(1).answer().expect("open configure put", "Opened Ack");
+    rig.put(queue, "b").turn().peer.refusals.push_back(Some(StatusCategory::E_REFUSED));
+    rig.reconnect(0).put(queue, "c").answer();
+    rig.expect("put refused", "Connected Opened:E_REFUSED Unknown NeverSent");
+}
+
+#[test]
+fn a_filter_is_applied_or_refused() {
+    let filter = |text: &str| [Subscription { expression: text.into(), ..Subscription::default() }];
+    let (mut rig, queue) = Rig::with("bmq://d/q");
+    assert!(matches!(rig.output.configure(queue, &filter("price = 5")), Err(Error::Usage(_))));
+    assert!(matches!(rig.output.open("bmq://d/r", QueueFlags::READ, &filter("5")), Err(Error::Usage(_))));
+    rig.peer.is_old = true;
+    rig.output.put(queue, &[NewProperty::new("new_style", PropertyValue::Int32(1))], b"x").unwrap();
+    rig.reconnect(0).answer().expect("open configure", "Connected Opened NeverSent");
+    rig.output.configure(queue, &filter("price > 5")).unwrap();
+    rig.output.open("bmq://d/r", QueueFlags::READ, &[filter(""), filter("")].concat()).unwrap();
+    rig.answer()
+        .push(0)
+        .expect("open final", "Configured:E_NOT_SUPPORTED Opened:E_NOT_SUPPORTED Delivered:1");
+    rig.output.configure(queue, &subscription(2)).unwrap();
+    rig.answer().push(0).expect("configure", "Configured Delivered:2");
+}
+
+#[test]
+fn closing_and_disconnecting_wait_for_acknowledgements() {
+    let (mut rig, queue) = Rig::with("bmq://d/q");
+    rig.put(queue, "a").output.close(queue).unwrap();
+    rig.turn().peer.release(1);
+    rig.expect("put stop", "");
+    rig.answer().expect("final", "Ack Closed");
+    let queue = rig.open("bmq://d/q");
+    rig.put(queue, "b").output.disconnect();
+    assert!(matches!(rig.output.put(queue, &[], b"x"), Err(Error::Usage(_))));
+    assert!(!rig.output.is_disconnect_answered());
+    rig.answer().expect("open configure put disconnect", "Opened Ack Disconnected");
+    assert!(rig.output.is_disconnect_answered());
+}
+
+#[test]
+fn disconnecting_before_the_handshake_gives_all_results_at_once() {
+    let mut rig = Rig::new();
+    let queue = rig.open("bmq://d/q");
+    rig.put(queue, "x").output.disconnect();
+    assert_eq!(rig.output.deadline(), Some(Duration::ZERO));
+    assert!(!rig.output.has_ended());
+    rig.answer().expect("", "Opened:E_CANCELED NeverSent Disconnected");
+    assert!(rig.output.has_ended());
+}
+
+#[test]
+fn each_operation_has_its_own_timeout() {
+    let (mut rig, queue) = Rig::with("bmq://d/q");
+    let other = rig.open("bmq://d/other");
+    rig.answer().expect("open configure", "Opened");
+    let all = [Timeout::Open, Timeout::Configure, Timeout::Close, Timeout::Disconnect, Timeout::Connect];
+    all.into_iter()
+        .zip(1..)
+        .for_each(|(operation, seconds)| rig.output.set_timeout(operation, SECOND * seconds));
+    rig.open("bmq://d/new");
+    rig.output.configure(queue, &[]).and(rig.output.close(other)).unwrap();
+    rig.wait(1).expect("open stop stop", "Opened:E_TIMEOUT");
+    rig.wait(1).expect("", "Configured:E_TIMEOUT");
+    rig.wait(1).expect("final", "Closed");
+    rig.answer().put(queue, "x").output.disconnect();
+    rig.wait(3).expect("final configure put", "");
+    rig.wait(1).expect("disconnect", "");
+    rig.wait(4).expect("", "Unknown Disconnected");
+    assert_eq!(rig.reconnect(0).wait(1).output.deadline(), Some(rig.now + SECOND * 4));
+    rig.output.set_timeout(Timeout::Connect, Duration::ZERO);
+    assert_eq!(rig.output.deadline(), None);
+}
+
+#[test]
+fn a_queue_can_be_paused_or_closed_during_an_outage() {
+    let (mut rig, queue) = Rig::with("bmq://d/q");
+    rig.reconnect(0).output.configure(queue, &subscription(2)).unwrap();
+    rig.output.configure(queue, &[]).unwrap();
+    rig.answer().expect("open stop", "Configured:E_CANCELED Connected Opened Configured");
+    rig.reconnect(0).put(queue, "x").output.close(queue).unwrap();
+    rig.answer().expect("", "NeverSent Closed Connected");
+}
+
+#[test]
+fn closing_cancels_a_configuration_and_nothing_follows_the_request() {
+    let (mut rig, queue) = Rig::with("bmq://d/q");
+    rig.push(0).output.configure(queue, &subscription(2)).unwrap();
+    rig.output.close(queue).unwrap();
+    assert!(rig.output.can_settle(&rig.unconfirmed[0]));
+    rig.turn().peer.release(1);
+    rig.expect("configure stop final", "Delivered:1 Configured:E_CANCELED");
+    assert!(!rig.output.can_settle(&rig.unconfirmed[0]));
+    rig.confirm().answer().expect("", "Closed");
+}
+
+#[test]
+fn broadcast_messages_are_neither_confirmed_nor_repeated() {
+    let (mut rig, queue) = Rig::with("bmq://broadcast/q");
+    rig.put(queue, "x").push(0).confirm().expect("put", "Delivered:1");
+    rig.reconnect(0).answer().expect("open configure", "Unknown Connected Opened");
+}
+
+#[test]
+fn a_message_can_be_compressed_or_go_without_an_acknowledgement() {
+    let (mut rig, queue) = Rig::with("bmq://d/q");
+    let options = PutOptions::default().without_ack();
+    rig.output.put_with(queue, &[], &[7; 2000], options.compress(true)).unwrap();
+    assert_eq!(rig.output.fill().pending, 0);
+    rig.answer().expect("zlib", "");
+    rig.peer.is_full = true;
+    rig.output.put_with(queue, &[], &[7; 2000], options).unwrap();
+    rig.answer().expect("put", "Refused(LIMIT_MESSAGES)");
+}
+
+#[test]
+fn a_broker_that_does_not_read_cannot_fill_the_memory() {
+    let (mut rig, queue) = Rig::with("bmq://d/q");
+    let put =
+        |_: &_| rig.output.put_with(queue, &[], &[7; 1000], PutOptions::default().without_ack()).is_ok();
+    assert_eq!((0..100).filter(put).count(), 68);
+    let fill = rig.output.fill();
+    receive(&mut rig.input, &mut rig.output, &HEARTBEAT_REQ);
+    assert!(matches!(rig.input.next(&mut rig.output), Ok(None)));
+    assert_eq!(rig.output.transmit().len(), fill.unsent_bytes);
+}
+
+#[test]
+fn too_many_unanswered_opens_end_the_connection() {
+    let (mut rig, _) = Rig::with("bmq://d/q");
+    (0..16_384).for_each(|number| _ = rig.open(&format!("bmq://d/{number}")));
+    let _lost = rig.output.transmit();
+    assert!(!rig.wait(10).has_ended());
+    rig.open("bmq://d/last");
+    assert!(rig.wait(10).has_ended());
+}
+
+#[test]
+fn properties_count_towards_the_limit() {
+    let (mut rig, queue) = Rig::with("bmq://d/q");
+    let large = [NewProperty::new("large", PropertyValue::Binary(&[7; 6000]))];
+    assert_eq!(rig.put(queue, "a").output.put(queue, &large, b"x"), Err(Error::Full));
+    assert!(rig.output.is_full() && !rig.answer().output.is_full());
+    assert_eq!(rig.output.put(queue, &large, b"x"), Ok(1));
+    assert!(rig.output.is_full());
+    rig.output.set_max_stored_bytes(rig.output.fill().stored_bytes + 1);
+    assert!(!rig.output.is_full());
+}
+
+#[test]
+fn an_unreadable_handshake_is_fatal_but_a_later_message_is_not() {
+    let garbage = [0, 0, 0, 12, 0x41, 2, 0, 0, 0xFF, 0xFF, 0xFF, 1];
+    for (mut rig, is_fatal) in [(Rig::new(), true), (Rig::with("bmq://d/q").0, false)] {
+        receive(&mut rig.input, &mut rig.output, &garbage);
+        assert_eq!(rig.input.next(&mut rig.output).unwrap_err().is_fatal(), is_fatal);
+        assert_eq!(rig.input.next(&mut rig.output).is_err(), is_fatal);
+    }
+}
+
+#[test]
+fn a_busy_client_renews_with_new_credentials_and_a_refusal_is_final() {
+    let (mut input, mut output, _) = authenticating();
+    receive(&mut input, &mut output, &authenticated(Status::default(), Some(10_000)));
+    assert!(matches!(input.next(&mut output), Ok(None)));
+    assert_eq!(output.renews_at(), Some(SECOND * 8));
+    output.set_credentials(Credentials { mechanism: "BASIC".into(), data: b"fresh".to_vec() });
+    input.received(0, SECOND * 8, &mut output);
+    assert!(output.transmit().windows(5).any(|bytes| bytes == b"fresh"));
+
+    let status = Status { category: StatusCategory::E_REFUSED, code: -1, message: "no\x1b".into() };
+    receive(&mut input, &mut output, &authenticated(status, None));
+    let Ok(Some(ClientEvent::Refused(refusal))) = input.next(&mut output) else { panic!() };
+    assert_eq!(refusal.to_string(), r#"E_REFUSED: "no\u{1b}""#);
+    assert!(output.open("bmq://d/q", QueueFlags::WRITE, &[]).unwrap_err().to_string().contains("refused"));
+    input.reconnect(SECOND * 9, &mut output);
+    assert!(output.transmit().windows(5).any(|bytes| bytes == b"fresh"));
+    assert!(
+        output.open("bmq://d/", QueueFlags::WRITE, &[]).unwrap_err().to_string().contains("queue is missing")
+    );
+}
+
+#[test]
+fn the_negotiation_contains_the_whole_identity() {
+    use bmq_codec::schema::{ClientType, NegotiationMessage};
+    let (process_name, host_name, user_agent) = ("shop".into(), "host".into(), "agent/1".into());
+    let identity = bmq_codec::session::Identity { process_name, pid: 7, host_name, user_agent };
+    let bytes = connect(Settings { identity, ..Settings::new([1; 6]) }, Duration::ZERO).1.transmit();
+    let Ok(Body::Control(event)) = Event::decode(&bytes).unwrap().body() else { panic!() };
+    let mut space = Vec::new();
+    let Ok(NegotiationMessage::ClientIdentity(sent)) = event.negotiation(&mut space) else { panic!() };
+    assert_eq!((sent.protocol_version, sent.client_type, sent.pid), (1, ClientType::E_TCPCLIENT, 7));
+    assert_eq!(
+        [sent.process_name, sent.host_name, sent.user_agent, sent.features].map(|text| text.to_string()),
+        ["shop", "host", "agent/1", "PROTOCOL_ENCODING:BER,JSON;MPS:MESSAGE_PROPERTIES_EX"]
+    );
+}
+
+#[test]
+fn properties_have_the_new_style_if_the_broker_reads_it() {
+    let (mut rig, queue) = Rig::with("bmq://d/q");
+    rig.output.put(queue, &[NewProperty::new("n", PropertyValue::Int32(1))], b"x").unwrap();
+    let event = rig.output.transmit();
+    let style = bmq_codec::PutMessage::decode(&event[8..]).unwrap().property_style();
+    assert_eq!(style, bmq_codec::PropertyStyle::New);
+}
