@@ -93,6 +93,7 @@ mod tests {
     use proptest::prelude::*;
     use std::vec::Vec;
 
+    #[allow(unused_qualifications, reason = "without `crc-hardware` both are the table")]
     const BACKENDS: [fn(u32, &[u8]) -> u32; 2] = [crc32c_append, table::append];
 
     /// The definition, bit by bit.
