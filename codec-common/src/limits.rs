@@ -1,27 +1,19 @@
 //! Limits on what a peer can make a decoder store, read or nest.
 
-/// Declares [`Limits`]. Each limit has a field, a getter, a builder method and a default.
+/// Declares a type of limits. Each limit has a field, a getter, a builder method and a default.
 macro_rules! limits {
-    ($($(#[$doc:meta])* $name:ident, $with:ident = $default:expr;)+) => {
-        /// Limits that decoders enforce, so that a peer cannot use unlimited memory, time or stack.
-        ///
-        /// A limit is the largest accepted value. Whether [`max_frame`](Self::max_frame) includes the prefix
-        /// or the header depends on the protocol; see the documentation of its crate. Memory grows with the
-        /// received bytes, not with declared lengths.
-        ///
-        /// ```
-        /// use codec_common::Limits;
-        /// const SMALL: Limits = Limits::new().with_max_frame(64 * 1024).with_max_depth(16);
-        /// assert_eq!(SMALL.max_frame(), 65_536);
-        /// assert_eq!(SMALL.max_message(), Limits::default().max_message());
-        /// ```
+    (
+        $(#[$type_doc:meta])* $limits:ident;
+        $($(#[$doc:meta])* $name:ident, $with:ident: $type:ty = $default:expr;)+
+    ) => {
+        $(#[$type_doc])*
         #[derive(Clone, Copy, Debug, PartialEq, Eq)]
         #[non_exhaustive]
-        pub struct Limits {
-            $($name: usize,)+
+        pub struct $limits {
+            $($name: $type,)+
         }
 
-        impl Limits {
+        impl $limits {
             /// Returns the default limits.
             #[must_use]
             pub const fn new() -> Self {
@@ -32,53 +24,69 @@ macro_rules! limits {
                 $(#[$doc])*
                 #[inline]
                 #[must_use]
-                pub const fn $name(&self) -> usize {
+                pub const fn $name(&self) -> $type {
                     self.$name
                 }
 
                 #[doc = concat!("Returns these limits with a different [`", stringify!($name), "`](Self::", stringify!($name), ").")]
                 #[inline]
                 #[must_use]
-                pub const fn $with(mut self, value: usize) -> Self {
+                pub const fn $with(mut self, value: $type) -> Self {
                     self.$name = value;
                     self
                 }
             )+
         }
+
+        impl Default for $limits {
+            fn default() -> Self {
+                Self::new()
+            }
+        }
     };
 }
+#[cfg(feature = "alloc")]
+pub(crate) use limits;
 
 limits! {
+    /// Limits that decoders enforce, so that a peer cannot use unlimited memory, time or stack.
+    ///
+    /// A limit is the largest accepted value. Whether [`max_frame`](Self::max_frame) includes the prefix
+    /// or the header depends on the protocol; see the documentation of its crate. Memory grows with the
+    /// received bytes, not with declared lengths.
+    ///
+    /// ```
+    /// use codec_common::Limits;
+    /// const SMALL: Limits = Limits::new().with_max_frame(64 * 1024).with_max_depth(16);
+    /// assert_eq!(SMALL.max_frame(), 65_536);
+    /// assert_eq!(SMALL.max_message(), Limits::default().max_message());
+    /// ```
+    Limits;
+
     /// The maximum length of a frame, in bytes as the protocol's length field counts them. Default 16 MiB (16,777,216).
-    max_frame, with_max_frame = 16 << 20;
+    max_frame, with_max_frame: usize = 16 << 20;
 
     /// The maximum length of a message in bytes, after it is reassembled or inflated. Default 64 MiB
     /// (67,108,864).
-    max_message, with_max_message = 64 << 20;
+    max_message, with_max_message: usize = 64 << 20;
 
     /// The maximum number of frames for one message. Default 4096.
-    max_fragments, with_max_fragments = 4096;
+    max_fragments, with_max_fragments: usize = 4096;
 
     /// The maximum number of incomplete messages on a connection. Default 64.
-    max_open_streams, with_max_open_streams = 64;
+    max_open_streams, with_max_open_streams: usize = 64;
 
     /// The maximum number of bytes stored for all incomplete messages of a connection. Default 128 MiB
     /// (134,217,728).
-    max_buffered, with_max_buffered = 128 << 20;
+    max_buffered, with_max_buffered: usize = 128 << 20;
 
     /// The maximum nesting of values; the outermost value counts as 1. By default, only the limits of the
     /// protocols apply: 64 for BlazingMQ and AMQP, none for MessageX. A larger value has no effect.
-    max_depth, with_max_depth = usize::MAX;
+    max_depth, with_max_depth: usize = usize::MAX;
 
     /// The maximum number of items in all lists, maps and arrays of an AMQP message. An item of one byte
     /// takes 40 bytes of memory. Default 131,072.
-    max_items, with_max_items = 131_072;
-}
-
-impl Default for Limits {
-    fn default() -> Self {
-        Self::new()
-    }
+    max_items, with_max_items: usize = 131_072;
 }
 
 #[cfg(test)]

@@ -6,6 +6,12 @@ use alloc::vec::Vec;
 /// The largest memory to keep when the buffer is empty: enough for reads of 64 KiB that end inside a frame.
 const KEPT: usize = 128 * 1024;
 
+/// The largest memory to keep for a few bytes: enough for a session's longest read after a partial frame.
+const KEPT_IN_USE: usize = 512 * 1024;
+
+/// The longest frame for which memory is kept before its bytes arrive.
+const EXPECTED: usize = 2 << 20;
+
 /// A queue of bytes. They are stored at `head..filled`; the memory is initialised only once.
 ///
 /// Removing bytes only moves `head`. Bytes are moved to the front when space runs out: each at most a
@@ -93,13 +99,22 @@ impl Buffer {
         }
     }
 
-    /// Releases a large memory if it is not in use.
+    /// Releases a large memory if little of it is in use. `frame_len` is the length of the incomplete frame.
     #[inline]
-    pub(super) fn release(&mut self) {
-        if self.is_empty() && self.memory.len() > KEPT {
-            self.memory = Vec::new();
-            self.clear();
+    pub(super) fn release(&mut self, frame_len: usize) {
+        let kept = if self.is_empty() { KEPT } else { KEPT_IN_USE };
+        // In a stream of long frames, the next one would only allocate the same memory again.
+        if self.memory.len() > kept && self.len().max(frame_len.min(EXPECTED)) < self.memory.len() / 4 {
+            self.shrink();
         }
+    }
+
+    #[cold]
+    fn shrink(&mut self) {
+        self.memory = self.bytes().to_vec();
+        self.head = 0;
+        self.filled = self.memory.len();
+        self.count(self.filled);
     }
 
     #[cfg(test)]
@@ -118,11 +133,17 @@ impl Buffer {
         let needed = self.filled.saturating_add(len);
         let now = self.memory.len();
         if now < needed {
-            // Doubling keeps the cost of growth constant for each byte. If all coming bytes belong to the
-            // current frame, memory beyond its end is not needed.
+            // Doubling keeps the cost of growth constant for each byte. An incomplete frame needs no memory
+            // beyond its end, except for the rest of the read that completes it.
             let doubled = now.saturating_mul(2);
             let end = self.head.saturating_add(frame_len);
-            let target = if needed <= end { doubled.min(end) } else { doubled }.max(needed);
+            let target = if needed <= end {
+                doubled.min(end).max(needed)
+            } else if self.filled < end && frame_len > len {
+                end.saturating_add(len)
+            } else {
+                doubled.max(needed)
+            };
             self.memory.reserve_exact(target.wrapping_sub(now));
             self.memory.resize(target, 0);
             self.count(target);

@@ -181,6 +181,12 @@ impl<H: FrameHeader> FrameDecoder<H> {
         self.offset = offset;
     }
 
+    /// Returns the number of received bytes after the current frame.
+    #[inline]
+    pub(crate) fn backlog(&self) -> usize {
+        self.buffered().saturating_sub(self.pending_len())
+    }
+
     /// Returns the length of the current frame, or that of its prefix if the prefix is incomplete. Returns 0
     /// if the length is invalid.
     fn pending_len(&self) -> usize {
@@ -240,7 +246,7 @@ impl<H: FrameHeader> FrameDecoder<H> {
     #[inline]
     fn keep_all(&mut self, chunk: &mut &[u8], frame_len: usize) -> Option<H::Frame<'_>> {
         self.buffer.append(core::mem::take(chunk), frame_len);
-        self.buffer.release();
+        self.buffer.release(frame_len);
         None
     }
 

@@ -391,6 +391,24 @@ fn releases_the_memory_of_a_long_frame() {
 }
 
 #[test]
+fn a_long_frame_takes_its_length_and_one_read_and_leaves_nothing() {
+    const READ: usize = 8192;
+    let long = frame(&vec![7; 3 << 20]);
+    let stream = [&long[..], &[0]].concat();
+    let mut decoder = FrameDecoder::<Test>::default();
+    for chunk in stream.chunks(READ - 1) {
+        assert!(decoder.next().unwrap().is_none());
+        decoder.space(READ)[..chunk.len()].copy_from_slice(chunk);
+        decoder.advance(chunk.len());
+    }
+    assert!(decoder.buffer.capacity() <= long.len() + READ, "{}", decoder.buffer.capacity());
+    assert_eq!(decoder.next().unwrap().unwrap().bytes(), long);
+    assert!(decoder.next().unwrap().is_none());
+    assert_eq!(decoder.pending(), [0]);
+    assert!(decoder.buffer.capacity() < READ);
+}
+
+#[test]
 fn a_frame_length_of_zero_still_advances() {
     let mut decoder = FrameDecoder::<Broken>::new(LIMITS);
     let mut frames = decoder.frames(&[0; 9]);

@@ -3,8 +3,15 @@
 //! [`Pending`], [`Heartbeat`], [`space`] and [`transmit_into`] are parts from which the codecs build their
 //! sessions. Programs do not need them: use the module `session` of your protocol's crate.
 
+mod contract;
+mod guard;
+mod limits;
 mod pending;
 
+pub use contract::Session;
+#[doc(hidden)]
+pub use guard::{Guard, LOGIN_FRAME, LOGIN_UNSENT, Overrun};
+pub use limits::SessionLimits;
 pub use pending::Pending;
 
 use crate::frame::{FrameDecoder, FrameHeader};
@@ -17,23 +24,28 @@ use core::time::Duration;
 #[doc(hidden)]
 pub type IdMap<K, V> = hashbrown::HashMap<K, V, rustc_hash::FxBuildHasher>;
 
-/// The fill level of a client.
+/// The fill level of a session.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct Fill {
-    /// The number of messages or requests that wait for their result.
+    /// The number of messages or requests that wait for their result: from the peer in a client, and from you
+    /// in a server.
     pub pending: usize,
-    /// The bytes that the session stores for them, which count towards its limit.
+    /// Their length. A client stores these bytes, which count towards its limit. In a server, they are what you
+    /// have taken and not answered yet.
     pub stored_bytes: usize,
     /// The bytes that the next `transmit` returns.
     pub unsent_bytes: usize,
+    /// The received bytes that are not handled yet, as of the last read, or the last time that `next`
+    /// returned `None`.
+    pub buffered_bytes: usize,
 }
 
 impl Fill {
     #[doc(hidden)]
     #[must_use]
     pub const fn new(pending: usize, stored_bytes: usize, unsent_bytes: usize) -> Self {
-        Self { pending, stored_bytes, unsent_bytes }
+        Self { pending, stored_bytes, unsent_bytes, buffered_bytes: 0 }
     }
 }
 
@@ -94,6 +106,14 @@ impl Heartbeat {
         if !self.is_dead() {
             self.asked = 0;
             self.since = now;
+        }
+    }
+
+    /// Forgets the unanswered requests, without delaying the next one.
+    const fn excuse(&mut self) {
+        // Without requests, this is the time limit of a handshake.
+        if self.most > 0 && !self.is_dead() {
+            self.asked = 0;
         }
     }
 

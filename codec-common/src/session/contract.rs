@@ -1,0 +1,242 @@
+//! The loop that drives every session.
+
+use super::{Fill, SessionLimits};
+use alloc::vec::Vec;
+use core::time::Duration;
+
+/// One side of a connection, without I/O and without a clock.
+///
+/// The `Output` of every client and server implements this trait, so one loop can drive them all. Each also has
+/// these methods itself, or on its `Input`: you need the trait only for code that serves several protocols.
+///
+/// # The loop
+///
+/// You provide the connection and the time, a [`Duration`] since any fixed moment. A time that goes backwards is
+/// ignored. Repeat these steps:
+///
+/// 1. Handle events until [`next`](Self::next) returns `None`, or the session [is congested](Self::is_congested).
+/// 2. If the last bytes are written, take the next ones with [`transmit_into`](Self::transmit_into).
+/// 3. If the session [has ended](Self::has_ended), write the remaining bytes and close the connection.
+/// 4. Wait for one of these. If a read and a write are both possible, let neither starve the other.
+///    - a read into [`space`](Self::space), if the session [wants input](Self::wants_input). Pass its length to
+///      [`received`](Self::received).
+///    - a write. **Read while you write**: a peer may read nothing until you have read its answers.
+///    - the [`deadline`](Self::deadline), but only if no read is possible: it may bring the answer. Call
+///      [`timed_out`](Self::timed_out).
+///
+/// ```
+/// use codec_common::session::Session;
+/// use core::time::Duration;
+/// # use std::io;
+///
+/// /// A connection that can wait for reading, writing and a time at once.
+/// trait Socket {
+///     /// Reads or writes once, or waits until the deadline. Returns the number of bytes read.
+///     fn transfer(&mut self, space: Option<&mut [u8]>, unsent: &mut Vec<u8>, deadline: Option<Duration>)
+///     -> io::Result<usize>;
+///     fn now(&self) -> Duration;
+///     fn close(self, unsent: &[u8]) -> io::Result<()>;
+/// }
+///
+/// fn run<S: Session>(
+///     (mut input, mut session): (S::Input, S),
+///     mut socket: impl Socket,
+///     mut handle: impl FnMut(Result<S::Event<'_>, S::Error>, &mut S),
+/// ) -> io::Result<()> {
+///     let mut unsent = Vec::new();
+///     loop {
+///         while !session.is_congested() && let Some(event) = session.next(&mut input).transpose() {
+///             let is_fatal = event.as_ref().is_err_and(S::is_fatal);
+///             handle(event, &mut session);
+///             if is_fatal {
+///                 break;
+///             }
+///         }
+///         if unsent.is_empty() || session.has_ended() {
+///             session.transmit_into(&mut unsent);
+///         }
+///         if session.has_ended() {
+///             return socket.close(&unsent);
+///         }
+///         let space = session.wants_input().then(|| S::space(&mut input));
+///         match socket.transfer(space, &mut unsent, session.deadline())? {
+///             0 => session.timed_out(socket.now()),
+///             len => session.received(&mut input, len, socket.now()),
+///         }
+///     }
+/// }
+/// ```
+///
+/// This loop keeps a connection within its [limits](SessionLimits), whatever the peer does. If your own program
+/// is too busy for more events, call [`pause_reading`](Self::pause_reading) and continue the loop.
+pub trait Session {
+    /// The receive buffer. It is a separate value, so that you can answer an event that borrows from it.
+    type Input;
+    /// A message of the peer, or a result.
+    type Event<'i>;
+    /// The error of [`next`](Self::next).
+    type Error: core::error::Error + Send + Sync + 'static;
+
+    /// Returns the next event; `None` if more bytes are needed.
+    ///
+    /// # Errors
+    /// If the peer sent something invalid, exceeded a limit or does not respond.
+    fn next<'i>(&mut self, input: &'i mut Self::Input) -> Result<Option<Self::Event<'i>>, Self::Error>;
+
+    /// Returns true if an error ends the connection. [`next`](Self::next) then repeats it.
+    fn is_fatal(error: &Self::Error) -> bool;
+
+    /// Returns true if a server's client does not read its answers fast enough: more than 1 MiB waits, or half of
+    /// [`max_unsent`](SessionLimits::max_unsent). Take no events and deliver no messages until that changes.
+    ///
+    /// A client is never congested, because its server may read nothing until it has written.
+    fn is_congested(&self) -> bool;
+
+    /// Moves the bytes to send to the end of `buffer`.
+    fn transmit_into(&mut self, buffer: &mut Vec<u8>);
+
+    /// Returns true if no further event comes on this connection.
+    fn has_ended(&self) -> bool;
+
+    /// Returns true if the loop should read: all events are taken, reading is not paused, and the session is not
+    /// congested.
+    fn wants_input(&self) -> bool;
+
+    /// Returns the buffer to read into.
+    fn space(input: &mut Self::Input) -> &mut [u8];
+
+    /// Adds the first `len` bytes of the last [`space`](Self::space).
+    fn received(&mut self, input: &mut Self::Input, len: usize, now: Duration);
+
+    /// Returns the time at which to call [`timed_out`](Self::timed_out) and [`next`](Self::next) if no bytes arrive
+    /// before. It is due at once if received bytes wait, unless the session is paused or congested.
+    fn deadline(&self) -> Option<Duration>;
+
+    /// Runs the timers that are due. You can call it at any time: a client reports no timeout while received
+    /// bytes wait that may contain the answer, unless reading is paused.
+    fn timed_out(&mut self, now: Duration);
+
+    /// Tells the session that you stop reading, and possibly taking events. Keep writing and running the timers.
+    ///
+    /// The peer's silence then does not count, and heartbeats still go out, so that both sides keep the
+    /// connection. The time limits of the login and of a client's requests still apply.
+    fn pause_reading(&mut self);
+
+    /// Ends a [pause](Self::pause_reading).
+    fn resume_reading(&mut self);
+
+    /// Returns how full the session is.
+    fn fill(&self) -> Fill;
+
+    /// Returns the limits that were set.
+    fn limits(&self) -> SessionLimits;
+
+    /// Replaces the limits, also for later connections of a client. What is already stored remains.
+    fn set_limits(&mut self, limits: SessionLimits);
+}
+
+/// Implements [`Session`] for the `Output` of a codec, and gives it the methods that are the same in all.
+///
+/// `Output` has a field `guard`, and a server's also has the method `untransmitted_bytes`. The trait's other
+/// methods call those of `Output` and `Input` with the same names.
+#[doc(hidden)]
+#[macro_export]
+macro_rules! impl_session {
+    (client $output:ident, $($types:tt)+) => {
+        $crate::impl_session!(|_output| false; $output, $($types)+);
+    };
+    (server $output:ident, $($types:tt)+) => {
+        $crate::impl_session!(
+            |output| output.guard.is_congested(output.untransmitted_bytes()); $output, $($types)+
+        );
+    };
+    (|$this:ident| $is_congested:expr; $output:ident, $input:ident, $event:ident, $error:ident) => {
+        /// # Back pressure and limits
+        impl $output {
+            /// Returns true if [the loop](codec_common::session::Session) should read.
+            #[inline]
+            #[must_use]
+            pub fn wants_input(&self) -> bool {
+                self.guard.wants_input() && !self.is_congested()
+            }
+
+            /// Returns true if a server [should take no events](codec_common::session::Session::is_congested)
+            /// until it has transmitted. A client is never congested.
+            #[inline]
+            #[must_use]
+            pub fn is_congested(&self) -> bool {
+                let $this = self;
+                $is_congested
+            }
+
+            /// Tells the session that you [stop reading](codec_common::session::Session::pause_reading), so that
+            /// it does not take the peer for dead.
+            #[inline]
+            pub const fn pause_reading(&mut self) {
+                self.guard.set_paused(true);
+            }
+
+            /// Ends a [pause](Self::pause_reading).
+            #[inline]
+            pub const fn resume_reading(&mut self) {
+                self.guard.set_paused(false);
+            }
+
+            /// Returns the limits that were set.
+            #[must_use]
+            pub const fn limits(&self) -> $crate::session::SessionLimits {
+                self.guard.limits
+            }
+
+            /// Replaces the limits. What is already stored remains.
+            pub const fn set_limits(&mut self, limits: $crate::session::SessionLimits) {
+                self.guard.limits = limits;
+            }
+        }
+
+        impl $crate::session::Session for $output {
+            type Input = $input;
+            type Event<'i> = $event<'i>;
+            type Error = $error;
+
+            #[inline]
+            fn next<'i>(&mut self, input: &'i mut $input) -> Result<Option<$event<'i>>, $error> {
+                input.next(self)
+            }
+
+            #[inline]
+            fn is_fatal(error: &$error) -> bool {
+                error.is_fatal()
+            }
+
+            #[inline]
+            fn space(input: &mut $input) -> &mut [u8] {
+                input.space()
+            }
+
+            #[inline]
+            fn received(&mut self, input: &mut $input, len: usize, now: core::time::Duration) {
+                input.received(len, now, self);
+            }
+
+            $crate::impl_session!(forward &mut: transmit_into(buffer: &mut alloc::vec::Vec<u8>),
+                timed_out(now: core::time::Duration), pause_reading(), resume_reading(),
+                set_limits(limits: $crate::session::SessionLimits));
+            $crate::impl_session!(forward &: is_congested -> bool, has_ended -> bool, wants_input -> bool,
+                deadline -> Option<core::time::Duration>, fill -> $crate::session::Fill,
+                limits -> $crate::session::SessionLimits);
+        }
+    };
+    (forward &mut: $($name:ident($($argument:ident: $type:ty)?)),+) => {$(
+        #[inline]
+        fn $name(&mut self $(, $argument: $type)?) {
+            Self::$name(self $(, $argument)?);
+        }
+    )+};
+    (forward &: $($name:ident -> $result:ty),+) => {$(
+        #[inline]
+        fn $name(&self) -> $result {
+            Self::$name(self)
+        }
+    )+};
+}
