@@ -177,6 +177,18 @@ fn debug_shows_neither_passwords_nor_messages() {
     let text = r#"{"exchangeName":"e","message":"secret","headers":{"a":"secret"}}"#;
     let publish: Publish<'_> = object(text).deserialize().unwrap();
     assert!(!format!("{publish:?}").contains("secret"));
+    let delivered = MessageDelivered {
+        consumer_tag: "c".into(),
+        queue_name: "q".into(),
+        message_id: "m".into(),
+        delivery_tag: "d".into(),
+        body: Raw::new(r#""secret""#).unwrap(),
+        headers: object(r#"{"a":"secret"}"#).as_object().unwrap(),
+        routing_key: "k".into(),
+        delivery_count: 1,
+        created_at: "now".into(),
+    };
+    assert!(!format!("{:?}", mx_codec::OwnedMessage::from(delivered)).contains("secret"));
 }
 
 #[test]
