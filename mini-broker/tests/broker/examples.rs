@@ -29,14 +29,16 @@ async fn unreliable(broker: SocketAddr) -> String {
     address
 }
 
-/// Runs an example of another crate, which `cargo test --all-features` builds. Returns what it printed.
-async fn run(example: &str, arguments: &[&str]) -> String {
+/// Runs an example of another crate, which `cargo test --all-features` builds. Returns the number of
+/// messages that it received. After a lost connection, some may arrive twice.
+async fn run(example: &str, arguments: &[&str]) -> usize {
     let folder = Path::new(env!("CARGO_BIN_EXE_mini-broker")).with_file_name("examples");
     let mut command = Command::new(folder.join(example));
     command.args(arguments).env_remove("FILA_API_KEY");
     let output = spawn_blocking(move || command.output()).await.unwrap().expect("the example is not built");
     assert!(output.status.success(), "{}", String::from_utf8_lossy(&output.stderr));
-    String::from_utf8(output.stdout).unwrap()
+    let printed = String::from_utf8(output.stdout).unwrap();
+    printed.trim_start_matches("received ").trim_end_matches(" messages\n").parse().unwrap()
 }
 
 #[tokio::test]
@@ -44,7 +46,7 @@ async fn run(example: &str, arguments: &[&str]) -> String {
 async fn the_fila_example_survives_lost_connections() {
     let broker = MiniBroker::start().unwrap();
     let address = unreliable(broker.fila_address()).await;
-    assert_eq!(run("fila_tokio", &[&address]).await, "received 1000 messages\n");
+    assert!(run("fila_tokio", &[&address]).await >= 1000);
 }
 
 #[tokio::test]
@@ -52,7 +54,7 @@ async fn the_fila_example_survives_lost_connections() {
 async fn the_messagex_example_survives_lost_connections() {
     let broker = MiniBroker::start().unwrap();
     let address = unreliable(broker.mx_address()).await;
-    assert_eq!(run("mx_tokio", &[&address, "ada", "x"]).await, "received 1000 messages\n");
+    assert!(run("mx_tokio", &[&address, "ada", "x"]).await >= 1000);
 }
 
 #[test]
