@@ -49,6 +49,7 @@ pub struct Guard {
     pub limits: SessionLimits,
     now: Duration,
     is_paused: bool,
+    is_closed: bool,
     /// True if reading was stopped at some point since `now`.
     was_stopped: bool,
     /// True from a read until `next` needs more bytes.
@@ -72,6 +73,7 @@ impl Guard {
             limits: SessionLimits::new(),
             now,
             is_paused: false,
+            is_closed: false,
             was_stopped: false,
             has_input: false,
             buffered: 0,
@@ -81,9 +83,19 @@ impl Guard {
 
     /// Forgets the input of a connection that has ended. The limits and a pause remain.
     pub const fn reset(&mut self) {
+        self.is_closed = false;
         self.has_input = false;
         self.buffered = 0;
         self.unfinished = None;
+    }
+
+    /// Records that the session reads no more, until the next [`reset`](Self::reset).
+    ///
+    /// It wants no input. A server is not congested either, so that the loop takes its last events and its
+    /// error, although the client does not read.
+    pub const fn close(&mut self) {
+        self.reset();
+        self.is_closed = true;
     }
 
     /// Returns the latest time that the session was given.
@@ -153,7 +165,7 @@ impl Guard {
     #[inline]
     #[must_use]
     pub const fn wants_input(&self) -> bool {
-        !self.has_input && !self.is_paused
+        !self.has_input && !self.is_paused && !self.is_closed
     }
 
     /// Pauses or resumes reading.
@@ -186,7 +198,7 @@ impl Guard {
     #[inline]
     #[must_use]
     pub fn is_congested(&self, unsent: usize) -> bool {
-        unsent > CONGESTED.min(self.limits.max_unsent() / 2)
+        unsent > CONGESTED.min(self.limits.max_unsent() / 2) && !self.is_closed
     }
 
     /// Records that a server's unsent bytes are moved to `buffer`. Call this before you move them.
