@@ -107,13 +107,14 @@ impl Guard {
 
     /// Advances the time, and returns it. An earlier time is ignored.
     #[inline]
-    pub fn set_time(&mut self, now: Duration) -> Duration {
-        if now > self.now {
+    pub const fn set_time(&mut self, now: Duration) -> Duration {
+        let passed = now.saturating_sub(self.now);
+        if !passed.is_zero() {
             if let Some(unfinished) = &mut self.unfinished
                 && !self.was_stopped
                 && !self.has_input
             {
-                unfinished.waited = unfinished.waited.saturating_add(now.saturating_sub(self.now));
+                unfinished.waited = unfinished.waited.saturating_add(passed);
             }
             self.now = now;
         }
@@ -197,8 +198,8 @@ impl Guard {
     /// Returns true if a server with this many unsent bytes should stop reading.
     #[inline]
     #[must_use]
-    pub fn is_congested(&self, unsent: usize) -> bool {
-        unsent > CONGESTED.min(self.limits.max_unsent() / 2) && !self.is_closed
+    pub const fn is_congested(&self, unsent: usize) -> bool {
+        (unsent > CONGESTED || unsent > self.limits.max_unsent() / 2) && !self.is_closed
     }
 
     /// Records that a server's unsent bytes are moved to `buffer`. Call this before you move them.
@@ -228,8 +229,8 @@ impl Guard {
     /// Returns the time at which unfinished input has waited too long.
     #[inline]
     #[must_use]
-    pub fn input_deadline(&self) -> Option<Duration> {
-        let waited = self.unfinished?.waited;
+    pub const fn input_deadline(&self) -> Option<Duration> {
+        let Some(Unfinished { waited, .. }) = self.unfinished else { return None };
         let timeout = self.limits.input_timeout();
         if timeout.is_zero() || !self.wants_input() {
             return None;
