@@ -1,7 +1,11 @@
 //! The errors of both sides.
 
 use alloc::string::{String, ToString};
+use core::fmt::{self, Write};
 
+use codec_common::Reason;
+use codec_common::frame::FrameReason;
+use codec_common::session::Overrun;
 use serde::de;
 use thiserror::Error;
 
@@ -31,7 +35,7 @@ pub enum Error {
     #[error("the client sent too much before it was logged in")]
     Flooded,
     /// The broker refused a consumer after a reconnect. The session continues without it.
-    #[error("cannot consume {queue:?} again: {code}: {message}")]
+    #[error("cannot consume {queue:?} again: {}: {}", Printable(.code), Printable(.message))]
     #[non_exhaustive]
     NotRestored {
         /// The name of the queue.
@@ -42,7 +46,7 @@ pub enum Error {
         message: String,
     },
     /// A [`Failure`] that you converted with `?` or `from`, so that it outlives the receive buffer.
-    #[error("{code}: {message}")]
+    #[error("{}: {}", Printable(.code), Printable(.message))]
     #[non_exhaustive]
     Refused {
         /// See [`Failure::code`].
@@ -53,6 +57,9 @@ pub enum Error {
     /// An error of sending that you converted with `?` or `from`.
     #[error(transparent)]
     Encode(#[from] EncodeError),
+    /// The session ended the connection, for this reason. See [`is_over_limit`](Self::is_over_limit).
+    #[error("{0}")]
+    Ended(&'static str),
 }
 
 impl Error {
@@ -60,6 +67,29 @@ impl Error {
     #[must_use]
     pub const fn is_fatal(&self) -> bool {
         !matches!(self, Self::NotRestored { .. } | Self::Refused { .. } | Self::Encode(_))
+    }
+
+    /// Returns true if the peer exceeded one of the [limits](super::SessionLimits), or the length of a frame.
+    #[must_use]
+    pub fn is_over_limit(&self) -> bool {
+        match self {
+            Self::Frame(error) => matches!(error.reason(), FrameReason::FrameTooLarge { .. }),
+            Self::Decode(error) => matches!(error.reason(), Reason::TooDeep { .. }),
+            Self::Flooded => true,
+            Self::Ended(text) => Overrun::has_text(text),
+            _ => false,
+        }
+    }
+}
+
+/// Shows a text of the peer with its control characters escaped.
+struct Printable<'a>(&'a str);
+
+impl fmt::Display for Printable<'_> {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        self.0.chars().try_for_each(|char| {
+            if char.is_control() { write!(f, "{}", char.escape_debug()) } else { f.write_char(char) }
+        })
     }
 }
 
@@ -78,6 +108,13 @@ pub(super) enum Fatal {
     Command,
     Silent,
     Flooded,
+    Overrun(Overrun),
+}
+
+impl From<Overrun> for Fatal {
+    fn from(overrun: Overrun) -> Self {
+        Self::Overrun(overrun)
+    }
 }
 
 impl Fatal {
@@ -89,6 +126,7 @@ impl Fatal {
             Self::Command => Error::Command,
             Self::Silent => Error::Silent,
             Self::Flooded => Error::Flooded,
+            Self::Overrun(overrun) => Error::Ended(overrun.text()),
         }
     }
 }

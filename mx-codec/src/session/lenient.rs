@@ -1,19 +1,42 @@
 //! Reads payloads as JavaScript does: the last of repeated members counts, and any name is valid.
 
-use alloc::collections::BTreeMap;
-
-use serde::Deserialize;
+use alloc::string::String;
 
 use crate::json::checked::from_members;
 use crate::json::{Error, Raw};
+use crate::payload::{MessageDelivered, trim_name};
 
-pub(super) fn read<'a, T: Deserialize<'a>>(payload: Raw<'a>) -> Result<T, Error> {
-    // Almost all payloads succeed at once, without allocating.
+/// The members of [`MessageDelivered`].
+const DELIVERY: [&str; 9] = [
+    "consumerTag",
+    "queueName",
+    "messageId",
+    "deliveryTag",
+    "body",
+    "headers",
+    "routingKey",
+    "deliveryCount",
+    "createdAt",
+];
+
+pub(super) fn delivery(payload: Raw<'_>) -> Result<MessageDelivered<'_>, Error> {
+    // Almost all payloads succeed at once.
     payload.deserialize().or_else(|error| {
-        let mut last = BTreeMap::new();
+        let mut last = [None; DELIVERY.len()];
         for member in payload.as_object().ok_or(error)?.members() {
-            last.insert(member.name.to_cow(), member);
+            if let Some((_, slot)) = DELIVERY.iter().zip(&mut last).find(|(name, _)| member.name == **name) {
+                *slot = Some(member);
+            }
         }
-        from_members(last.into_values().filter(|member| !member.name.has_lone_surrogate()))
+        from_members(last.into_iter().flatten())
     })
+}
+
+/// The longest tag or name that the session stores. Real tags have 36 bytes, and names at most 765.
+pub(super) const MAX_NAME: usize = 1024;
+
+/// Returns a name or tag in a payload.
+pub(super) fn name_in(payload: Raw<'_>, member: &str) -> Option<String> {
+    let text = payload.as_object()?.get(member)?.as_text()?.to_cow();
+    (text.len() <= MAX_NAME).then(|| trim_name(&text).into())
 }

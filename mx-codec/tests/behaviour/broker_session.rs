@@ -4,9 +4,9 @@ use std::time::Duration;
 
 use mx_codec::json::Object;
 use mx_codec::names::*;
-use mx_codec::payload::{Auth, AuthOk};
-use mx_codec::session::Error;
+use mx_codec::payload::{Auth, AuthOk, ConsumeOk, MessageDelivered};
 use mx_codec::session::broker::{BrokerEvent, Input, Output, Settings, Unanswered, accept};
+use mx_codec::session::{Error, SessionLimits};
 use mx_codec::{Command, Encode, LIMITS};
 
 const NOW: Duration = Duration::from_secs(5);
@@ -27,6 +27,23 @@ impl Broker {
         let Ok(Some(BrokerEvent::Auth(auth, _))) = broker.input.next(&mut broker.output) else { panic!() };
         assert!(broker.outcome().contains("protocolVersion"));
         (broker, auth)
+    }
+
+    fn stranger() -> Self {
+        let settings = Settings { connection_id: "c".into(), login_timeout: Some(NOW * 2) };
+        let (input, output) = accept(settings, Duration::ZERO);
+        Self { input, output }
+    }
+
+    fn logged_in(limits: SessionLimits) -> Self {
+        let (mut broker, auth) = Self::new();
+        broker.accept(auth);
+        broker.output.set_limits(limits);
+        broker
+    }
+
+    fn is_over_limit(&mut self) -> bool {
+        self.input.next(&mut self.output).is_err_and(|error| error.is_over_limit() && error.is_fatal())
     }
 
     fn accept(&mut self, auth: Unanswered<Auth<'static>>) {
@@ -131,4 +148,119 @@ fn payloads_are_read_as_the_official_broker_reads_them() {
         let outcome = broker.outcome();
         assert!(outcome.contains(expected), "{payload}: {outcome}");
     }
+}
+
+#[test]
+fn a_client_that_never_reads_is_ended_at_the_limit() {
+    let limited = Broker::logged_in(SessionLimits::new().with_max_unsent(5000));
+    for (mut broker, limit) in [(Broker::stranger(), 1 << 20), (limited, 5000)] {
+        let is_ended = (0..40_000).any(|_| {
+            assert!(broker.output.untransmitted_bytes() < limit + 1000);
+            broker.send(HEARTBEAT, "{}");
+            broker.is_over_limit()
+        });
+        assert!(is_ended && broker.output.transmit().is_empty());
+    }
+}
+
+#[test]
+fn a_stranger_gets_small_frames_but_a_user_can_send_a_long_one_in_the_same_read() {
+    let mut broker = Broker::stranger();
+    broker.feed(&(128 * 1024 + 1_u32).to_be_bytes());
+    assert!(broker.is_over_limit());
+
+    let (mut broker, auth) = Broker::new();
+    broker.send(PUBLISH, &format!(r#"{{"exchangeName":"e","message":"{}"}}"#, "m".repeat(200_000)));
+    assert_eq!(broker.outcome(), "");
+    broker.accept(auth);
+    assert!(broker.outcome().starts_with("Publish("));
+}
+
+#[test]
+fn each_limit_on_input_ends_the_session() {
+    let new = SessionLimits::new();
+    for limits in
+        [new.with_max_frame(50), new.with_max_message(50), new.with_max_depth(3), new.with_max_buffered(9)]
+    {
+        let mut broker = Broker::logged_in(limits);
+        (0..3).for_each(|_| broker.send(PUBLISH, r#"{"exchangeName":"e","message":[[]]}"#));
+        assert!(broker.is_over_limit(), "{limits:?}");
+    }
+}
+
+#[test]
+fn an_unfinished_frame_expires_only_while_the_broker_reads() {
+    let mut broker = Broker::logged_in(SessionLimits::new().with_input_timeout(NOW));
+    broker.feed(&[0, 0]);
+    assert_eq!((broker.outcome(), broker.output.deadline()), (String::new(), Some(NOW * 2)));
+    broker.output.pause_reading();
+    broker.output.timed_out(NOW * 9);
+    assert_eq!((broker.output.deadline(), broker.output.wants_input()), (None, false));
+    broker.output.resume_reading();
+    broker.output.timed_out(NOW * 9);
+    assert_eq!(broker.output.deadline(), Some(NOW * 10));
+    broker.output.timed_out(NOW * 10);
+    assert!(broker.is_over_limit());
+}
+
+#[test]
+fn the_login_expires_during_a_pause_and_nothing_is_delivered_afterwards() {
+    let mut broker = Broker::stranger();
+    broker.output.pause_reading();
+    broker.output.timed_out(NOW * 2);
+    assert!(broker.output.has_ended() && broker.output.deadline().is_none());
+    let message: MessageDelivered<'_> = Object::new(r#"{"deliveryTag":"1"}"#).unwrap().deserialize().unwrap();
+    assert!(broker.output.deliver(&message).is_err() && broker.output.transmit().is_empty());
+}
+
+#[test]
+fn commands_beyond_the_limit_are_refused_but_messages_are_settled() {
+    let mut broker = Broker::logged_in(SessionLimits::new().with_max_requests(1));
+    let delete = r#"{"queueName":"q"}"#;
+    broker.send(QUEUE_DELETE, delete);
+    let Ok(Some(BrokerEvent::QueueDelete(first, _))) = broker.input.next(&mut broker.output) else {
+        panic!()
+    };
+    assert_eq!((broker.output.fill().pending, broker.output.fill().stored_bytes), (1, delete.len()));
+    broker.send(QUEUE_DELETE, delete);
+    assert!(broker.outcome().contains("too many commands"));
+    broker.send(ACK, r#"{"deliveryTag":"1"}"#);
+    assert!(broker.outcome().starts_with("Ack("));
+    broker.output.refuse(first, ERR_QUEUE_NOT_FOUND, "");
+    assert_eq!(broker.output.unanswered_requests(), 1);
+}
+
+#[test]
+fn a_cancelled_consumer_makes_room_for_another() {
+    let mut broker = Broker::logged_in(SessionLimits::new().with_max_subscriptions(1));
+    for (command, payload, is_admitted) in [
+        (CONSUME, r#"{"queueName":"a"}"#, true),
+        (CONSUME, r#"{"queueName":"b"}"#, false),
+        (CONSUME, r#"{"queueName":" a"}"#, true),
+        (CANCEL, r#"{"consumerTag":"t"}"#, true),
+        (CONSUME, r#"{"queueName":"b"}"#, true),
+    ] {
+        broker.send(command, payload);
+        let event = broker.input.next(&mut broker.output).unwrap();
+        assert_eq!(event.is_some(), is_admitted, "{payload}");
+        match event {
+            Some(BrokerEvent::Consume(command, _)) => {
+                let (queue_name, message) = Default::default();
+                let response = ConsumeOk { consumer_tag: "t".into(), queue_name, prefetch_count: 1, message };
+                broker.output.accept(command, &response);
+            }
+            Some(other) => other.refuse(&mut broker.output, ERR_INTERNAL, ""),
+            None => {}
+        }
+    }
+}
+
+#[test]
+fn debug_escapes_the_request_id() {
+    let mut broker = Broker::stranger();
+    broker.send(CONNECT, r#"{"clientName":"c"}"#);
+    let (payload, mut bytes) = (Object::new(r#"{"username":"u","password":"p"}"#).unwrap(), Vec::new());
+    Command::new(AUTH, "\x1b[2J\n", payload).encode(&mut bytes, &LIMITS).unwrap();
+    broker.feed(&bytes);
+    assert!(broker.outcome().starts_with(r"Auth(AUTH \u{1b}[2J\n,"));
 }

@@ -449,3 +449,94 @@ fn settings_show_the_user_but_not_the_password() {
     );
     assert!(text.contains("ada") && !text.contains("mellon"), "{text}");
 }
+
+#[test]
+fn unsent_commands_wait_for_a_connection_however_many_attempts_fail() {
+    let mut client = Client::logged_in(2);
+    client.consume();
+    let message = client.deliver("1").unwrap();
+    client.publish(&["sent"]);
+    client.sent();
+    client.publish(&["a", "b"]);
+    client.input.connection_lost(client.now, &mut client.output);
+    client.output.ack(message);
+    assert_eq!(client.events(), ["unknown", "unsent"]);
+    client.output.send(&Consume { queue_name: "r".into() }).unwrap();
+    for _ in 0..3 {
+        client.input.connection_lost(client.now, &mut client.output);
+        assert_eq!((client.wait(999).len(), client.sent().len(), client.output.deadline()), (0, 0, None));
+        assert!(!client.output.has_ended() && !client.output.wants_input());
+        client.input.reconnect(client.now, &mut client.output);
+    }
+    client.log_in();
+    assert_eq!(client.serve(9, "{}"), ["CONSUME q", "PUBLISH a", "PUBLISH b", "CONSUME r"]);
+}
+
+#[test]
+fn a_disconnect_without_a_connection_ends_at_once() {
+    let mut client = Client::new(1, 15);
+    client.feed(&[0; 4]);
+    client.events();
+    client.input.connection_lost(client.now, &mut client.output);
+    client.publish(&["a"]);
+    client.output.disconnect();
+    assert_eq!(client.events(), ["unsent"]);
+    assert!(client.output.has_ended());
+}
+
+#[test]
+fn a_client_that_does_not_read_does_not_take_the_broker_for_dead() {
+    let mut client = Client::logged_in(2);
+    client.consume();
+    client.reconnect();
+    client.publish(&["a"; 5]);
+    client.output.pause_reading();
+    for _ in 0..5 {
+        assert_eq!(client.wait(15), ["unknown"]);
+    }
+    assert!(!client.output.has_ended());
+}
+
+#[test]
+fn timers_wait_for_received_bytes_and_ignore_an_earlier_time() {
+    let mut client = Client::logged_in(1);
+    client.now = Duration::from_secs(100);
+    client.wait(0);
+    client.publish(&["a"]);
+    client.output.timed_out(Duration::ZERO);
+    assert_eq!(client.output.deadline(), Some(Duration::from_secs(115)));
+    client.feed(&frame(br#"{"version":1,"type":"RESPONSE","requestId":"3","success":true}"#));
+    assert_eq!(client.output.deadline(), Some(client.now));
+    assert_eq!(client.wait(15), ["answered"]);
+}
+
+#[test]
+fn a_client_keeps_its_limits() {
+    let new = mx_codec::session::SessionLimits::new();
+    for limits in [new.with_max_requests(1), new.with_max_unsent(1)] {
+        let mut client = Client::logged_in(1);
+        client.output.set_limits(limits);
+        client.publish(&["a"]);
+        assert!(client.try_publish("b").unwrap_err().is_full());
+    }
+    let mut client = Client::logged_in(1);
+    client.output.set_limits(new.with_max_subscriptions(1));
+    client.consume();
+    assert!(client.output.send(&Consume { queue_name: "r".into() }).is_err());
+    client.consume();
+
+    for limits in [new.with_max_frame(8), new.with_input_timeout(Duration::from_secs(1))] {
+        let mut client = Client::logged_in(1);
+        client.output.set_limits(limits);
+        client.feed(&[0, 0, 0, 9]);
+        client.events();
+        client.wait(1);
+        assert!(client.input.next(&mut client.output).unwrap_err().is_over_limit());
+    }
+}
+
+#[test]
+fn errors_escape_the_control_characters_of_the_broker() {
+    let mut client = Client::new(1, 15);
+    assert_eq!(client.receive(Response::failure("1", "E\n", "\x1b\"a\"")), [r#"E\n: \u{1b}"a""#]);
+}

@@ -313,7 +313,7 @@ fn a_client_that_does_not_log_in_ends_the_session() {
 fn a_length_alone_reserves_no_memory() {
     let mut broker = Broker::new();
     let space = broker.input.space().len();
-    broker.receive(&(1u32 << 20).to_be_bytes()).unwrap();
+    broker.receive(&(1u32 << 17).to_be_bytes()).unwrap();
     assert_eq!(broker.input.space().len(), space);
     broker.receive(&vec![b' '; space]).unwrap();
     broker.receive(&vec![b' '; space]).unwrap();

@@ -42,6 +42,7 @@ pub fn run(bytes: &[u8]) {
     let login_timeout = [None, Some(0), Some(5), Some(60)][usize::from(first % 4)].map(Duration::from_secs);
     let (mut input, mut output) =
         accept(Settings { connection_id: "c".into(), login_timeout }, Duration::ZERO);
+    output.set_limits(output.limits().with_input_timeout(Duration::ZERO));
     let mut world = World { deadline: login_timeout.filter(|time| !time.is_zero()), ..World::default() };
     for step in steps.chunks_exact(2) {
         let (action, choice) = (usize::from(step[0]), usize::from(step[1]));

@@ -4,11 +4,17 @@ use alloc::collections::BTreeSet;
 
 use serde::Deserialize;
 
-use super::Refusal;
 use crate::json::checked::from_members;
 use crate::json::{Kind, Member, Object, Raw, Text};
 use crate::payload::{trim_name, whole_number};
 use crate::{Command, names};
+
+/// The reason why a command is refused.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) struct Refusal {
+    pub(super) code: &'static str,
+    pub(super) message: &'static str,
+}
 
 /// The rule for a member.
 #[derive(Clone, Copy)]

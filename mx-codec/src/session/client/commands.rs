@@ -2,12 +2,13 @@
 
 use alloc::string::String;
 use alloc::vec::Vec;
+use core::ops::Range;
 
 use codec_common::Secret;
 
 use super::CommandId;
-use crate::json::Raw;
-use crate::payload::{Request, trim_name};
+use crate::payload::Request;
+use crate::session::lenient::name_in;
 use crate::{EncodeError, Envelope, LIMITS, Message, names};
 
 /// The meaning of a command for the session.
@@ -23,6 +24,8 @@ pub(super) enum Purpose {
     Cancel(String),
     /// Deletes this queue, and with it the consumer.
     Delete(String),
+    /// `ACK` or `NACK`.
+    Settle,
     Other,
 }
 
@@ -30,6 +33,11 @@ impl Purpose {
     /// Returns true if the session sent the command, so the application expects no result.
     pub(super) const fn is_internal(&self) -> bool {
         matches!(self, Self::Connect | Self::Auth | Self::Restore(_))
+    }
+
+    /// Returns true if the command has a meaning on a later connection. Tags belong to one connection.
+    pub(super) const fn outlives_connection(&self) -> bool {
+        matches!(self, Self::Consume(_) | Self::Delete(_) | Self::Other)
     }
 
     pub(super) const fn changes_consumers(&self) -> bool {
@@ -58,6 +66,7 @@ impl Stored {
             names::CONSUME => member("queueName").map(Purpose::Consume),
             names::CANCEL => member("consumerTag").map(Purpose::Cancel),
             names::QUEUE_DELETE => member("queueName").map(Purpose::Delete),
+            names::ACK | names::NACK => Some(Purpose::Settle),
             _ => None,
         };
         Ok(Self { id, purpose: purpose.unwrap_or(Purpose::Other), frame: Secret(frame) })
@@ -72,13 +81,6 @@ pub(super) struct Running {
     pub(super) len: usize,
     /// The number of the `transmit` that returns the command.
     pub(super) transmission: u64,
-}
-
-/// The longest tag or name that the session stores. Real tags have 36 bytes, and names at most 765.
-pub(super) const MAX_NAME: usize = 1024;
-
-/// Returns a name or tag in a payload.
-pub(super) fn name_in(payload: Raw<'_>, member: &str) -> Option<String> {
-    let text = payload.as_object()?.get(member)?.as_text()?.to_cow();
-    (text.len() <= MAX_NAME).then(|| trim_name(&text).into())
+    /// The place of its frame in those bytes.
+    pub(super) place: Range<usize>,
 }

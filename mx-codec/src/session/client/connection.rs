@@ -1,8 +1,12 @@
 //! Logging in, ending and reconnecting.
 
 use alloc::sync::Arc;
+use alloc::vec::Vec;
 use core::mem;
 use core::time::Duration;
+
+use codec_common::Secret;
+use codec_common::invariant::certain;
 
 use super::commands::{Purpose, Stored};
 use super::consumers::Consumers;
@@ -17,6 +21,8 @@ pub(super) const AUTH: CommandId = CommandId(2);
 /// The state of a connection.
 #[derive(Debug)]
 pub(super) enum Link {
+    /// There is no connection, and commands wait for the next one.
+    Down,
     LoggingIn,
     Open,
     /// The login was refused, or the disconnect is complete.
@@ -28,6 +34,10 @@ pub(super) enum Link {
 }
 
 impl Link {
+    pub(super) const fn is_up(&self) -> bool {
+        matches!(self, Self::LoggingIn | Self::Open)
+    }
+
     pub(super) const fn is_over(&self) -> bool {
         matches!(self, Self::Closed | Self::Failed { .. })
     }
@@ -70,24 +80,62 @@ impl Output {
         }
     }
 
+    pub(super) fn connection_lost(&mut self, now: Duration) {
+        self.guard.set_time(now);
+        self.link = Link::Down;
+        self.guard.close();
+        self.keep_unsent();
+        self.proceed();
+    }
+
+    /// Keeps the commands that another connection can send, and gives the others up.
+    fn keep_unsent(&mut self) {
+        let outgoing = mem::take(&mut self.outgoing.0);
+        let mut unsent = Vec::new();
+        for (id, command) in self.running.drain() {
+            let is_unsent = command.transmission == self.transmission;
+            if is_unsent && command.purpose.outlives_connection() {
+                let frame = Secret(certain(outgoing.get(command.place)).to_vec());
+                unsent.push(Stored { id, purpose: command.purpose, frame });
+            } else {
+                self.give_up(id, command.purpose, command.len, is_unsent);
+            }
+        }
+        for command in unsent.into_iter().chain(self.line.drain()) {
+            if command.purpose.outlives_connection() {
+                self.line.push(command);
+            } else {
+                self.give_up(command.id, command.purpose, command.frame.0.len(), true);
+            }
+        }
+    }
+
     pub(super) fn reconnect(&mut self, now: Duration) {
         if self.unanswered.is_empty() {
             self.never_sent.clear();
         }
-        self.end(Link::LoggingIn);
-        self.now = now;
+        if matches!(self.link, Link::Down) {
+            self.keep_unsent();
+            self.link = Link::LoggingIn;
+        } else {
+            self.end(Link::LoggingIn);
+        }
+        self.guard.set_time(now);
+        self.guard.reset();
         self.connection = Arc::new(());
         if mem::take(&mut self.is_leaving) {
             self.consumers = Consumers::default();
         }
+        let mut restores = Vec::new();
         for queue in self.consumers.restore() {
             self.last = self.next_id();
             let command = Stored::new(self.last, &Consume { queue_name: (&queue).into() });
             debug_assert!(command.is_ok(), "the name was sent before");
             if let Ok(command) = command {
-                self.line.push(Stored { purpose: Purpose::Restore(queue), ..command });
+                restores.push(Stored { purpose: Purpose::Restore(queue), ..command });
             }
         }
+        self.line.prepend(restores);
         self.log_in(Purpose::Connect);
     }
 
@@ -106,15 +154,16 @@ impl Output {
 
     pub(super) fn end(&mut self, next: Link) {
         self.link = next;
+        self.guard.close();
         self.give_up_all();
     }
 
     fn give_up_all(&mut self) {
-        self.outgoing.0.clear();
+        self.outgoing = Secret::default();
         for (id, command) in self.running.drain() {
             self.give_up(id, command.purpose, command.len, command.transmission == self.transmission);
         }
-        while let Some(command) = self.line.pop(false) {
+        for command in self.line.drain() {
             self.give_up(command.id, command.purpose, command.frame.0.len(), true);
         }
     }
@@ -124,7 +173,7 @@ impl Output {
         if purpose.is_internal() {
             return;
         }
-        self.release(len);
+        self.release(&purpose, len);
         self.consumers.unanswered(id, purpose);
         self.unanswered.push_back(id);
         if was_never_sent {

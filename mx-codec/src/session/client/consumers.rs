@@ -5,8 +5,9 @@ use alloc::string::String;
 use alloc::vec::Vec;
 
 use super::CommandId;
-use super::commands::{Purpose, name_in};
+use super::commands::Purpose;
 use crate::json::Raw;
+use crate::session::lenient::name_in;
 
 /// The maximum number of commands whose late response is still applied.
 const MAX_LATE: usize = 1024;
@@ -19,6 +20,8 @@ pub(super) struct Consumers {
     late: BTreeMap<CommandId, Purpose>,
     /// The number of consumers that wait for their new tag.
     restoring: usize,
+    /// The number of `CONSUME` commands without a result.
+    starting: usize,
 }
 
 #[derive(Debug, Default)]
@@ -36,6 +39,18 @@ struct Consumer {
 impl Consumers {
     pub(super) const fn is_restoring(&self) -> bool {
         self.restoring > 0
+    }
+
+    /// Returns true if a `CONSUME` of this queue stays within `max` consumers.
+    pub(super) fn has_room(&self, queue: &str, max: usize) -> bool {
+        self.by_queue.len().saturating_add(self.starting) < max || self.by_queue.contains_key(queue)
+    }
+
+    /// Counts a command from its call to its result.
+    pub(super) fn count(&mut self, purpose: &Purpose, change: isize) {
+        if matches!(purpose, Purpose::Consume(_)) {
+            self.starting = self.starting.saturating_add_signed(change);
+        }
     }
 
     /// Starts a new connection, and returns the queues to consume again.

@@ -3,14 +3,14 @@
 use alloc::string::ToString;
 use core::time::Duration;
 
-use super::commands::{MAX_NAME, Purpose};
+use super::commands::Purpose;
 use super::connection::Link;
 use super::{ClientEvent, CommandId, Output, Unsettled};
 use crate::json::Raw;
 use crate::payload::MessageDelivered;
 use crate::session::error::{Error, Fatal};
-use crate::session::incoming::Incoming;
-use crate::session::lenient;
+use crate::session::incoming::{Incoming, frame_limits};
+use crate::session::lenient::{self, MAX_NAME};
 use crate::{Message, Response, names};
 
 /// The receive buffer of a connection.
@@ -28,29 +28,36 @@ impl Input {
 
     /// Adds the first `len` bytes of the last [`space`](Self::space).
     pub fn received(&mut self, len: usize, now: Duration, output: &mut Output) {
-        if !output.link.is_over() {
-            self.incoming.received(len);
-        }
         output.received(len, now);
+        if output.link.is_up()
+            && let Err(overrun) = self.incoming.received(len, &mut output.guard)
+        {
+            output.fail(overrun.into());
+        }
     }
 
     /// Returns the next event; `None` if more bytes are needed. Timers that are due run after the last received
     /// message.
     ///
     /// # Errors
-    /// If the broker sent something invalid, does not respond, or refused to restore a consumer. Before a
-    /// [fatal](Error::is_fatal) error, all open commands are reported as `Unanswered`. Commands that you send in
-    /// between are reported after it.
+    /// If the broker sent something invalid, exceeded a limit, does not respond, or refused to restore a consumer.
+    /// Before a [fatal](Error::is_fatal) error, all open commands are reported as `Unanswered`. Commands that you
+    /// send in between are reported after it.
     pub fn next(&mut self, output: &mut Output) -> Result<Option<ClientEvent<'_>>, Error> {
+        if !output.link.is_up() {
+            self.incoming = Incoming::new();
+        }
+        let limits = frame_limits(&output.guard.limits);
         let mut unread = self.incoming.unread();
-        while output.unanswered.is_empty() && !output.link.is_over() {
-            match unread.next() {
+        while output.unanswered.is_empty() && output.link.is_up() {
+            match unread.next(&limits) {
                 Ok(Some(envelope)) => {
                     if let Some(event) = output.take(*envelope.message())? {
                         return Ok(Some(event));
                     }
                 }
                 Ok(None) => {
+                    unread.drained(&mut output.guard);
                     output.run_timers();
                     break;
                 }
@@ -60,8 +67,21 @@ impl Input {
         output.has_just_left = false;
         match output.unanswered.pop_front() {
             Some(command) => Ok(Some(ClientEvent::Unanswered(command))),
-            None => output.report_failure().map(|()| None),
+            None => {
+                output.release_memory();
+                output.report_failure().map(|()| None)
+            }
         }
+    }
+
+    /// Tells the session that its connection [was lost](super#after-a-lost-connection), or could not be made. Take all
+    /// events first, and discard any bytes that you have not written yet.
+    ///
+    /// Until [`reconnect`](Self::reconnect), nothing is transmitted, and new commands wait. After
+    /// [`disconnect`](Output::disconnect), this ends the session.
+    pub fn connection_lost(&mut self, now: Duration, output: &mut Output) {
+        self.incoming = Incoming::new();
+        output.connection_lost(now);
     }
 
     /// Starts a new connection after the old one [was lost](super#after-a-lost-connection). Take all events first,
@@ -115,8 +135,8 @@ impl Output {
                 let (code, message) = (failure.code.to_string(), failure.message.to_string());
                 Err(Error::NotRestored { queue, code, message })
             }
-            _ => {
-                self.release(command.len);
+            (purpose, _) => {
+                self.release(&purpose, command.len);
                 Ok(Some(ClientEvent::Response(id, result)))
             }
         };
@@ -126,7 +146,7 @@ impl Output {
 
     fn read_delivery<'i>(&self, payload: Raw<'i>) -> Result<ClientEvent<'i>, Fatal> {
         let message: MessageDelivered<'i> =
-            lenient::read(payload).map_err(|error| Fatal::Payload(error.to_string()))?;
+            lenient::delivery(payload).map_err(|error| Fatal::Payload(error.to_string()))?;
         let texts = [message.delivery_tag, message.queue_name, message.message_id, message.consumer_tag];
         let [tag, queue, id, consumer] = texts.map(|text| text.to_cow());
         if tag.len() > MAX_NAME {

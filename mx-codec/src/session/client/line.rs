@@ -1,6 +1,8 @@
 //! The order in which stored commands leave.
 
 use alloc::collections::VecDeque;
+use alloc::vec::Vec;
+use core::mem;
 
 use super::CommandId;
 use super::commands::Stored;
@@ -8,11 +10,11 @@ use super::commands::Stored;
 /// The commands that wait for their turn.
 #[derive(Debug, Default)]
 pub(super) struct Line {
-    /// Commands in the order of their ids.
+    /// Commands in the order of the calls.
     ordered: VecDeque<Stored>,
     /// `ACK` and `NACK` that overtake them.
     urgent: VecDeque<Stored>,
-    /// The last command that does not settle a message.
+    /// The last command that does not settle a message, while it waits.
     last: Option<CommandId>,
     /// The number of urgent commands that may still overtake the first ordered one. Each `ACK` brings the next
     /// message, so without a limit a long queue would stop all other commands.
@@ -25,10 +27,14 @@ impl Line {
         self.ordered.push_back(command);
     }
 
+    /// Adds commands before all others.
+    pub(super) fn prepend(&mut self, commands: Vec<Stored>) {
+        commands.into_iter().rev().for_each(|command| self.ordered.push_front(command));
+    }
+
     /// Adds an `ACK` or `NACK`. It does not overtake a command that may be the result of its message.
     pub(super) fn push_settlement(&mut self, command: Stored, arrived_after: CommandId) {
-        let is_waiting = |id| self.ordered.front().is_some_and(|first| first.id <= id);
-        if self.last.is_some_and(|last| last > arrived_after && is_waiting(last)) {
+        if self.last.is_some_and(|last| last > arrived_after) {
             self.ordered.push_back(command);
         } else {
             self.urgent.push_back(command);
@@ -42,6 +48,22 @@ impl Line {
             return self.urgent.pop_front();
         }
         self.quota = self.quota.unwrap_or(self.urgent.len()).checked_sub(1);
-        if self.quota.is_some() { self.urgent.pop_front() } else { self.ordered.pop_front() }
+        if self.quota.is_some() {
+            return self.urgent.pop_front();
+        }
+        let command = self.ordered.pop_front()?;
+        self.last.take_if(|last| *last == command.id);
+        Some(command)
+    }
+
+    /// Removes all commands.
+    pub(super) fn drain(&mut self) -> impl Iterator<Item = Stored> + use<> {
+        let Self { urgent, ordered, .. } = mem::take(self);
+        urgent.into_iter().chain(ordered)
+    }
+
+    pub(super) fn shrink_to(&mut self, len: usize) {
+        self.ordered.shrink_to(len);
+        self.urgent.shrink_to(len);
     }
 }

@@ -1,23 +1,32 @@
 //! The side that connects: a client.
 //!
+//! [`Session`](super::Session) explains the loop.
+//!
 //! ```
 //! use mx_codec::payload::{Consume, QueueDeclare};
 //! use mx_codec::session::Error;
 //! use mx_codec::session::client::{ClientEvent, Settings, connect};
-//! # fn read(space: &mut [u8]) -> Option<usize> { None }
-//! # fn write(bytes: &[u8]) {}
-//! # fn now() -> core::time::Duration { core::time::Duration::ZERO }
+//! # use core::time::Duration;
+//! # fn transfer(_: Option<&mut [u8]>, _: &mut Vec<u8>, _: Option<Duration>) -> Option<usize> { None }
+//! # fn now() -> Duration { Duration::ZERO }
 //!
 //! let settings = Settings { username: "ada".into(), password: "secret".into(), ..Settings::default() };
 //! let (mut input, mut output) = connect(settings, now());
 //! // Commands wait until the client is logged in, and for the responses to earlier commands.
 //! output.send(&QueueDeclare { name: "orders".into(), ..Default::default() })?;
 //! output.send(&Consume { queue_name: "orders".into() })?;
-//! loop {
-//!     // This is one small command at a time. With more, read while you write.
-//!     write(&output.transmit());
-//!     let Some(len) = read(input.space()) else { break };
-//!     input.received(len, now(), &mut output);
+//! let mut unsent = Vec::new();
+//! while !output.has_ended() {
+//!     if unsent.is_empty() {
+//!         output.transmit_into(&mut unsent);
+//!     }
+//!     // Your I/O: it reads or writes, whichever is possible first, or waits until the deadline.
+//!     let space = output.wants_input().then(|| input.space());
+//!     match transfer(space, &mut unsent, output.deadline()) {
+//!         Some(0) => output.timed_out(now()),
+//!         Some(len) => input.received(len, now(), &mut output),
+//!         None => break,
+//!     }
 //!     while let Some(event) = input.next(&mut output)? {
 //!         match event {
 //!             ClientEvent::Delivered(unsettled, message) => {
@@ -35,11 +44,13 @@
 //!
 //! # After a lost connection
 //!
-//! Call [`Input::reconnect`] for each attempt to connect, and continue the loop. Call it also if you give up, to
-//! get the remaining results.
+//! Call [`Input::connection_lost`] when a connection or an attempt fails, and [`Input::reconnect`] when you have a
+//! new one. If you give up, call [`Output::disconnect`] and take the remaining results.
 //!
-//! - Each open command is reported as [`Unanswered`](ClientEvent::Unanswered). None is repeated, because the
-//!   broker does not detect duplicates. See [`Output::was_never_sent`].
+//! - Commands that were not transmitted wait for the next connection, as do new ones. If you call only `reconnect`,
+//!   or after a fatal error, they are reported instead: see [`Output::was_never_sent`].
+//! - Each transmitted command is reported as [`Unanswered`](ClientEvent::Unanswered). None is repeated, because the
+//!   broker does not detect duplicates. `ACK`, `NACK` and `CANCEL` never wait, because tags end with their connection.
 //! - The session logs in, and consumes each queue again whose `CONSUME` had succeeded, unless you cancelled the
 //!   consumer, deleted the queue or disconnected. It declares nothing: the broker keeps queues and bindings.
 //! - The broker gives these consumers new tags, which their messages show. `CANCEL` still works with the tag
@@ -47,6 +58,15 @@
 //! - If the broker refuses a consumer, `next` returns [`NotRestored`](super::Error::NotRestored) once. This
 //!   always happens for an exclusive queue, which belongs to the old connection: declare one with a new name.
 //! - The broker takes unsettled messages back. Settling them sends nothing.
+//!
+//! # Limits
+//!
+//! | [limit](super::SessionLimits) | beyond it |
+//! |---|---|
+//! | `max_frame`, `max_message` | The session ends. Both count the received JSON text, which is at most 1 MiB. |
+//! | `max_depth`, `max_buffered`, `input_timeout` | The session ends. |
+//! | `max_unsent`, `max_requests` | The session [is full](Output::is_full). A new client limits only the bytes. |
+//! | `max_subscriptions` | [`Output::send`] refuses `CONSUME`. |
 
 mod commands;
 mod consumers;

@@ -5,7 +5,7 @@ use alloc::sync::Arc;
 use alloc::vec::Vec;
 use core::time::Duration;
 
-use codec_common::session::{Fill, Pending, transmit_into};
+use codec_common::session::{Fill, Guard, Pending, transmit_into};
 use codec_common::{Rule, Secret};
 
 use super::commands::{Purpose, Running, Stored};
@@ -13,18 +13,24 @@ use super::connection::{AUTH, Link};
 use super::consumers::Consumers;
 use super::line::Line;
 use super::timers::Silence;
-use super::{CommandId, Settings, Unsettled};
+use super::{ClientEvent, CommandId, Input, Settings, Unsettled};
 use crate::payload::{Ack, Cancel, Nack, Request};
+use crate::session::Error;
 use crate::{EncodeError, EncodeReason, fields, names};
 
 /// The bytes by which `send` lets settlements exceed the limit.
 const RESERVE: usize = 4 << 20;
 
+/// The number of commands for which an idle session keeps memory.
+const KEPT: usize = 1024;
+
+static TOO_MANY_CONSUMERS: Rule = Rule("too many consumers; cancel one or raise `max_subscriptions`");
 static ENDED: Rule = Rule("the session has ended; reconnect first");
 
 /// The state of a connection, and the bytes to send.
 #[derive(Debug)]
 pub struct Output {
+    pub(super) guard: Guard,
     pub(super) settings: Settings,
     pub(super) link: Link,
     /// True after `disconnect`.
@@ -49,14 +55,18 @@ pub struct Output {
     pub(super) consumers: Consumers,
     pub(super) silence: Silence,
     pub(super) last: CommandId,
-    /// The last time that was passed to the session.
-    pub(super) now: Duration,
+    /// True if more than `KEPT` commands were open at once, until their memory is released.
+    had_burst: bool,
 }
 
 /// # The loop
 impl Output {
     pub(super) fn new(settings: Settings, now: Duration) -> Self {
+        let mut guard = Guard::new(now);
+        // `max_stored_bytes` already limits the number of commands.
+        guard.limits = guard.limits.with_max_requests(usize::MAX);
         let mut output = Self {
+            guard,
             settings,
             link: Link::LoggingIn,
             is_leaving: false,
@@ -74,7 +84,7 @@ impl Output {
             consumers: Consumers::default(),
             silence: Silence::new(now),
             last: AUTH,
-            now,
+            had_burst: false,
         };
         output.log_in(Purpose::Connect);
         output
@@ -96,21 +106,25 @@ impl Output {
 
     /// Returns the time at which to call [`timed_out`](Self::timed_out) if no bytes arrive before.
     ///
-    /// It is due at once if an event waits, or if a new command needs the time for its timeout.
+    /// It is due at once if an event waits and reading is not paused, or if a new command needs the time for its timeout.
     #[must_use]
     pub fn deadline(&self) -> Option<Duration> {
         // The protocol has no message for a disconnect, so no bytes would wake the loop.
         let is_ending = self.has_just_left || matches!(self.link, Link::Failed { is_reported: false, .. });
-        if is_ending || !self.unanswered.is_empty() {
-            return Some(self.now);
+        let has_event = is_ending || !self.unanswered.is_empty();
+        let now = self.guard.now();
+        if self.guard.expects_next() || (has_event && !self.guard.is_paused()) {
+            return Some(now);
         }
-        self.running.deadline(self.now)
+        [self.running.deadline(now), self.guard.input_deadline()].into_iter().flatten().min()
     }
 
-    /// Reports commands without a response in time. Handle all received bytes first: they may contain the response.
+    /// Reports commands without a response in time. While received bytes wait, [`Input::next`] does that after them.
     pub fn timed_out(&mut self, now: Duration) {
-        self.now = now;
-        self.run_timers();
+        let now = self.guard.set_time(now);
+        if !self.guard.expects_next() {
+            self.run_timers();
+        }
         self.running.start(now);
     }
 }
@@ -126,18 +140,24 @@ impl Output {
     /// # Errors
     /// - `full` if the session [is full](Self::is_full). Continue the loop, and try again. `ACK` and `NACK` may
     ///   exceed the limit by 4 MiB.
-    /// - `bad_value` after [`disconnect`](Self::disconnect), a refused login or a fatal error.
+    /// - `bad_value` after [`disconnect`](Self::disconnect), a refused login or a fatal error, and for a
+    ///   `CONSUME` beyond the [limit](super#limits).
     /// - Those of [`Request::encode`].
     pub fn send(&mut self, request: &impl Request) -> Result<CommandId, EncodeError> {
         if self.is_leaving || self.link.is_known_to_be_over() {
             return Err(EncodeError::refused(&ENDED, &fields::COMMAND));
         }
-        let Fill { stored_bytes, unsent_bytes, .. } = self.fill();
-        let has_reserve = stored_bytes.max(unsent_bytes).saturating_sub(self.max_stored_bytes) < RESERVE;
+        let has_reserve =
+            self.stored_bytes.max(self.outgoing.0.len()).saturating_sub(self.max_bytes()) < RESERVE;
         if self.is_full() && !(has_reserve && settles(request)) {
             return Err(EncodeError::new(EncodeReason::SessionFull, &fields::COMMAND));
         }
         let command = Stored::new(self.next_id(), request)?;
+        if let Purpose::Consume(queue) = &command.purpose
+            && !self.consumers.has_room(queue, self.guard.limits.max_subscriptions())
+        {
+            return Err(EncodeError::refused(&TOO_MANY_CONSUMERS, &fields::COMMAND));
+        }
         self.count(&command);
         self.line.push(command);
         self.proceed();
@@ -173,30 +193,50 @@ impl Output {
     /// Returns false if the connection of a message has ended. The broker then takes the message back.
     #[must_use]
     pub fn can_settle(&self, message: &Unsettled) -> bool {
-        Arc::ptr_eq(&message.connection, &self.connection) && !self.link.is_over()
+        Arc::ptr_eq(&message.connection, &self.connection) && self.link.is_up()
     }
 }
 
-/// # Limits
+codec_common::impl_session!(client Output, Input, ClientEvent, Error);
+
+/// # The fill level
 impl Output {
     /// Returns the number and the size of your commands that have no result yet.
     #[must_use]
     pub fn fill(&self) -> Fill {
-        Fill::new(self.open, self.stored_bytes, self.outgoing.0.len())
+        self.guard.fill(self.open, self.stored_bytes, self.outgoing.0.len())
     }
 
-    /// Returns true if the stored or the unsent bytes have reached the limit, so that [`send`](Self::send) fails.
+    /// Returns true if the commands without a result have reached a limit, so that [`send`](Self::send) fails.
     #[must_use]
     pub fn is_full(&self) -> bool {
         // A command that timed out occupies memory until it is transmitted.
         let unsent = if matches!(self.link, Link::Open) { self.outgoing.0.len() } else { 0 };
-        self.stored_bytes.max(unsent) >= self.max_stored_bytes
+        self.stored_bytes.max(unsent) >= self.max_bytes()
+            || self.open >= self.guard.limits.max_requests().max(1)
     }
 
     /// Sets the limit for commands without a result: 64 MiB by default. The last accepted command can exceed
     /// it, so an empty session accepts a command of any size.
+    ///
+    /// This raises [`max_unsent`](crate::session::SessionLimits::max_unsent) if that is lower.
     pub fn set_max_stored_bytes(&mut self, bytes: usize) {
         self.max_stored_bytes = bytes.max(1);
+        self.guard.limits = self.guard.limits.with_max_unsent(self.guard.limits.max_unsent().max(bytes));
+    }
+
+    fn max_bytes(&self) -> usize {
+        self.max_stored_bytes.min(self.guard.limits.max_unsent()).max(1)
+    }
+
+    /// Releases the memory of a burst of commands, when all have their results.
+    pub(super) fn release_memory(&mut self) {
+        self.unanswered.shrink_to(KEPT);
+        if self.had_burst && self.open == 0 && self.running.is_empty() {
+            self.had_burst = false;
+            self.running = Pending::default();
+            self.line.shrink_to(KEPT);
+        }
     }
 
     fn settle(&mut self, message: &Unsettled, request: &impl Request) -> CommandId {
@@ -224,11 +264,14 @@ impl Output {
     fn count(&mut self, command: &Stored) {
         self.last = command.id;
         self.open = self.open.saturating_add(1);
+        self.had_burst |= self.open > KEPT;
+        self.consumers.count(&command.purpose, 1);
         self.stored_bytes = self.stored_bytes.saturating_add(command.frame.0.len());
     }
 
     /// Records that a command of the application has its result.
-    pub(super) fn release(&mut self, len: usize) {
+    pub(super) fn release(&mut self, purpose: &Purpose, len: usize) {
+        self.consumers.count(purpose, -1);
         debug_assert!(self.open > 0 && self.stored_bytes >= len);
         self.open = self.open.saturating_sub(1);
         self.stored_bytes = self.stored_bytes.saturating_sub(len);
@@ -236,7 +279,7 @@ impl Output {
 
     /// Starts as many stored commands as are allowed, or completes a disconnect.
     pub(super) fn proceed(&mut self) {
-        if self.is_leaving && self.open == 0 && !self.link.is_over() {
+        if self.is_leaving && (self.open == 0 || !self.link.is_up()) && !self.link.is_over() {
             self.end(Link::Closed);
             self.has_just_left = true;
         }
@@ -257,8 +300,10 @@ impl Output {
             debug_assert!(command.is_ok(), "the tag was checked when it arrived");
             frame = command.map_or(frame, |command| command.frame);
         }
+        let start = self.outgoing.0.len();
         self.outgoing.0.extend_from_slice(&frame.0);
-        let command = Running { purpose, len, transmission: self.transmission };
+        let place = start..self.outgoing.0.len();
+        let command = Running { purpose, len, transmission: self.transmission, place };
         self.running.insert(id, command, self.settings.timeout);
     }
 }

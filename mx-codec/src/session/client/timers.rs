@@ -3,6 +3,7 @@
 use core::time::Duration;
 
 use super::Output;
+use super::commands::Purpose;
 use crate::session::error::Fatal;
 
 /// The number of timeouts without any byte after which a broker counts as dead.
@@ -31,7 +32,7 @@ impl Silence {
 
 impl Output {
     pub(super) fn received(&mut self, len: usize, now: Duration) {
-        self.now = now;
+        let now = self.guard.set_time(now);
         self.running.start(now);
         if len > 0 {
             self.silence = Silence::new(now);
@@ -39,9 +40,18 @@ impl Output {
     }
 
     pub(super) fn run_timers(&mut self) {
-        while let Some((id, command)) = self.running.expire(self.now) {
-            let is_dead =
-                command.purpose.is_internal() || self.silence.timed_out(self.now, self.settings.timeout);
+        let now = self.guard.now();
+        if let Err(overrun) = self.guard.check_unfinished() {
+            return self.fail(overrun.into());
+        }
+        while let Some((id, command)) = self.running.expire(now) {
+            // The response may wait in the socket, and giving up would end the connection.
+            if self.guard.is_paused() && matches!(command.purpose, Purpose::Restore(_)) {
+                self.running.insert(id, command, self.settings.timeout);
+                continue;
+            }
+            let is_dead = command.purpose.is_internal()
+                || (!self.guard.is_paused() && self.silence.timed_out(now, self.settings.timeout));
             self.give_up(id, command.purpose, command.len, false);
             if is_dead {
                 self.fail(Fatal::Silent);

@@ -98,6 +98,7 @@ impl World {
         let (now, limit) = (Duration::ZERO, [1, 600, 2000, 1 << 20][choice / 16 % 4]);
         let (input, mut output) = connect(settings.clone(), now);
         output.set_max_stored_bytes(limit);
+        output.set_limits(output.limits().with_input_timeout(Duration::ZERO));
         Self { input, output, settings, limit, now, peer: Peer::default(), model: Model::default() }
     }
 

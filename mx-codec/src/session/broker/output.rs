@@ -1,0 +1,241 @@
+//! The state of a broker's connection, and the sending of responses and messages.
+
+use alloc::string::String;
+use alloc::vec::Vec;
+use core::mem;
+use core::time::Duration;
+
+use codec_common::session::{Fill, Guard, Overrun, transmit_into};
+use codec_common::{Rule, Secret};
+use serde::Serialize;
+
+use super::consumers::Consumers;
+use super::events::Open;
+use super::{BrokerEvent, Input, Settings, Unanswered};
+use crate::json::{Raw, RawBuf};
+use crate::payload::{MessageDelivered, Request};
+use crate::session::error::{Error, Fatal};
+use crate::{Encode, EncodeError, LIMITS, Response, fields, names};
+
+static ENDED: Rule = Rule("the session has ended");
+
+/// The progress of the login.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Login {
+    Missing,
+    /// The application has not answered `AUTH` yet.
+    Checking,
+    Done,
+}
+
+/// The state of a connection, and the bytes to send.
+#[derive(Debug)]
+pub struct Output {
+    pub(super) guard: Guard,
+    outgoing: Secret<Vec<u8>>,
+    pub(super) connection_id: String,
+    pub(super) client_name: Option<String>,
+    pub(super) login: Login,
+    /// The time by which the client must log in, until it has.
+    login_deadline: Option<Duration>,
+    pub(super) failure: Option<Fatal>,
+    /// The number of commands that the application has to answer, and the length of their payloads.
+    pub(super) unanswered: usize,
+    pub(super) unanswered_bytes: usize,
+    pub(super) consumers: Consumers,
+}
+
+/// # The loop
+impl Output {
+    pub(super) fn new(settings: Settings, now: Duration) -> Self {
+        let timeout = settings.login_timeout.filter(|timeout| !timeout.is_zero());
+        Self {
+            guard: Guard::new(now),
+            outgoing: Secret::default(),
+            connection_id: settings.connection_id,
+            client_name: None,
+            login: Login::Missing,
+            login_deadline: timeout.map(|timeout| now.saturating_add(timeout)),
+            failure: None,
+            unanswered: 0,
+            unanswered_bytes: 0,
+            consumers: Consumers::default(),
+        }
+    }
+
+    /// Removes and returns the bytes to send.
+    #[must_use = "the session does not keep the bytes"]
+    pub fn transmit(&mut self) -> Vec<u8> {
+        self.guard.transmitting(self.outgoing.0.len(), &[], None);
+        mem::take(&mut self.outgoing.0)
+    }
+
+    /// Moves the bytes to send to the end of `buffer`, whose memory you can use again.
+    pub fn transmit_into(&mut self, buffer: &mut Vec<u8>) {
+        self.guard.transmitting(self.outgoing.0.len(), buffer, None);
+        transmit_into(&mut self.outgoing.0, buffer);
+    }
+
+    /// Returns the time at which to call [`timed_out`](Self::timed_out) if no bytes arrive before.
+    ///
+    /// It is due at once if commands wait for [`Input::next`], for example after you have answered `AUTH`.
+    #[must_use]
+    pub const fn deadline(&self) -> Option<Duration> {
+        if self.has_ended() {
+            return None;
+        }
+        if self.guard.expects_next() && !self.guard.is_congested(self.untransmitted_bytes()) {
+            return Some(self.guard.now());
+        }
+        match (self.login_deadline, self.guard.input_deadline()) {
+            (Some(login), Some(input)) if is_due(input, login) => Some(input),
+            (None, input) => input,
+            (login, _) => login,
+        }
+    }
+
+    /// Detects a client that does not log in, or does not finish a frame. You can call this at any time.
+    pub const fn timed_out(&mut self, now: Duration) {
+        let now = self.guard.set_time(now);
+        let failure = match (self.login_deadline, self.guard.input_deadline()) {
+            _ if self.has_ended() => return,
+            (Some(login), _) if is_due(login, now) => Fatal::Silent,
+            (_, Some(input)) if is_due(input, now) => Fatal::Overrun(Overrun::Unfinished),
+            _ => return,
+        };
+        // The old value is `None`, but a `const fn` cannot drop it.
+        mem::forget(self.failure.replace(failure));
+        self.guard.close();
+    }
+}
+
+/// Compares times in a `const fn`.
+const fn is_due(deadline: Duration, now: Duration) -> bool {
+    deadline.saturating_sub(now).is_zero()
+}
+
+/// # Answering requests
+impl Output {
+    /// Accepts a command. Accepting `AUTH` logs the client in.
+    ///
+    /// If the command causes deliveries, send them first, as the official broker does.
+    pub fn accept<'r, C: Request>(&mut self, command: Unanswered<C>, response: &C::Response<'r>)
+    where
+        C::Response<'r>: Serialize,
+    {
+        let payload = self.succeed(&command.open.request_id, response);
+        self.answered(command.open, payload.as_ref().map(RawBuf::as_raw));
+    }
+
+    /// Refuses a command with one of the [error codes](names::ERROR_CODES) and a description for people.
+    pub fn refuse<C>(&mut self, command: Unanswered<C>, code: &str, message: &str) {
+        self.fail(&command.open.request_id, code, message);
+        self.answered(command.open, None);
+    }
+}
+
+/// # Delivering
+impl Output {
+    /// Sends a message to a consumer. Wait while the session [is congested](Self::is_congested).
+    ///
+    /// # Errors
+    /// - `too_long` if the message does not fit into a frame. The official broker then treats it as a dead letter.
+    /// - `bad_value` if the session [has ended](Self::has_ended). Keep the message for another consumer.
+    pub fn deliver(&mut self, message: &MessageDelivered<'_>) -> Result<(), EncodeError> {
+        if self.has_ended() {
+            return Err(EncodeError::refused(&ENDED, &fields::EVENT));
+        }
+        message.encode(&mut self.outgoing.0).map(drop)
+    }
+}
+
+/// # The fill level
+impl Output {
+    /// Returns the number of commands that you have to answer, the length of their payloads, and the bytes that
+    /// wait in both directions.
+    #[must_use]
+    pub const fn fill(&self) -> Fill {
+        self.guard.fill(self.unanswered, self.unanswered_bytes, self.untransmitted_bytes())
+    }
+
+    /// Returns the number of commands that you have to answer.
+    #[must_use]
+    pub const fn unanswered_requests(&self) -> usize {
+        self.unanswered
+    }
+
+    /// Returns the number of bytes that the next [`transmit`](Self::transmit) returns.
+    #[must_use]
+    pub const fn untransmitted_bytes(&self) -> usize {
+        self.outgoing.0.len()
+    }
+
+    /// Sets [`max_unsent`](crate::session::SessionLimits::max_unsent).
+    pub const fn set_max_untransmitted_bytes(&mut self, bytes: usize) {
+        self.guard.limits = self.guard.limits.with_max_unsent(bytes);
+    }
+}
+
+codec_common::impl_session!(server Output, Input, BrokerEvent, Error);
+
+/// # The end
+impl Output {
+    /// Returns true if the connection has failed. [`Input::next`] returns the error. Close the connection.
+    #[must_use]
+    pub const fn has_ended(&self) -> bool {
+        self.failure.is_some()
+    }
+
+    pub(super) fn end(&mut self, failure: Fatal) {
+        // This client would never read them.
+        if matches!(failure, Fatal::Overrun(Overrun::Unsent)) {
+            self.outgoing = Secret::default();
+        }
+        self.failure = Some(failure);
+        self.guard.close();
+    }
+
+    pub(super) fn check_unsent(&self) -> Result<(), Overrun> {
+        self.guard.check_unsent(self.untransmitted_bytes(), self.login == Login::Done)
+    }
+
+    /// Applies the application's answer. It has a payload if the client was told of a success.
+    fn answered(&mut self, open: Open, payload: Option<Raw<'_>>) {
+        self.unanswered = self.unanswered.saturating_sub(1);
+        self.unanswered_bytes = self.unanswered_bytes.saturating_sub(open.len);
+        if let Some(change) = open.change {
+            self.consumers.answered(change, payload);
+        }
+        if open.is_auth {
+            self.login = Login::Missing;
+            if payload.is_some() {
+                self.login = Login::Done;
+                self.login_deadline = None;
+            }
+            self.guard.release_input();
+        }
+    }
+
+    /// Returns the payload that was sent; `None` if the client gets an error instead.
+    pub(super) fn succeed(&mut self, request_id: &str, response: &impl Serialize) -> Option<RawBuf> {
+        // Responses contain only short texts, so this fails only if the application passes long ones.
+        if let Ok(payload) = RawBuf::serialize(response)
+            && let Some(object) = payload.as_object()
+            && Response::success(request_id, object).encode(&mut self.outgoing.0, &LIMITS).is_ok()
+        {
+            return Some(payload);
+        }
+        self.fail(request_id, names::ERR_INTERNAL, "the response cannot be sent");
+        None
+    }
+
+    pub(super) fn fail(&mut self, request_id: &str, code: &str, message: &str) {
+        let response = Response::failure(request_id, code, message);
+        if response.encode(&mut self.outgoing.0, &LIMITS).is_err() {
+            // The code is empty or the description too long.
+            let response = Response::failure(request_id, names::ERR_INTERNAL, "");
+            let result = response.encode(&mut self.outgoing.0, &LIMITS);
+            debug_assert!(result.is_ok(), "the request id was checked when it arrived");
+        }
+    }
+}
