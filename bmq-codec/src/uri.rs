@@ -104,7 +104,7 @@ impl UriError {
 /// The longest name of a queue in characters.
 pub const MAX_QUEUE_NAME: usize = 64;
 
-fn name_char(c: char) -> bool {
+pub(crate) fn name_char(c: char) -> bool {
     c.is_ascii_alphanumeric() || matches!(c, '-' | '_' | '.')
 }
 

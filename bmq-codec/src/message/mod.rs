@@ -7,6 +7,8 @@ mod decode;
 mod fields;
 #[cfg(feature = "alloc")]
 pub(crate) mod owned;
+#[cfg(feature = "alloc")]
+pub(crate) mod stored;
 
 #[cfg(feature = "alloc")]
 pub use contents::Contents;

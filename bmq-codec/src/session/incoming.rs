@@ -37,6 +37,10 @@ impl Incoming {
         self.frames.buffered()
     }
 
+    pub(super) const fn frames(&self) -> &FrameDecoder {
+        &self.frames
+    }
+
     /// Passes events to `take` until it returns a result.
     ///
     /// `take` gets the bytes of an event and the position up to which it has read them. It returns `None` at

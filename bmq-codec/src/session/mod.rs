@@ -8,15 +8,7 @@
 //!
 //! # The loop
 //!
-//! You provide the connection and the time. Time is a [`Duration`] since any fixed moment. Repeat these steps
-//! until the connection ends:
-//!
-//! | step | calls |
-//! |---|---|
-//! | 1. Take the pending bytes, if the last ones are written. | `output.transmit()` or `output.transmit_into(&mut buffer)` |
-//! | 2. Write and read at the same time, but not beyond the deadline. | `output.deadline()` |
-//! | 3. Report the result. | `input.space()`, then `input.received(len, now, &mut output)`; or `output.timed_out(now)` |
-//! | 4. Handle all events. | `input.next(&mut output)` until it returns `None` |
+//! You provide the connection and the time. [`Session`] describes the loop that drives both sides.
 //!
 //! A peer can stop reading until you have read its answers, so a loop that writes everything first can hang. A
 //! client with a blocking socket can instead limit what it writes, with a `max_unacknowledged_bytes` that fits
@@ -29,21 +21,22 @@
 //! # Memory
 //!
 //! The receive buffer grows with the received bytes, up to the size of one event and one read. The bytes to
-//! send grow with your requests and those of the peer. A broker should stop reading from a client that does not
-//! read its answers.
+//! send grow with your requests and those of the peer. [`SessionLimits`] bounds both, and an idle session
+//! releases its large buffers.
 
 pub mod broker;
 pub mod client;
 mod incoming;
 mod outgoing;
 
-pub use codec_common::session::Fill;
+pub use codec_common::session::{Fill, Session, SessionLimits};
 
 use crate::schema::{ClientIdentity, ClientType};
-use crate::{DecodeError, EncodeError, FrameError, MessageGuid};
+use crate::{DecodeError, EncodeError, FrameError, FrameReason, MessageGuid, Reason};
 use alloc::string::{String, ToString};
 use alloc::vec::Vec;
 use codec_common::invariant::lossless;
+use codec_common::session::Overrun;
 use core::fmt;
 use core::time::Duration;
 use thiserror::Error;
@@ -175,6 +168,17 @@ impl Error {
     #[must_use]
     pub const fn is_fatal(&self) -> bool {
         matches!(self, Self::Frame(_) | Self::NoNegotiation | Self::Silent | Self::Ended(_))
+    }
+
+    /// Returns true if the peer exceeded a limit: one of the [`SessionLimits`], or one of the protocol.
+    #[must_use]
+    pub fn is_over_limit(&self) -> bool {
+        match self {
+            Self::Frame(error) => matches!(error.reason(), FrameReason::FrameTooLarge { .. }),
+            Self::Decode(error) => matches!(error.reason(), Reason::TooLong { .. } | Reason::TooDeep { .. }),
+            Self::Ended(text) => Overrun::has_text(text) || broker::LIMIT_TEXTS.contains(text),
+            _ => false,
+        }
     }
 }
 

@@ -9,6 +9,8 @@ mod fila;
 #[cfg(feature = "mx")]
 mod mx;
 
+codec_testkit::count_allocations!();
+
 /// Runs a simulation with the kept inputs of its fuzz target.
 fn replay(target: &str, run: fn(&[u8])) {
     let inputs: Vec<_> = codec_testkit::fixtures::kept(target).collect();

@@ -1,16 +1,16 @@
 //! Answers requests.
 
 use super::output::{Output, State};
-use super::requests::{NOT_OPEN, Refusal};
+use super::queues::Users;
+use super::requests::Refusal;
 use super::{AcceptOptions, RequestKind, Unanswered};
 use crate::build::{authentication_event, control_event, negotiation_event};
 use crate::schema::{
     AuthenticationMessage, AuthenticationResponse, BrokerResponse, ClientType, ControlChoice, ControlMessage,
-    NegotiationMessage, Status, StatusCategory,
+    NegotiationMessage, OpenQueueResponse, Status, StatusCategory,
 };
 use crate::session::PROTOCOL_VERSION;
-use crate::{Body, EncodeError, EncodingType, Event};
-use alloc::vec::Vec;
+use crate::{EncodeError, EncodingType};
 use codec_common::session::Heartbeat;
 use core::time::Duration;
 
@@ -18,7 +18,8 @@ use core::time::Duration;
 impl Output {
     /// Accepts a request. Does nothing after the session has ended.
     ///
-    /// A `Configure` whose consumer has closed the queue in the meantime is refused instead.
+    /// A `Configure` is refused instead if its consumer has closed the queue in the meantime, or if you have
+    /// accepted a later one for the same handle.
     pub fn accept(&mut self, request: Unanswered) {
         self.accept_with(request, &AcceptOptions::new());
     }
@@ -31,33 +32,33 @@ impl Output {
                 self.state = State::Connected(client);
                 let most = self.settings.max_missed_heartbeats;
                 let interval = if most == 0 { Duration::ZERO } else { self.settings.heartbeat };
-                self.heartbeat = Heartbeat::new(interval, most, self.now);
+                self.heartbeat = Heartbeat::new(interval, most, self.guard.now());
                 self.answer_connect(client.encoding, Status::default());
             }
             RequestKind::Authenticate(encoding) => {
                 if matches!(self.state, State::Authenticating) {
                     self.state = State::Introducing;
-                    self.has_held_input = true;
+                    self.guard.release_input();
                 }
                 let lifetime = Some(options.lifetime).filter(|lifetime| !lifetime.is_zero());
-                self.expires = lifetime.map(|lifetime| self.now.saturating_add(lifetime));
+                self.expires = lifetime.map(|lifetime| self.guard.now().saturating_add(lifetime));
                 let lifetime_ms = lifetime.map(|time| u64::try_from(time.as_millis()).unwrap_or(u64::MAX));
                 self.answer_authenticate(encoding, Status::default(), lifetime_ms);
             }
-            RequestKind::Open { handle, users, response, .. } => {
-                self.queues.open(handle, users);
-                let sent = self.answer_open(&response, options);
-                debug_assert!(sent.is_some(), "the session can read its own response");
-            }
-            RequestKind::Configure { id, handle, grant, subscriptions, response } => {
-                match self.queues.consumer_mut(handle).filter(|consumer| consumer.grant == grant) {
-                    Some(consumer) => {
-                        consumer.subscriptions = subscriptions;
-                        self.outgoing.events().extend_from_slice(&response);
-                    }
-                    None => self.answer(id, status(NOT_OPEN)),
+            RequestKind::Open { id, handle, request } => {
+                let original_request = request.view();
+                self.queues.open(handle, Users::of(&original_request.handle_parameters));
+                let mut response = OpenQueueResponse { original_request, ..OpenQueueResponse::default() };
+                response.routing_configuration.flags = options.routing;
+                if let Some(time) = options.deduplication_time {
+                    response.deduplication_time_ms = millis(time);
                 }
+                self.answer(id, response);
             }
+            RequestKind::Configure { id, change, response } => match self.queues.apply(change) {
+                Ok(()) => self.outgoing.events().extend_from_slice(&response),
+                Err(refusal) => self.answer(id, status(refusal)),
+            },
             RequestKind::Settled => {}
         }
     }
@@ -89,21 +90,24 @@ impl Output {
                 self.queues.cancel(handle);
                 self.answer(id, status);
             }
-            RequestKind::Configure { id, .. } => self.answer(id, status),
+            RequestKind::Configure { id, change, .. } => {
+                self.queues.withdraw(&change);
+                self.answer(id, status);
+            }
             RequestKind::Settled => {}
         }
     }
 
     /// Counts a request that the application has to answer.
     pub(super) fn ask(&mut self, kind: RequestKind) -> Unanswered {
-        self.unanswered = self.unanswered.saturating_add(1);
+        self.unanswered.add(kind.stored_bytes());
         Unanswered { kind: kind.into() }
     }
 
     /// Counts a request as answered, and returns the work that remains.
     fn settle(&mut self, request: Unanswered) -> RequestKind {
-        debug_assert!(self.unanswered > 0, "the request belongs to this session");
-        self.unanswered = self.unanswered.saturating_sub(1);
+        debug_assert!(self.unanswered.count > 0, "the request belongs to this session");
+        self.unanswered.remove(request.kind.stored_bytes());
         if self.has_ended() { RequestKind::Settled } else { *request.kind }
     }
 
@@ -112,20 +116,6 @@ impl Output {
         let encoding = self.encoding();
         let written = control_event(self.outgoing.events(), encoding, &ControlMessage::new(id, choice));
         self.require(written);
-    }
-
-    /// Sends the prepared response to `openQueue`, with the options of the application.
-    fn answer_open(&mut self, prepared: &[u8], options: &AcceptOptions) -> Option<()> {
-        let Body::Control(event) = Event::decode(prepared).ok()?.body().ok()? else { return None };
-        let mut space = Vec::new();
-        let message = event.control(&mut space).ok()?;
-        let ControlChoice::OpenQueueResponse(mut response) = message.choice else { return None };
-        response.routing_configuration.flags = options.routing;
-        if let Some(time) = options.deduplication_time {
-            response.deduplication_time_ms = millis(time);
-        }
-        self.answer(message.r_id?, response);
-        Some(())
     }
 
     fn answer_connect(&mut self, encoding: EncodingType, result: Status<'_>) {
@@ -155,6 +145,13 @@ impl Output {
         if written.is_err() {
             self.end(State::Refused("a response cannot be encoded"));
         }
+    }
+}
+
+impl RequestKind {
+    /// Returns the length of the part that has no small limit.
+    const fn stored_bytes(&self) -> usize {
+        if let Self::Configure { response, .. } = self { response.len() } else { 0 }
     }
 }
 

@@ -1,7 +1,7 @@
 //! Messages in both directions: PUT and ACK, PUSH and CONFIRM.
 
 use super::output::{Client, Output};
-use super::{DeliverOptions, Found, Unacknowledged};
+use super::{DeliverOptions, Found, KEPT, Unacknowledged};
 use crate::message::{Message, cursor::Cursor};
 use crate::schema::{ClientType, QueueFlags};
 use crate::session::{Error, Handle};
@@ -11,6 +11,7 @@ use crate::{
     Strictness, SubQueueInfo, SubQueueInfos, crc, limits,
 };
 use alloc::vec::Vec;
+use codec_common::invariant::lossless;
 
 /// The consumer to deliver a message to.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -32,7 +33,10 @@ impl Output {
     /// Returns false, and sends nothing, if the client has closed the queue, replaced the subscription or
     /// disconnected in the meantime.
     ///
-    /// A compressed message is forwarded unchanged unless this client cannot read its properties.
+    /// A compressed message is forwarded unchanged unless this client cannot read its properties. Then it is
+    /// inflated, up to [`max_inflated`](crate::session::SessionLimits::max_inflated).
+    ///
+    /// The session does not count unconfirmed messages: keep to the limits of the subscription yourself.
     ///
     /// # Errors
     /// [`Error::Decode`] if the message has to be converted and is invalid, [`Error::Encode`] if it is too long then.
@@ -94,14 +98,34 @@ impl Output {
             self.outgoing.messages::<Push>().forward(message, &push)?;
             return Ok(true);
         }
-        let inflater = self.inflater.get_or_insert_default();
-        let contents = message.contents(inflater, limits::PAYLOAD_SOFT_MAX)?;
+        let mut inflater = self.inflater.take().unwrap_or_default();
+        let limit = self.guard.limits.max_inflated().min(limits::PAYLOAD_SOFT_MAX);
+        let contents = message.contents(&mut inflater, limit)?;
         let properties = new_properties(&contents);
         // The schema id 0 means the old style.
         let push =
             NewPush { schema_id: SchemaId(0), properties: &properties, payload: contents.payload, ..push };
         self.outgoing.messages::<Push>().push(&push)?;
+        // The consumer may never send anything again, so a large buffer cannot wait for `next`.
+        if message.bytes().len().max(inflater.inflated().len()) <= KEPT {
+            self.inflater = Some(inflater);
+        }
         Ok(true)
+    }
+
+    /// Returns the URI of a handle's queue, as in [`Open::queue`](super::Open::queue).
+    ///
+    /// A handle is known from its `Open` event until you refuse it, ask for the event after its `Close`, or the
+    /// session ends.
+    #[must_use]
+    pub fn queue_uri(&self, handle: Handle) -> Option<&str> {
+        self.queues.names(handle).map(|names| names.uri.as_str())
+    }
+
+    /// Returns the application of a [known](Self::queue_uri) handle, as in [`Open::app`](super::Open::app).
+    #[must_use]
+    pub fn queue_app(&self, handle: Handle) -> Option<&str> {
+        self.queues.names(handle).map(|names| names.app.as_str())
     }
 
     /// Returns what the client may do with a queue: `READ`, `WRITE`, both, or nothing if it is not open.
@@ -130,6 +154,7 @@ impl Output {
     /// It gets none after it has closed the queue or disconnected: that would crash the official client.
     #[inline]
     pub fn ack(&mut self, put: Unacknowledged, status: AckStatus) {
+        self.unacknowledged.remove(lossless(put.len));
         let is_needed = put.is_wanted || status != AckStatus::SUCCESS;
         if is_needed && self.queues.get(put.handle).is_some_and(|queue| Some(queue.grant) == put.grant) {
             self.send_ack(&put, status);
@@ -180,19 +205,29 @@ impl Output {
         client: Client,
         event: &[u8],
         rebuilt: &mut Vec<u8>,
-    ) -> Result<Option<Unacknowledged>, DecodeError> {
+    ) -> Result<Option<Unacknowledged>, Error> {
         while let Some(message) = self.unread_puts.next(event)? {
             let put = self.unacknowledged(client, &message);
-            let is_valid = match client.dialect {
-                Dialect::Official => !message.has_properties() || message.app().is_ok(),
-                Dialect::NodeSdk => rebuild(&message, rebuilt).is_ok(),
-            };
-            if put.grant.is_some() && is_valid {
+            // `deliver` could pass on neither an empty message nor a longer one.
+            let max = self.guard.limits.max_message().min(limits::PAYLOAD_SOFT_MAX);
+            let is_valid = put.grant.is_some()
+                && (1..=max).contains(&message.app_data().len())
+                && match client.dialect {
+                    Dialect::Official => !message.has_properties() || message.app().is_ok(),
+                    Dialect::NodeSdk => rebuild(&message, rebuilt).is_ok(),
+                };
+            if is_valid {
+                self.unacknowledged.add(lossless(put.len));
                 return Ok(Some(put));
             }
-            self.send_ack(&put, AckStatus::UNKNOWN);
+            self.refuse_put(&put)?;
         }
         Ok(None)
+    }
+
+    #[cold]
+    fn refuse_put(&mut self, put: &Unacknowledged) -> Result<(), Error> {
+        self.answering(|output| output.send_ack(put, AckStatus::UNKNOWN))
     }
 
     #[inline(always)]
@@ -200,19 +235,28 @@ impl Output {
         self.puts = self.puts.wrapping_add(1);
         let handle = Handle { queue_id: message.queue_id(), sub_queue_id: 0 };
         let grant = self.queues.get(handle).filter(|queue| queue.writers > 0).map(|queue| queue.grant);
+        let len = lossless(message.bytes().len());
         let correlation_id = message.correlation_id();
         if client.assigns_guids && !message.guid().is_unset() {
             let is_wanted = message.flags().contains(PutFlags::ACK_REQUESTED);
-            return Unacknowledged { handle, grant, guid: message.guid(), correlation_id: None, is_wanted };
+            return Unacknowledged {
+                handle,
+                grant,
+                guid: message.guid(),
+                correlation_id: None,
+                is_wanted,
+                len,
+            };
         }
         // As in the official broker, the correlation id decides, not the flag.
         let is_wanted = correlation_id.is_some();
         Unacknowledged {
             handle,
             grant,
-            guid: self.guids.make(self.puts, self.now),
+            guid: self.guids.make(self.puts, self.guard.now()),
             correlation_id,
             is_wanted,
+            len,
         }
     }
 }
@@ -226,7 +270,11 @@ const fn entry(subscription: u32) -> SubQueueInfo {
 fn rebuild(message: &PutMessage<'_>, rebuilt: &mut Vec<u8>) -> Result<(), DecodeError> {
     rebuilt.clear();
     rebuilt.extend_from_slice(message.bytes());
-    Put::CRC.set_bytes(rebuilt, crc::crc32c(message.app_data()).to_be_bytes());
+    let unpadded = crc::crc32c(message.app_data());
+    // A damaged message keeps its CRC, so that the damage stays visible.
+    if crc::crc32c_append(unpadded, message.padding()) == message.crc32c() {
+        Put::CRC.set_bytes(rebuilt, unpadded.to_be_bytes());
+    }
     Put::SCHEMA_ID.set_bytes(rebuilt, [0; 2]);
     PutMessage::decode(rebuilt)?.app()?;
     Ok(())

@@ -1,35 +1,63 @@
 //! The side that accepts connections: a broker, a proxy or a test tool.
 //!
+//! [`Session`](super::Session) describes the loop, and `examples/tokio_server.rs` is a complete server. This one
+//! blocks. It writes before it reads, which is safe because BlazingMQ clients read while they write.
+//!
 //! ```
 //! use bmq_codec::AckStatus;
-//! use bmq_codec::session::broker::{BrokerEvent, Settings, accept};
-//! # fn read(space: &mut [u8]) -> Option<usize> { None }
-//! # fn write(bytes: &[u8]) {}
-//! # fn now() -> core::time::Duration { core::time::Duration::ZERO }
+//! use bmq_codec::session::broker::{BrokerEvent, Settings, StoredMessage, accept};
+//! # use core::time::Duration;
+//! # fn read_until(space: &mut [u8], deadline: Option<Duration>) -> Option<usize> { Some(0) }
+//! # fn write_with_timeout(bytes: &[u8]) {}
+//! # fn now() -> Duration { Duration::ZERO }
 //!
 //! let (mut input, mut output) = accept(Settings::new([1, 2, 3, 4, 5, 6]), now());
 //! let mut stored = Vec::new();
-//! while !output.has_ended() && let Some(len) = read(input.space()) {
-//!     input.received(len, now(), &mut output);
+//! while !output.has_ended() {
+//!     match read_until(input.space(), output.deadline()) {
+//!         Some(0) => break,
+//!         Some(len) => input.received(len, now(), &mut output),
+//!         None => output.timed_out(now()),
+//!     }
 //!     while let Some(event) = input.next(&mut output)? {
 //!         match event {
 //!             BrokerEvent::Open(request, open) => output.accept(request),
 //!             BrokerEvent::Put(put, message) => {
-//!                 // The bytes may be compressed. `Output::deliver` takes them as they are.
-//!                 stored.push((put.handle(), put.guid(), message.bytes().to_vec()));
+//!                 let queue = output.queue_uri(put.handle()).map(str::to_owned);
+//!                 stored.push((queue, put.guid(), StoredMessage::new(&message)));
 //!                 output.ack(put, AckStatus::SUCCESS);
 //!             }
 //!             // Further requests need an answer too.
-//!             BrokerEvent::Connect(request, _) | BrokerEvent::Authenticate(request, _) | BrokerEvent::Configure(request, _) => {
-//!                 output.accept(request);
-//!             }
+//!             BrokerEvent::Connect(request, _)
+//!             | BrokerEvent::Authenticate(request, _)
+//!             | BrokerEvent::Configure(request, _) => output.accept(request),
 //!             BrokerEvent::Confirm(..) | BrokerEvent::Close(_) | BrokerEvent::Disconnect => {}
 //!         }
 //!     }
-//!     write(&output.transmit());
+//!     write_with_timeout(&output.transmit());
 //! }
 //! # Ok::<(), Box<dyn std::error::Error>>(())
 //! ```
+//!
+//! # Limits
+//!
+//! [`Output::set_limits`] lowers the [`SessionLimits`](super::SessionLimits). These limits always apply:
+//!
+//! | input | limit | beyond it |
+//! |---|---|---|
+//! | an event before you have accepted `Connect` | 128 KiB | the session ends |
+//! | input while you answer the login | 256 KiB | the session ends |
+//! | a control or authentication event | 4 MiB | the session ends |
+//! | any other event | 66 MiB | the session ends |
+//! | properties and payload of a message, as transmitted | 64 MiB | a negative ACK |
+//! | a URI, or the name of an application | 1,024 bytes | the request is refused |
+//! | memory for the subscriptions of a request | 3 MiB, or 10 times its length | the request is refused |
+//! | copies of expressions, one for each consumer | 256 KiB, or 8 times its length | the request is refused |
+//!
+//! # Differences from the official broker
+//!
+//! REJECT events are ignored, also those of a proxy. They only reduce the remaining delivery attempts of a message,
+//! which this session announces as unlimited. The message stays unconfirmed. Admin commands are refused.
 
 mod options;
 mod queues;
@@ -45,6 +73,9 @@ mod fill;
 
 mod requests;
 
+mod subscriptions;
+
+pub use crate::message::stored::StoredMessage;
 pub use messages::Delivery;
 pub use options::{AcceptOptions, DeliverOptions};
 pub use output::Output;
@@ -52,22 +83,34 @@ pub use output::Output;
 use super::incoming::Incoming;
 use super::{Credentials, Error, Handle, Identity, Subscription};
 use crate::schema::{ClientType, QueueFlags};
-use crate::{CorrelationId, Dialect, EncodingType, MessageGuid, PutMessage, limits};
+use crate::{CorrelationId, Dialect, EncodingType, EventHeader, EventType, MessageGuid, PutMessage, limits};
 use alloc::borrow::ToOwned;
 use alloc::boxed::Box;
-use alloc::collections::BTreeSet;
 use alloc::string::String;
 use alloc::vec::Vec;
 use codec_common::Secret;
+use codec_common::invariant::lossless;
+use codec_common::session::{LOGIN_FRAME, Overrun};
 use core::time::Duration;
 use output::{Client, State};
-use queues::{Grant, Users};
+use queues::{Change, Grant};
+use requests::OpenRequest;
 
-/// The longest event of a client that was not accepted, so that strangers cannot fill the memory.
-const MAX_INTRODUCTION: usize = 128 * 1024;
+/// The most input that waits for the answer to a login: the credentials and the identity.
+const MAX_HELD: usize = 2 * LOGIN_FRAME;
 
-/// The most input that waits for the answer to `Authenticate`: the credentials and the identity.
-const MAX_HELD: usize = 2 * MAX_INTRODUCTION;
+/// The longest control or authentication event: enough for 15,000 subscriptions in JSON.
+const MAX_CONTROL: usize = 4 << 20;
+
+/// The largest buffer for converted messages that an idle session keeps.
+const KEPT: usize = 32 * 1024;
+
+const TOO_MUCH_HELD: &str = "the client sent too much before it was authenticated";
+const TOO_MANY_REQUESTS: &str = "too many requests wait for their answer";
+const LONG_CONTROL: &str = "the client sent a control event of more than 4 MiB";
+
+/// The texts of [`Error::Ended`] for the limits that only this session has.
+pub(super) const LIMIT_TEXTS: [&str; 3] = [TOO_MUCH_HELD, TOO_MANY_REQUESTS, LONG_CONTROL];
 
 /// The settings of a broker.
 #[derive(Clone, Debug)]
@@ -106,12 +149,14 @@ impl Settings {
 /// Starts the session of an accepted connection.
 #[must_use]
 pub fn accept(settings: Settings, now: Duration) -> (Input, Output) {
-    let limits = limits::broker().with_max_frame(MAX_INTRODUCTION);
+    let limits = limits::broker().with_max_frame(LOGIN_FRAME);
     let input = Input { incoming: Incoming::new(limits), rebuilt: Secret::default() };
     (input, Output::new(settings, now))
 }
 
 /// A request or message of a client.
+///
+/// [`Output::queue_uri`] and [`Output::queue_app`] return the names that belong to a [`Handle`].
 #[derive(Debug)]
 pub enum BrokerEvent<'i> {
     /// A client introduces itself. It can do nothing else before you accept it. A refusal ends the session.
@@ -133,7 +178,7 @@ pub enum BrokerEvent<'i> {
     Configure(Unanswered, Configure),
     /// A client sends a message. It is in the official form, whatever the dialect of the client.
     ///
-    /// To keep it, store its [`bytes`](crate::Message::bytes) and read them with [`Message::decode`](crate::Message::decode).
+    /// To keep it, make a [`StoredMessage`]. The session does not check the CRC, and a wrong one stays wrong.
     Put(Unacknowledged, PutMessage<'i>),
     /// A consumer has processed the message with this GUID.
     Confirm(Handle, MessageGuid),
@@ -164,13 +209,14 @@ impl Unanswered {
     }
 }
 
-/// The parts of a request that its answer needs. `response` is the event that accepts it.
+/// The parts of a request that its answer needs.
 #[derive(Debug)]
 enum RequestKind {
     Connect(Client),
     Authenticate(EncodingType),
-    Open { id: i32, handle: Handle, users: Users, response: Vec<u8> },
-    Configure { id: i32, handle: Handle, grant: Grant, subscriptions: BTreeSet<u32>, response: Vec<u8> },
+    Open { id: i32, handle: Handle, request: OpenRequest },
+    // `response` is the event that accepts the request by repeating it.
+    Configure { id: i32, change: Change, response: Vec<u8> },
     // The client expects no answer any more.
     Settled,
 }
@@ -209,6 +255,8 @@ pub struct Unacknowledged {
     guid: MessageGuid,
     correlation_id: Option<CorrelationId>,
     is_wanted: bool,
+    /// The length of the message.
+    len: u32,
 }
 
 impl Unacknowledged {
@@ -243,13 +291,18 @@ impl Input {
     /// Adds the first `len` bytes of the last [`space`](Self::space), and runs the timers that are due.
     /// After the end of the session, the bytes are ignored.
     pub fn received(&mut self, len: usize, now: Duration, output: &mut Output) {
+        output.guard.set_time(now);
+        let len = if output.has_ended() { 0 } else { len };
+        self.incoming.received(len);
         if len > 0 {
-            output.heard(now);
+            output.heard();
         }
-        output.timed_out(now);
-        self.incoming.received(if output.has_ended() { 0 } else { len });
-        if matches!(output.state, State::Authenticating) && self.incoming.buffered() > MAX_HELD {
-            output.end(State::Failed(Error::Ended("the client sent too much before it was authenticated")));
+        let result = output.guard.received(len, self.incoming.frames());
+        output.enforce(result);
+        output.run_timers();
+        let is_waiting = matches!(output.state, State::Authenticating | State::Connecting);
+        if is_waiting && self.incoming.buffered() > MAX_HELD {
+            output.end(State::Failed(Error::Ended(TOO_MUCH_HELD)));
         }
     }
 
@@ -261,6 +314,8 @@ impl Input {
     #[inline]
     pub fn next(&mut self, output: &mut Output) -> Result<Option<BrokerEvent<'_>>, Error> {
         if !output.resume()? {
+            // Input that waits for the application is not the client's to finish.
+            output.guard.drained(self.incoming.buffered(), None);
             return Ok(None);
         }
         loop {
@@ -275,16 +330,51 @@ impl Input {
                 if let Some((handle, guid)) = output.unread_confirms.pop_front() {
                     return Ok(Some(BrokerEvent::Confirm(handle, guid)));
                 }
-                self.incoming.set_limits(limits::broker());
             }
+            self.incoming.set_limits(output.decoder_limits());
             let found = self.incoming.next(|event, position| output.take(event, position));
             match found.map_err(|error| output.failed(error))? {
-                None => return Ok(None),
-                Some(Found::Event(event)) => return Ok(Some(event)),
+                None => return self.wait(output).map(|()| None).map_err(|error| output.failed(error)),
+                Some(Found::Event(event)) => {
+                    // After the last request, a loop that sleeps without asking again misses nothing.
+                    let rest = self.incoming.bytes();
+                    if output.closing.is_none()
+                        && lossless::<usize>(EventHeader::LENGTH.get(rest)) == rest.len()
+                    {
+                        output.guard.drained(0, None);
+                    }
+                    return Ok(Some(event));
+                }
                 Some(Found::Messages) => {}
             }
         }
     }
+
+    /// Prepares for the next read, after all complete events are handled.
+    fn wait(&mut self, output: &mut Output) -> Result<(), Error> {
+        if self.rebuilt.0.capacity() > KEPT {
+            self.rebuilt.0 = Vec::new();
+        }
+        let buffered = self.incoming.buffered();
+        output.guard.drained(buffered, (buffered > 0).then(|| self.incoming.frames().offset()));
+        check_control_len(self.incoming.bytes())?;
+        output.guard.check_unfinished().map_err(ended)
+    }
+}
+
+/// Checks the length of a control or authentication event as soon as its header has arrived.
+fn check_control_len(event: &[u8]) -> Result<(), Error> {
+    let Some(header) = event.get(..EventHeader::LEN) else { return Ok(()) };
+    let event_type = EventType(EventHeader::TYPE.get_u8(header));
+    let is_control = matches!(event_type, EventType::CONTROL | EventType::AUTHENTICATION);
+    if is_control && lossless::<usize>(EventHeader::LENGTH.get(header)) > MAX_CONTROL {
+        return Err(Error::Ended(LONG_CONTROL));
+    }
+    Ok(())
+}
+
+const fn ended(overrun: Overrun) -> Error {
+    Error::Ended(overrun.text())
 }
 
 /// The next event, without references to the receive buffer.

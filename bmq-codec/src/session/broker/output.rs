@@ -1,33 +1,33 @@
 //! The state of a connection, and its timers.
 
 use super::queues::Queues;
-use super::{Found, Settings};
+use super::{Found, Settings, check_control_len, ended};
 use crate::build::{HEARTBEAT_REQ, HEARTBEAT_RSP};
 use crate::compression::Inflater;
 use crate::message::cursor::Cursor;
 use crate::schema::ClientType;
 use crate::session::outgoing::Outgoing;
 use crate::session::{Error, Guids, Handle};
-use crate::{Body, Dialect, EncodingType, Event, MessageGuid};
+use crate::{Body, Dialect, EncodingType, Event, Limits, MessageGuid, limits};
 use alloc::collections::VecDeque;
 use alloc::vec::Vec;
-use codec_common::session::Heartbeat;
+use codec_common::session::{Guard, Heartbeat, LOGIN_FRAME, Overrun};
 use core::time::Duration;
 
 /// The state of a connection, and the bytes to send.
 #[derive(Debug)]
 pub struct Output {
+    pub(super) guard: Guard,
     pub(super) outgoing: Outgoing,
     pub(super) settings: Settings,
     pub(super) state: State,
     pub(super) queues: Queues,
     /// The request id and queue id of a final `closeQueue` whose handles are not all reported yet.
     pub(super) closing: Option<(i32, u32)>,
-    /// True if input that waited for the answer to `Authenticate` can be read now.
-    pub(super) has_held_input: bool,
-    pub(super) unanswered: usize,
-    pub(super) max_unanswered: usize,
-    pub(super) max_untransmitted: usize,
+    pub(super) unanswered: Load,
+    pub(super) unacknowledged: Load,
+    /// The bytes to send, without those that the application has added since the last read.
+    owed: usize,
     pub(super) heartbeat: Heartbeat,
     /// The end of the lifetime of the credentials.
     pub(super) expires: Option<Duration>,
@@ -36,10 +36,29 @@ pub struct Output {
     pub(super) puts: u64,
     pub(super) unread_puts: Cursor,
     pub(super) unread_confirms: VecDeque<(Handle, MessageGuid)>,
-    /// The last time that the session was given.
-    pub(super) now: Duration,
     // Created on demand, because few connections need it.
     pub(super) inflater: Option<Inflater>,
+}
+
+/// The number and the length of requests or messages that wait for the application.
+#[derive(Debug, Default)]
+pub(super) struct Load {
+    pub(super) count: usize,
+    pub(super) bytes: usize,
+}
+
+impl Load {
+    #[inline]
+    pub(super) const fn add(&mut self, len: usize) {
+        self.count = self.count.saturating_add(1);
+        self.bytes = self.bytes.saturating_add(len);
+    }
+
+    #[inline]
+    pub(super) const fn remove(&mut self, len: usize) {
+        self.count = self.count.saturating_sub(1);
+        self.bytes = self.bytes.saturating_sub(len);
+    }
 }
 
 /// The stages of a connection.
@@ -73,6 +92,7 @@ pub(super) struct Client {
 impl Output {
     pub(super) fn new(settings: Settings, now: Duration) -> Self {
         Self {
+            guard: Guard::new(now),
             outgoing: Outgoing::default(),
             // A client that was not accepted gets no heartbeat requests.
             heartbeat: Heartbeat::new(settings.negotiation_timeout, 0, now),
@@ -81,15 +101,13 @@ impl Output {
             state: State::Introducing,
             queues: Queues::default(),
             closing: None,
-            has_held_input: false,
-            unanswered: 0,
-            max_unanswered: 100_000,
-            max_untransmitted: 256 << 20,
+            unanswered: Load::default(),
+            unacknowledged: Load::default(),
+            owed: 0,
             expires: None,
             puts: 0,
             unread_puts: Cursor::default(),
             unread_confirms: VecDeque::new(),
-            now,
             inflater: None,
         }
     }
@@ -97,50 +115,91 @@ impl Output {
     /// Removes and returns the bytes to send.
     #[must_use = "the session does not keep the bytes"]
     pub fn transmit(&mut self) -> Vec<u8> {
+        self.transmitting(&[]);
         self.outgoing.transmit()
     }
 
     /// Moves the bytes to send to the end of `buffer`. A reused buffer saves allocations.
     pub fn transmit_into(&mut self, buffer: &mut Vec<u8>) {
+        self.transmitting(buffer);
         self.outgoing.transmit_into(buffer);
     }
 
+    fn transmitting(&mut self, buffer: &[u8]) {
+        self.guard.transmitting(self.outgoing.len(), buffer, Some(&mut self.heartbeat));
+        self.owed = 0;
+    }
+
     /// Returns the time at which to call [`timed_out`](Self::timed_out) if no bytes arrive before.
+    ///
+    /// It is due at once while received events wait, unless the session is paused or congested.
     #[must_use]
     pub fn deadline(&self) -> Option<Duration> {
         match self.state {
             State::Disconnected | State::Failed(_) => None,
-            State::Refused(_) => Some(self.now),
-            _ if self.has_held_input || self.closing.is_some() => Some(self.now),
-            _ => self.heartbeat.deadline().into_iter().chain(self.expires).min(),
+            State::Refused(_) => Some(self.guard.now()),
+            _ if self.guard.expects_next() && !self.is_congested() => Some(self.guard.now()),
+            _ => [self.heartbeat.deadline(), self.expires, self.guard.input_deadline()]
+                .into_iter()
+                .flatten()
+                .min(),
         }
     }
 
-    /// Sends heartbeat requests that are due, and detects a silent peer and expired credentials. You can call it
-    /// at any time.
+    /// Sends heartbeat requests that are due, and detects a silent peer, an event that it does not finish, and
+    /// expired credentials. You can call it at any time.
     pub fn timed_out(&mut self, now: Duration) {
-        self.now = now;
+        self.guard.set_time(now);
+        self.run_timers();
+    }
+
+    pub(super) fn run_timers(&mut self) {
         if self.has_ended() {
             return;
         }
-        if self.expires.is_some_and(|expires| expires <= now) {
+        if self.expires.is_some_and(|expires| expires <= self.guard.now()) {
             self.end(State::Failed(Error::Ended("the credentials of the client have expired")));
-        } else if self.heartbeat.ask(now) {
+        } else if self.guard.ask(&mut self.heartbeat) {
             self.outgoing.events().extend_from_slice(&HEARTBEAT_REQ);
         } else if self.heartbeat.is_dead() {
             self.end(State::Failed(Error::Silent));
         }
+        self.enforce(self.guard.check_unfinished());
     }
 
     /// Records that bytes arrived.
-    pub(super) fn heard(&mut self, now: Duration) {
+    pub(super) fn heard(&mut self) {
         // Bytes do not extend the time that a client has to introduce itself.
         if self.client().is_some() {
-            self.heartbeat.heard(now);
+            self.heartbeat.heard(self.guard.now());
         }
-        if self.outgoing.len() > self.max_untransmitted {
-            self.end(State::Failed(Error::Ended("too many bytes wait to be sent to the client")));
+        self.owed = self.outgoing.len();
+        self.enforce(self.guard.check_unsent(self.owed, self.client().is_some()));
+    }
+
+    /// Ends the session if the client has exceeded a limit.
+    pub(super) fn enforce(&mut self, check: Result<(), Overrun>) {
+        if let Err(overrun) = check {
+            self.end(State::Failed(ended(overrun)));
         }
+    }
+
+    /// Runs `work`, in which the session may answer by itself, unless too many bytes wait for the client.
+    pub(super) fn answering<T>(&mut self, work: impl FnOnce(&mut Self) -> T) -> Result<T, Error> {
+        let check = self.guard.check_unsent(self.owed, self.client().is_some());
+        check.map_err(|overrun| self.failed(ended(overrun)))?;
+        let before = self.outgoing.len();
+        let result = work(self);
+        self.owed = self.owed.saturating_add(self.outgoing.len().saturating_sub(before));
+        Ok(result)
+    }
+
+    /// Returns the limits for the next event.
+    #[inline]
+    pub(super) fn decoder_limits(&self) -> Limits {
+        let most = if self.client().is_some() { limits::PUT_EVENT_SOFT_MAX } else { LOGIN_FRAME };
+        let set = &self.guard.limits;
+        Limits::new().with_max_frame(most.min(set.max_frame())).with_max_depth(set.max_depth())
     }
 
     /// Ends the session and closes all queues. The first reason counts.
@@ -154,7 +213,6 @@ impl Output {
     /// Returns whether the session reads input now, or the error that ended it.
     #[inline]
     pub(super) fn resume(&mut self) -> Result<bool, Error> {
-        self.has_held_input = false;
         if let State::Refused(reason) = self.state
             && self.outgoing.len() == 0
         {
@@ -190,12 +248,16 @@ impl Output {
             }
             _ if *position > 0 => self.close_next(),
             (Body::Authentication(message), State::Introducing | State::Connected(_)) => {
+                check_control_len(bytes)?;
                 self.authentication(&message)?
             }
             (Body::Control(message), State::Introducing) => Some(self.connect(&message)?),
-            (Body::Control(message), State::Connected(_)) => self.control(&message)?,
+            (Body::Control(message), State::Connected(_)) => {
+                check_control_len(bytes)?;
+                self.answering(|output| output.control(&message))??
+            }
             (Body::HeartbeatReq, _) => {
-                self.outgoing.events().extend_from_slice(&HEARTBEAT_RSP);
+                self.answering(|output| output.outgoing.events().extend_from_slice(&HEARTBEAT_RSP))?;
                 None
             }
             // As in the official broker, unexpected events of an accepted client are ignored.

@@ -2,10 +2,15 @@
 //!
 //! A client can open a handle several times. As in the official broker, readers and writers add up.
 
-use crate::schema::QueueHandleParameters;
-use crate::session::Handle;
+use super::requests::{INVALID, NOT_OPEN, Refusal};
+use crate::schema::{QueueHandleParameters, StatusCategory};
+use crate::session::{Handle, Subscription};
 use alloc::collections::{BTreeMap, BTreeSet};
 use alloc::string::String;
+use core::mem;
+
+pub(super) const TOO_MANY_SUBSCRIPTIONS: Refusal<'_> =
+    (StatusCategory::E_REFUSED, "the connection has too many subscriptions");
 
 /// The handles that are open, or that unanswered requests want to open.
 #[derive(Debug, Default)]
@@ -14,6 +19,10 @@ pub(super) struct Queues {
     /// The queue id, `Names::stream` and sub-queue id of each open handle.
     streams: BTreeSet<(u32, String, u32)>,
     last_grant: Grant,
+    /// The sum of `Consumer::reserved`.
+    subscriptions: usize,
+    /// The handle of the current `Close` event.
+    pub(super) closed: Option<(Handle, Names)>,
 }
 
 /// Identifies an accepted `openQueue`, so that a late answer cannot affect a later use of the handle.
@@ -47,11 +56,32 @@ pub(super) struct Queue {
 }
 
 /// The reading side of an open handle.
-#[derive(Debug)]
+#[derive(Debug, Default)]
 pub(super) struct Consumer {
-    pub(super) grant: Grant,
+    grant: Grant,
     readers: u64,
     pub(super) subscriptions: BTreeSet<u32>,
+    /// The `Change::number` of the last request, and that of the accepted one.
+    requested: u64,
+    accepted: u64,
+    /// The number of unanswered requests.
+    waiting: usize,
+    /// The `Change::count` of the accepted request.
+    count: usize,
+    /// The most subscriptions that the consumer can have, whichever requests are accepted.
+    reserved: usize,
+}
+
+/// New subscriptions for a consumer, which wait for the answer of the application.
+#[derive(Debug)]
+pub(super) struct Change {
+    handle: Handle,
+    grant: Grant,
+    /// The position among the requests of the consumer.
+    number: u64,
+    ids: BTreeSet<u32>,
+    /// The number of subscriptions that the application sees. Several can have the same id.
+    count: usize,
 }
 
 /// The readers and writers that a request adds or removes.
@@ -87,8 +117,71 @@ impl Queues {
         self.get(handle)?.consumer.as_ref()
     }
 
-    pub(super) fn consumer_mut(&mut self, handle: Handle) -> Option<&mut Consumer> {
+    fn consumer_mut(&mut self, handle: Handle) -> Option<&mut Consumer> {
         self.slots.get_mut(&handle)?.open.as_mut()?.consumer.as_mut()
+    }
+
+    pub(super) fn names(&self, handle: Handle) -> Option<&Names> {
+        match &self.closed {
+            Some((closed, names)) if *closed == handle => Some(names),
+            _ => self.slots.get(&handle).map(|slot| &slot.names),
+        }
+    }
+
+    /// Reserves room for subscriptions until [`apply`](Self::apply) or [`withdraw`](Self::withdraw). The
+    /// connection may have `max` of them.
+    pub(super) fn propose(
+        &mut self,
+        handle: Handle,
+        subscriptions: &[Subscription],
+        max: usize,
+    ) -> Result<Change, Refusal<'static>> {
+        let room = max.saturating_sub(self.subscriptions);
+        let consumer = self.consumer_mut(handle).ok_or(NOT_OPEN)?;
+        let count = subscriptions.len();
+        let more = count.saturating_sub(consumer.reserved);
+        if more > room {
+            return Err(TOO_MANY_SUBSCRIPTIONS);
+        }
+        consumer.reserved = consumer.reserved.max(count);
+        consumer.waiting = consumer.waiting.saturating_add(1);
+        consumer.requested = consumer.requested.saturating_add(1);
+        let ids = subscriptions.iter().map(|subscription| subscription.id).collect();
+        let change = Change { handle, grant: consumer.grant, number: consumer.requested, ids, count };
+        self.subscriptions = self.subscriptions.saturating_add(more);
+        Ok(change)
+    }
+
+    /// Replaces the subscriptions of a consumer, unless it has gone or has newer ones.
+    pub(super) fn apply(&mut self, mut change: Change) -> Result<(), Refusal<'static>> {
+        let consumer = self.consumer_of(&change).ok_or(NOT_OPEN)?;
+        let is_newest = change.number > consumer.accepted;
+        if is_newest {
+            consumer.accepted = change.number;
+            consumer.count = change.count;
+            consumer.subscriptions = mem::take(&mut change.ids);
+        }
+        self.withdraw(&change);
+        if is_newest {
+            Ok(())
+        } else {
+            Err((StatusCategory::E_REFUSED, "a later request has replaced this one"))
+        }
+    }
+
+    /// Ends the reservation of a change.
+    pub(super) fn withdraw(&mut self, change: &Change) {
+        let Some(consumer) = self.consumer_of(change) else { return };
+        consumer.waiting = consumer.waiting.saturating_sub(1);
+        if consumer.waiting == 0 {
+            let freed = consumer.reserved.saturating_sub(consumer.count);
+            consumer.reserved = consumer.count;
+            self.subscriptions = self.subscriptions.saturating_sub(freed);
+        }
+    }
+
+    fn consumer_of(&mut self, change: &Change) -> Option<&mut Consumer> {
+        self.consumer_mut(change.handle).filter(|consumer| consumer.grant == change.grant)
     }
 
     /// Returns an open handle with this queue id, and with this name in `configureStream` if one is given.
@@ -99,16 +192,25 @@ impl Queues {
         is_match.then_some(Handle { queue_id, sub_queue_id: *sub_queue_id })
     }
 
-    /// Reserves a handle until [`open`](Self::open) or [`cancel`](Self::cancel).
-    pub(super) fn reserve(&mut self, handle: Handle, names: Names) -> Result<(), &'static str> {
+    /// Reserves a handle until [`open`](Self::open) or [`cancel`](Self::cancel). The connection may have
+    /// `max` handles.
+    pub(super) fn reserve(
+        &mut self,
+        handle: Handle,
+        names: Names,
+        max: usize,
+    ) -> Result<(), Refusal<'static>> {
+        if self.slots.len() >= max && !self.slots.contains_key(&handle) {
+            return Err((StatusCategory::E_REFUSED, "the connection has too many open queues"));
+        }
         let sibling = self.slots.range(Handle { sub_queue_id: 0, ..handle }..).next();
         if sibling
             .is_some_and(|(other, slot)| other.queue_id == handle.queue_id && slot.names.uri != names.uri)
         {
-            return Err("the queue id belongs to another queue");
+            return Err((INVALID, "the queue id belongs to another queue"));
         }
         if self.slots.get(&handle).is_some_and(|slot| slot.names != names) {
-            return Err("the sub-queue id belongs to another application");
+            return Err((INVALID, "the sub-queue id belongs to another application"));
         }
         let slot = self.slots.entry(handle).or_insert(Slot { names, opening: 0, open: None });
         slot.opening = slot.opening.saturating_add(1);
@@ -133,8 +235,7 @@ impl Queues {
         let queue = slot.open.get_or_insert(Queue { grant, writers: 0, consumer: None });
         queue.writers = queue.writers.saturating_add(users.writers);
         if users.readers > 0 {
-            let consumer =
-                queue.consumer.get_or_insert(Consumer { grant, readers: 0, subscriptions: BTreeSet::new() });
+            let consumer = queue.consumer.get_or_insert(Consumer { grant, ..Consumer::default() });
             consumer.readers = consumer.readers.saturating_add(users.readers);
         }
     }
@@ -148,13 +249,15 @@ impl Queues {
             consumer.readers = consumer.readers.saturating_sub(users.readers);
             consumer.readers == 0
         });
+        let freed = ended.as_ref().map_or(0, |consumer| consumer.reserved);
+        self.subscriptions = self.subscriptions.saturating_sub(freed);
         if queue.writers > 0 || queue.consumer.is_some() {
             return ended.map(|_| Closed::Consumer);
         }
         slot.open = None;
         self.streams.remove(&(handle.queue_id, slot.names.stream.clone(), handle.sub_queue_id));
         if slot.opening == 0 {
-            self.slots.remove(&handle);
+            self.closed = self.slots.remove(&handle).map(|slot| (handle, slot.names));
         }
         Some(Closed::Handle)
     }

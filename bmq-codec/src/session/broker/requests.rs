@@ -3,36 +3,76 @@
 use super::answers::status;
 use super::output::{Client, Output, State};
 use super::queues::{Closed, Names, Users};
-use super::{BrokerEvent, Configure, Open, RequestKind};
-use crate::build::control_event;
+use super::{BrokerEvent, Configure, Open, RequestKind, TOO_MANY_REQUESTS};
 use crate::schema::{
-    AuthenticationMessage, AuthenticationRequest, CloseQueue, CloseQueueResponse, ConfigureQueueStream,
-    ConfigureQueueStreamResponse, ConfigureStream, ConfigureStreamResponse, ControlChoice, ControlMessage,
-    DisconnectResponse, NegotiationMessage, OpenQueue, OpenQueueResponse, QueueFlags, QueueHandleParameters,
-    StatusCategory, SubQueueIdInfo,
+    AuthenticationMessage, AuthenticationRequest, CloseQueue, CloseQueueResponse, ControlChoice,
+    ControlMessage, DisconnectResponse, NegotiationMessage, OpenQueue, QueueFlags, QueueHandleParameters,
+    Schema, StatusCategory, SubQueueIdInfo, Text,
 };
-use crate::session::{Credentials, DEFAULT_APP, Error, Handle, Identity, Subscription};
-use crate::{Dialect, Features, QueueUri, SchemaEvent};
+use crate::session::{Credentials, DEFAULT_APP, Error, Handle, Identity};
+use crate::uri::name_char;
+use crate::{DecodeError, Dialect, Features, QueueUri, SchemaEvent};
 use alloc::borrow::ToOwned;
 use alloc::string::{String, ToString};
 use alloc::vec::Vec;
 
-/// The most memory for the subscriptions of a request. Each consumer gets a copy of its expression, so the
-/// length of the request is no limit.
-const MAX_SUBSCRIPTION_BYTES: usize = 32 << 20;
+/// The longest URI, and the longest name of an application.
+const MAX_NAME: usize = 1024;
 
 /// The first reserved number for queues and applications.
 const RESERVED: u32 = 0xFFFF_FFF6;
 
 /// An event for the application, or `None` if the request was answered here.
-type Taken<E = Refusal<'static>> = Result<Option<BrokerEvent<'static>>, E>;
+pub(super) type Taken<E = Refusal<'static>> = Result<Option<BrokerEvent<'static>>, E>;
 
 /// The reason why a request is refused.
 pub(super) type Refusal<'a> = (StatusCategory, &'a str);
 
-const INVALID: StatusCategory = StatusCategory::E_INVALID_ARGUMENT;
+pub(super) const INVALID: StatusCategory = StatusCategory::E_INVALID_ARGUMENT;
 
 pub(super) const NOT_OPEN: Refusal<'_> = (INVALID, "the queue is not open");
+
+/// An `openQueue` that outlives its event.
+#[derive(Debug)]
+pub(super) struct OpenRequest {
+    /// The parameters, without their texts.
+    numbers: QueueHandleParameters<'static>,
+    uri: String,
+    sub_queue: Option<(u32, String)>,
+}
+
+impl OpenRequest {
+    fn new(parameters: &QueueHandleParameters<'_>) -> Self {
+        let QueueHandleParameters { uri, q_id, sub_id_info, flags, read_count, write_count, admin_count } =
+            *parameters;
+        Self {
+            numbers: QueueHandleParameters {
+                q_id,
+                flags,
+                read_count,
+                write_count,
+                admin_count,
+                ..Default::default()
+            },
+            uri: uri.to_string(),
+            sub_queue: sub_id_info.map(|info| (info.sub_id, info.app_id.to_string())),
+        }
+    }
+
+    pub(super) fn view(&self) -> OpenQueue<'_> {
+        let sub_id_info = self
+            .sub_queue
+            .as_ref()
+            .map(|(sub_id, app)| SubQueueIdInfo { sub_id: *sub_id, app_id: Text::new(app) });
+        OpenQueue {
+            handle_parameters: QueueHandleParameters {
+                uri: Text::new(&self.uri),
+                sub_id_info,
+                ..self.numbers
+            },
+        }
+    }
+}
 
 /// # The end
 impl Output {
@@ -48,7 +88,7 @@ impl Output {
     pub(super) fn authentication(&mut self, message: &SchemaEvent<'_>) -> Taken<Error> {
         let mut space = Vec::new();
         let AuthenticationMessage::AuthenticationRequest(AuthenticationRequest { mechanism, data }) =
-            message.authentication(&mut space)?
+            self.decode(message, &mut space)?
         else {
             return if self.client().is_some() { Ok(None) } else { Err(Error::NoNegotiation) };
         };
@@ -67,12 +107,12 @@ impl Output {
 
     pub(super) fn control(&mut self, message: &SchemaEvent<'_>) -> Taken<Error> {
         let mut space = Vec::new();
-        let ControlMessage { r_id, choice } = message.control(&mut space)?;
+        let ControlMessage { r_id, choice } = self.decode(message, &mut space)?;
         // As in the official broker, a request without an id gets no response.
         let Some(id) = r_id.filter(|id| *id >= 0) else { return Ok(None) };
         let taken = match choice {
             ControlChoice::OpenQueue(request) => self.open(id, request),
-            ControlChoice::ConfigureStream(request) => self.configure(id, request),
+            ControlChoice::ConfigureStream(request) => self.configure(id, request, message.body().len()),
             ControlChoice::ConfigureQueueStream(request) => self.configure_old(id, request),
             ControlChoice::CloseQueue(request) => self.close(id, &request),
             ControlChoice::Disconnect(_) => {
@@ -94,7 +134,7 @@ impl Output {
 
     pub(super) fn connect(&mut self, message: &SchemaEvent<'_>) -> Result<BrokerEvent<'static>, Error> {
         let mut space = Vec::new();
-        let NegotiationMessage::ClientIdentity(identity) = message.negotiation(&mut space)? else {
+        let NegotiationMessage::ClientIdentity(identity) = self.decode(message, &mut space)? else {
             return Err(Error::NoNegotiation);
         };
         let features = identity.features.to_string();
@@ -115,8 +155,11 @@ impl Output {
     fn open(&mut self, id: i32, request: OpenQueue<'_>) -> Taken {
         self.check_room()?;
         let parameters = &request.handle_parameters;
-        let uri = parameters.uri.to_string();
-        let uri = QueueUri::parse(&uri).map_err(|_| (StatusCategory::E_REFUSED, "the URI is invalid"))?;
+        if parameters.uri.as_bytes().len() > MAX_NAME {
+            return Err((StatusCategory::E_REFUSED, "the URI has more than 1024 bytes"));
+        }
+        let uri = parameters.uri.as_str().and_then(|uri| QueueUri::parse(uri).ok());
+        let uri = uri.ok_or((StatusCategory::E_REFUSED, "the URI is invalid"))?;
         let flags = parameters.flags;
         let (reads, writes) = (flags.contains(QueueFlags::READ), flags.contains(QueueFlags::WRITE));
         if reads != (parameters.read_count > 0) || writes != (parameters.write_count > 0) {
@@ -133,85 +176,26 @@ impl Output {
             return Err((INVALID, "the queue id is reserved"));
         }
         let queue = uri.canonical().to_string();
-        let stream = app(parameters.sub_id_info);
+        let stream = app(parameters.sub_id_info)?.to_owned();
         // The Node.js SDK names the application only in the URI.
         let app = uri.app_id().map_or_else(|| stream.clone(), ToOwned::to_owned);
-        let response = OpenQueueResponse { original_request: request, ..OpenQueueResponse::default() };
-        let response = self.acceptance(id, response)?;
         let names = Names { uri: queue.clone(), app: app.clone(), stream };
-        self.queues.reserve(handle, names).map_err(|reason| (INVALID, reason))?;
-        let request = self.ask(RequestKind::Open { id, handle, users: Users::of(parameters), response });
+        self.queues.reserve(handle, names, self.guard.limits.max_subscriptions())?;
+        let request = self.ask(RequestKind::Open { id, handle, request: OpenRequest::new(parameters) });
         Ok(Some(BrokerEvent::Open(request, Open { handle, queue, app, flags })))
-    }
-
-    fn configure(&mut self, id: i32, request: ConfigureStream<'_>) -> Taken {
-        let parameters = &request.stream_parameters;
-        let app = parameters.app_id.to_string();
-        let handle = self.queues.find(request.q_id, Some(&app)).ok_or(NOT_OPEN)?;
-        let mut room = MAX_SUBSCRIPTION_BYTES;
-        let mut subscriptions = Vec::new();
-        for subscription in parameters.subscriptions.iter() {
-            for consumer in subscription.consumers.iter() {
-                let expression = subscription.expression.text.to_string();
-                let size = expression.len().saturating_add(size_of::<Subscription>());
-                room = room.checked_sub(size).ok_or((INVALID, "the subscriptions are too large"))?;
-                subscriptions.push(Subscription {
-                    id: subscription.s_id,
-                    expression,
-                    max_unconfirmed_messages: consumer.max_unconfirmed_messages,
-                    max_unconfirmed_bytes: consumer.max_unconfirmed_bytes,
-                    priority: consumer.consumer_priority,
-                });
-            }
-        }
-        let acceptance = self.acceptance(id, ConfigureStreamResponse { request })?;
-        self.subscribe(id, Configure { handle, subscriptions }, acceptance)
-    }
-
-    /// Reads `configureQueueStream`, which clients send to brokers without `SUBSCRIPTIONS:CONFIGURE_STREAM`.
-    fn configure_old(&mut self, id: i32, request: ConfigureQueueStream<'_>) -> Taken {
-        let parameters = &request.stream_parameters;
-        let sub_queue_id = parameters.sub_id_info.map_or(0, |info| info.sub_id);
-        let handle = Handle { queue_id: request.q_id, sub_queue_id };
-        let acceptance = self.acceptance(id, ConfigureQueueStreamResponse { request })?;
-        let is_consumer = parameters.consumer_priority_count > 0;
-        let subscription = is_consumer.then(|| Subscription {
-            id: sub_queue_id,
-            expression: String::new(),
-            max_unconfirmed_messages: parameters.max_unconfirmed_messages,
-            max_unconfirmed_bytes: parameters.max_unconfirmed_bytes,
-            priority: parameters.consumer_priority,
-        });
-        self.subscribe(
-            id,
-            Configure { handle, subscriptions: subscription.into_iter().collect() },
-            acceptance,
-        )
-    }
-
-    fn subscribe(&mut self, id: i32, configure: Configure, response: Vec<u8>) -> Taken {
-        let handle = configure.handle;
-        let Some(consumer) = &self.queues.get(handle).ok_or(NOT_OPEN)?.consumer else {
-            // As in the official broker, the request of a producer succeeds without effect.
-            self.outgoing.events().extend_from_slice(&response);
-            return Ok(None);
-        };
-        self.check_room()?;
-        let subscriptions = configure.subscriptions.iter().map(|subscription| subscription.id).collect();
-        let kind = RequestKind::Configure { id, handle, grant: consumer.grant, subscriptions, response };
-        Ok(Some(BrokerEvent::Configure(self.ask(kind), configure)))
     }
 
     fn close(&mut self, id: i32, request: &CloseQueue<'_>) -> Taken {
         let handle = handle(&request.handle_parameters);
         self.queues.get(handle).ok_or(NOT_OPEN)?;
+        let users = Users::of(&request.handle_parameters);
+        // The official broker refuses this even with `isFinal`.
+        if users == Users::default() {
+            return Err((INVALID, "a queue is closed for reading, writing or both"));
+        }
         if request.is_final {
             self.closing = Some((id, handle.queue_id));
             return Ok(self.close_next());
-        }
-        let users = Users::of(&request.handle_parameters);
-        if users == Users::default() {
-            return Err((INVALID, "a queue is closed for reading, writing or both"));
         }
         self.answer(id, CloseQueueResponse {});
         Ok(self.queues.close(handle, users).map(|closed| match closed {
@@ -226,6 +210,7 @@ impl Output {
     /// Continues a final `closeQueue`. Each handle closes with its event, so that the application and the
     /// session always agree about the open ones.
     pub(super) fn close_next(&mut self) -> Option<BrokerEvent<'static>> {
+        self.queues.closed = None;
         let (id, queue_id) = self.closing?;
         let handle = self.queues.find(queue_id, None);
         debug_assert!(handle.is_some(), "the request ends with the last handle");
@@ -237,23 +222,21 @@ impl Output {
         handle.map(BrokerEvent::Close)
     }
 
-    fn check_room(&self) -> Result<(), Refusal<'static>> {
-        if self.unanswered >= self.max_unanswered {
-            return Err((StatusCategory::E_NOT_READY, "too many requests wait for their answer"));
+    pub(super) const fn check_room(&self) -> Result<(), Refusal<'static>> {
+        let limits = &self.guard.limits;
+        // The stored responses become bytes to send.
+        if self.unanswered.count >= limits.max_requests() || self.unanswered.bytes > limits.max_unsent() {
+            return Err((StatusCategory::E_NOT_READY, TOO_MANY_REQUESTS));
         }
         Ok(())
     }
 
-    /// Creates the event that accepts a request by repeating it.
-    fn acceptance<'m>(
+    fn decode<'s, M: Schema<'s>>(
         &self,
-        id: i32,
-        choice: impl Into<ControlChoice<'m>>,
-    ) -> Result<Vec<u8>, Refusal<'static>> {
-        let mut event = Vec::new();
-        control_event(&mut event, self.encoding(), &ControlMessage::new(id, choice))
-            .map_err(|_| (INVALID, "the request cannot be repeated in JSON"))?;
-        Ok(event)
+        event: &SchemaEvent<'s>,
+        space: &'s mut Vec<u8>,
+    ) -> Result<M, DecodeError> {
+        event.read(&self.decoder_limits(), space, &mut |_| {})
     }
 }
 
@@ -265,6 +248,16 @@ fn handle(parameters: &QueueHandleParameters<'_>) -> Handle {
     Handle { queue_id: parameters.q_id, sub_queue_id }
 }
 
-fn app(info: Option<SubQueueIdInfo<'_>>) -> String {
-    info.map_or_else(|| DEFAULT_APP.to_owned(), |info| info.app_id.to_string())
+pub(super) fn app(info: Option<SubQueueIdInfo<'_>>) -> Result<&str, Refusal<'static>> {
+    info.map_or(Ok(DEFAULT_APP), |info| app_name(info.app_id))
+}
+
+/// Returns the name of an application if a URI could contain it.
+pub(super) fn app_name(text: Text<'_>) -> Result<&str, Refusal<'static>> {
+    let name =
+        text.as_str().filter(|name| (1..=MAX_NAME).contains(&name.len()) && name.chars().all(name_char));
+    name.ok_or((
+        INVALID,
+        "the name of the application is invalid: expected 1 to 1024 letters, digits, - _ or .",
+    ))
 }

@@ -3,6 +3,7 @@
 //! The client is built on the bare codec. It learns its rights only from the responses on the wire, and the laws
 //! of a session compare them with the events, the results of calls and all further bytes.
 
+use crate::alloc_count;
 use bmq_codec::build::{HEARTBEAT_REQ, authentication_event, control_event, negotiation_event};
 use bmq_codec::schema::{
     AuthenticationMessage, AuthenticationRequest, ClientIdentity, ClientType, CloseQueue, ConfigureStream,
@@ -14,7 +15,7 @@ use bmq_codec::session::broker::{
     AcceptOptions, BrokerEvent, DeliverOptions, Delivery, Input, Output, Settings, Unacknowledged,
     Unanswered, accept,
 };
-use bmq_codec::session::{Error, Handle};
+use bmq_codec::session::{Error, Handle, SessionLimits};
 use bmq_codec::{
     AckStatus, Body, ConfirmBuilder, ConfirmMessage, EncodingType, FrameDecoder, MessageGuid, MessageOption,
     NewPut, PutBuilder, PutFlags, PutMessage, limits,
@@ -23,6 +24,10 @@ use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::time::Duration;
 
 const MAX_UNANSWERED: usize = 6;
+const MAX_SUBSCRIPTIONS: usize = 5;
+const MAX_MESSAGE: usize = 6;
+/// More memory than an idle session has.
+const IDLE: usize = 1 << 20;
 const NEGOTIATION: Duration = Duration::from_secs(20);
 const HEARTBEAT: Duration = Duration::from_secs(3);
 
@@ -30,12 +35,18 @@ const HEARTBEAT: Duration = Duration::from_secs(3);
 pub fn run(bytes: &[u8]) {
     let mut script = Script(bytes.iter());
     while !script.is_empty() {
-        let mut world = World::new(&mut script);
-        while !script.is_empty() && (!world.has_ended || script.below(8) > 0) {
-            world.step(&mut script);
-            world.check();
-        }
-        world.finish(&mut script);
+        // The peak covers every step. It includes what the client and the application remember of their script.
+        let limit = IDLE + 256 * script.0.len();
+        let session = alloc_count::at_most("a connection", limit, || {
+            let mut world = World::new(&mut script);
+            while !script.is_empty() && (!world.has_ended || script.below(8) > 0) {
+                world.step(&mut script);
+                world.check();
+            }
+            world.finish(&mut script);
+            (world.input, world.output)
+        });
+        assert!(alloc_count::owned_by(session) < IDLE as u64, "an idle session keeps its memory");
     }
 }
 
@@ -80,6 +91,8 @@ struct Queue {
     readers: i32,
     writers: i32,
     subscriptions: Vec<u32>,
+    /// The id of the request that chose the subscriptions.
+    configured_by: i32,
     unacknowledged: BTreeSet<[u8; 16]>,
 }
 
@@ -125,6 +138,7 @@ struct World {
     heard: Duration,
     expected_events: VecDeque<Effect>,
     expected_bytes: VecDeque<Effect>,
+    is_paused: bool,
     has_ended: bool,
     error: Option<Error>,
 }
@@ -139,7 +153,9 @@ impl World {
             ..Settings::new([1; 6])
         };
         let (input, mut output) = accept(settings, Duration::ZERO);
-        output.set_max_unanswered_requests(MAX_UNANSWERED);
+        let limits =
+            SessionLimits::new().with_max_message(MAX_MESSAGE).with_max_subscriptions(MAX_SUBSCRIPTIONS);
+        output.set_limits(limits.with_max_requests(MAX_UNANSWERED));
         Self {
             input,
             output,
@@ -151,6 +167,7 @@ impl World {
             heard: Duration::ZERO,
             expected_events: VecDeque::new(),
             expected_bytes: VecDeque::new(),
+            is_paused: false,
             has_ended: false,
             error: None,
         }
@@ -178,10 +195,16 @@ impl World {
             160..180 => self.put(script),
             180..190 => self.confirm(script),
             190..215 => self.ack(script),
-            215..252 => self.deliver(script),
+            215..249 => self.deliver(script),
+            249..252 => self.toggle_pause(),
             252.. => self.damage(script),
         }
         self.handle_events();
+    }
+
+    fn toggle_pause(&mut self) {
+        self.is_paused = !self.is_paused;
+        if self.is_paused { self.output.pause_reading() } else { self.output.resume_reading() }
     }
 
     /// Passes an event to the session in pieces.
@@ -283,9 +306,12 @@ impl World {
         for _ in 0..=script.below(3) {
             let (queue_id, guid) = (script.handle().queue_id, self.guid());
             let flags = PutFlags::ACK_REQUESTED;
-            event.push(&NewPut { queue_id, guid, flags, payload: b"x", ..NewPut::default() }).unwrap();
+            let payload = &[b'x'; MAX_MESSAGE + 1][..=self.client.last as usize % (MAX_MESSAGE + 1)];
+            event.push(&NewPut { queue_id, guid, flags, payload, ..NewPut::default() }).unwrap();
             let handle = Handle { queue_id, sub_queue_id: 0 };
-            if let Some(queue) = self.client.queues.get_mut(&handle).filter(|queue| queue.writers > 0) {
+            if let Some(queue) = self.client.queues.get_mut(&handle).filter(|queue| queue.writers > 0)
+                && payload.len() <= MAX_MESSAGE
+            {
                 queue.unacknowledged.insert(guid.0);
                 self.expected_events.push_back(Effect::Put(handle, guid));
             } else if self.client.is_accepted && !self.has_ended {
@@ -417,6 +443,7 @@ impl World {
         self.read_responses();
         let has_reason = match error {
             Error::Silent if !self.client.is_accepted => self.now >= NEGOTIATION,
+            Error::Silent if self.is_paused => false,
             Error::Silent => self.max_missed > 0 && self.now - self.heard > HEARTBEAT * self.max_missed,
             _ => self.client.is_at_fault || self.has_expired(),
         };
@@ -435,6 +462,9 @@ impl World {
     }
 
     fn read_responses(&mut self) {
+        if self.output.untransmitted_bytes() == 0 {
+            return;
+        }
         let mut bytes = Vec::new();
         self.output.transmit_into(&mut bytes);
         let mut decoder = FrameDecoder::new(limits::client());
@@ -489,7 +519,8 @@ impl World {
 
     fn response(&mut self, message: ControlMessage<'_>) {
         let queues = &mut self.client.queues;
-        match (self.client.requests.remove(&message.r_id.unwrap()), message.choice) {
+        let id = message.r_id.unwrap();
+        match (self.client.requests.remove(&id), message.choice) {
             (Some(Request::Close(handle, ..)), ControlChoice::Status(_)) => {
                 assert!(!queues.contains_key(&handle), "an open queue can always be closed");
             }
@@ -506,6 +537,8 @@ impl World {
             (Some(Request::Configure(handle, ids)), ControlChoice::ConfigureStreamResponse(_)) => {
                 let queue = queues.get_mut(&handle).unwrap();
                 if queue.readers > 0 {
+                    assert!(id > queue.configured_by, "an old request replaces a newer one");
+                    queue.configured_by = id;
                     queue.subscriptions = ids;
                 }
             }
@@ -530,6 +563,11 @@ impl World {
         assert_eq!(self.output.has_ended(), self.has_ended);
         assert_eq!(self.output.unanswered_requests(), self.application.requests.len());
         assert!(self.output.unanswered_requests() <= MAX_UNANSWERED);
+        let fill = self.output.fill();
+        assert_eq!(fill.pending, self.application.requests.len() + self.application.puts.len());
+        assert!(fill.pending > 0 || fill.stored_bytes == 0, "answered bytes still count");
+        let subscriptions = self.client.queues.values().map(|queue| queue.subscriptions.len()).sum();
+        assert!(self.client.queues.len().max(subscriptions) <= MAX_SUBSCRIPTIONS);
         for handle in (0..6).map(|index| Handle { queue_id: index / 3, sub_queue_id: index % 3 }) {
             let flags = self.client.queues.get(&handle).map_or(QueueFlags::empty(), Queue::flags);
             assert_eq!(self.output.queue_flags(handle), flags, "the client and the session disagree");
@@ -538,6 +576,7 @@ impl World {
         if self.has_ended {
             return assert_eq!(deadline, None);
         }
+        assert_eq!(self.output.wants_input(), !self.is_paused);
         assert!(self.application.open.iter().eq(self.client.queues.keys()), "the application disagrees");
         assert!(deadline.is_none_or(|deadline| deadline > self.now), "a timer did not run");
         let limits = [
@@ -551,10 +590,10 @@ impl World {
     }
 
     /// Answers everything. Then each request has its response, unless the connection has ended.
-    fn finish(mut self, script: &mut Script<'_>) {
+    fn finish(&mut self, script: &mut Script<'_>) {
         while !self.application.requests.is_empty() || !self.application.puts.is_empty() {
             for action in [Self::answer, Self::ack] {
-                action(&mut self, script);
+                action(self, script);
                 self.handle_events();
                 self.check();
             }

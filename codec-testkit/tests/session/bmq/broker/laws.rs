@@ -61,7 +61,7 @@ fn a_client_cannot_fill_the_buffers() {
 }
 
 /// A request for subscription 5 of queue 1.
-fn subscribe(expression: &str, consumers: usize) -> Vec<u8> {
+pub(super) fn subscribe(expression: &str, consumers: usize) -> Vec<u8> {
     let consumers = vec![ConsumerInfo::default(); consumers];
     let mut subscriptions = [Subscription { s_id: 5, consumers: consumers[..].into(), ..Default::default() }];
     subscriptions[0].expression.text = expression.into();
@@ -94,6 +94,61 @@ fn late_answers_do_not_reach_the_next_user_of_a_handle() {
     broker.output.accept(configure);
     assert_eq!(summary(&broker.sent()), ["BER E_INVALID_ARGUMENT the queue is not open"]);
     assert!(!broker.output.is_subscribed(handle, 5));
+}
+
+#[test]
+fn the_newest_configure_stays_in_any_order_of_answers() {
+    let handle = Handle { queue_id: 1, sub_queue_id: 0 };
+    let refused = "BER E_REFUSED a later request has replaced this one";
+    for (is_in_order, last) in [(true, "BER ConfigureStreamResponse"), (false, refused)] {
+        let mut broker = Broker::connected(official());
+        broker.request(1, OpenQueue { handle_parameters: parameters("bmq://d/q", 1, 0, 2) });
+        let mut requests = [broker.unanswered(&subscribe("", 0)), broker.unanswered(&subscribe("", 1))];
+        if !is_in_order {
+            requests.reverse();
+        }
+        requests.into_iter().for_each(|request| broker.output.accept(request));
+        assert_eq!(summary(&broker.sent()), ["BER ConfigureStreamResponse", last]);
+        assert!(broker.output.is_subscribed(handle, 5));
+    }
+}
+
+#[test]
+fn refuses_a_final_close_without_counts() {
+    let mut broker = Broker::connected(official());
+    broker.request(1, OpenQueue { handle_parameters: parameters("bmq://d/q", 1, 0, 4) });
+    let close = CloseQueue { handle_parameters: parameters("bmq://d/q", 1, 0, 0), is_final: true };
+    assert_eq!(
+        broker.request(2, close),
+        ["BER E_INVALID_ARGUMENT a queue is closed for reading, writing or both"]
+    );
+    assert_eq!(broker.output.queue_flags(Handle { queue_id: 1, sub_queue_id: 0 }), QueueFlags::WRITE);
+}
+
+#[test]
+fn a_handle_has_its_names_until_its_close_is_handled() {
+    let mut broker = Broker::connected(official());
+    let handle_parameters = parameters("bmq://d/q?id=foo", 1, 1, 2);
+    broker.request(1, OpenQueue { handle_parameters });
+    let close = control(2, CloseQueue { handle_parameters, is_final: true });
+    let Some(BrokerEvent::Close(handle)) = broker.next(&close) else { panic!() };
+    assert_eq!(
+        (broker.output.queue_uri(handle), broker.output.queue_app(handle)),
+        (Some("bmq://d/q"), Some("foo"))
+    );
+    broker.receive(&[]).unwrap();
+    assert_eq!(broker.output.queue_uri(handle), None);
+}
+
+#[test]
+fn a_damaged_message_of_the_node_sdk_keeps_its_wrong_crc() {
+    let mut bytes = recorded("node/node-produce-one.c2b.bin");
+    let payload = replay("node/node-produce-one", 8 * 1024).0.contents.remove(0).1;
+    let start = bytes.windows(payload.len()).position(|window| window == payload).unwrap();
+    bytes[start] ^= 1;
+    let mut broker = Broker::new();
+    broker.receive(&bytes).unwrap();
+    assert_eq!(PutMessage::decode(&broker.messages[0]).unwrap().crc_scope(), bmq_codec::CrcScope::Mismatch);
 }
 
 #[test]
