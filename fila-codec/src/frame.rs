@@ -11,7 +11,6 @@ use crate::operation::Operation;
 use crate::request_id::RequestId;
 use codec_common::Limits;
 use codec_common::frame::{Frame as AnyFrame, FrameError, FrameHeader, FrameReason, PREFIX, Split};
-use codec_common::invariant::certain;
 use core::fmt;
 
 /// The length of a frame without its body: the length field and the header.
@@ -132,8 +131,9 @@ impl<'a> Frame<'a> {
 impl<'a> From<AnyFrame<'a>> for Frame<'a> {
     #[inline]
     fn from(frame: AnyFrame<'a>) -> Self {
-        let body = certain(frame.bytes().get(OVERHEAD..));
-        Self { header: certain(Header::from_frame(frame.bytes())), body, offset: frame.offset() }
+        // The caller can pass a frame of another protocol, which may be shorter than a header.
+        let body = frame.bytes().get(OVERHEAD..).unwrap_or_default();
+        Self { header: Header::from_frame(frame.bytes()).unwrap_or_default(), body, offset: frame.offset() }
     }
 }
 
@@ -264,5 +264,29 @@ impl MaxFrame {
 impl Default for MaxFrame {
     fn default() -> Self {
         Self::DEFAULT
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    /// A protocol whose frames are shorter than a header of Fila.
+    struct Short;
+
+    impl FrameHeader for Short {
+        const PROTOCOL: &'static str = "short";
+        type Frame<'a> = Frame<'a>;
+
+        fn frame_len(_: [u8; PREFIX], _: &Limits) -> Result<usize, FrameReason> {
+            Ok(PREFIX)
+        }
+    }
+
+    #[test]
+    fn converting_a_short_frame_of_another_protocol_does_not_panic() {
+        let split = codec_common::frame::split_frame::<Short>(&[1; PREFIX], &Limits::new());
+        let frame = Frame { header: Header::default(), body: &[], offset: 0 };
+        assert_eq!(split, Ok(Split::Frame { frame, rest: &[] }));
     }
 }
