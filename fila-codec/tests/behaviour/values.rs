@@ -86,6 +86,11 @@ fn debug_shows_no_payloads_and_no_secrets() {
     assert!(!texts.contains("s3cret") && texts.contains("<redacted>"), "{texts}");
     let bytes = encoded(Message::Unknown { opcode: Opcode(0x42), body: b"payload"[..].into() });
     assert!(!format!("{:?} {:?}", whole(&bytes), whole(&bytes).decode()).contains("112"));
+}
+
+#[test]
+#[cfg(feature = "alloc")]
+fn debug_of_an_owned_message_shows_no_payload() {
     let delivered = DeliveredMessage { payload: b"s3cret"[..].into(), ..Default::default() };
     assert!(!format!("{:?}", fila_codec::OwnedMessage::from(delivered)).contains("s3cret"));
 }
