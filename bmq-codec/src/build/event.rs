@@ -171,7 +171,7 @@ mod tests {
         {
             let error = schema_event(&mut out, event_type, EncodingType::BER, b"{}").unwrap_err();
             assert_eq!((error.reason().name(), error.field()), ("bad_value", "type"));
-            assert_eq!(out.written(), []);
+            assert_eq!(out.written(), b"");
         }
     }
 
@@ -192,7 +192,7 @@ mod tests {
             for error in [encoded, built] {
                 assert_eq!((error.reason().name(), error.field()), ("bad_value", "encoding"));
             }
-            assert_eq!(out.written(), []);
+            assert_eq!(out.written(), b"");
         }
     }
 }

@@ -260,10 +260,10 @@ mod tests {
     fn writes_nothing_without_messages_or_room() {
         let mut space = [0; 35];
         let mut event = AckBuilder::new(SliceBuffer::new(&mut space));
-        assert_eq!(event.bytes(), []);
+        assert_eq!(event.bytes(), b"");
         let error = event.push(&ACK).unwrap_err();
         assert_eq!((error.reason().name(), error.is_full()), ("buffer_too_small", false));
-        assert_eq!(event.bytes(), []);
+        assert_eq!(event.bytes(), b"");
     }
 
     #[test]
@@ -288,7 +288,7 @@ mod tests {
             let mut event = AckBuilder::new(SliceBuffer::new(&mut space));
             let error = event.push(&ack).unwrap_err();
             assert_eq!((error.reason().name(), error.field()), ("bad_value", field));
-            assert_eq!(event.bytes(), []);
+            assert_eq!(event.bytes(), b"");
         }
         let mut space = [0; 64];
         let mut event = AckBuilder::new(SliceBuffer::new(&mut space));

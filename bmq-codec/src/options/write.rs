@@ -144,7 +144,7 @@ mod tests {
         assert_eq!(built(&[info(0, 0x80)]), [0x0E, 0, 0, 0x80]);
         assert_eq!(built(&[info(7, 0x80)]), [0x0C, 0x40, 0, 3, 0, 0, 0, 7, 0x80, 0, 0, 0]);
         assert_eq!(built(&[info(0, 5), info(0, 5)]).len(), 20);
-        assert_eq!(built(&[]), []);
+        assert_eq!(built(&[]), b"");
         // The same entry, read from an option that is not packed.
         let unpacked = [0x0C, 0x40, 0, 3, 0, 0, 0, 0, 5, 0, 0, 0];
         let read: Vec<_> = Options::new(&unpacked, 0, Strictness::Official)

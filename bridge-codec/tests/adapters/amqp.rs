@@ -1,10 +1,10 @@
 //! Reading and writing the sections of AMQP messages.
 
-use super::hex;
 use bridge_codec::{
     AmqpBody, AmqpHeader, AmqpId, AmqpMessage, AmqpProperties, AmqpSections, AmqpValue, DecodeError, Limits,
     Timestamp,
 };
+use codec_testkit::fixtures::hex;
 
 pub(crate) fn decode(bytes: &[u8]) -> Result<AmqpSections, DecodeError> {
     AmqpSections::decode(&bytes.to_vec().into(), &Limits::default())

@@ -1,7 +1,7 @@
 //! Messages that try to exhaust the reader's stack, memory or time.
 
 use super::amqp::decode;
-use super::hex;
+use codec_testkit::fixtures::hex;
 
 fn reason(bytes: &[u8]) -> &'static str {
     decode(bytes).map_or_else(|error| error.reason().name(), |_| "read")

@@ -1,8 +1,8 @@
 //! AMQP values of every type, in every encoding.
 
 use super::amqp::decode;
-use super::hex;
 use bridge_codec::{AmqpArray, AmqpBody, AmqpMessage, AmqpSections, AmqpValue, AmqpValue as V, Timestamp};
+use codec_testkit::fixtures::hex;
 
 fn sections(value: AmqpValue) -> AmqpSections {
     AmqpMessage { body: Some(AmqpBody::Value(value)), ..AmqpMessage::default() }.into()

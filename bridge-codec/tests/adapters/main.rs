@@ -36,10 +36,3 @@ fn debug_shows_no_payload() {
     let text = format!("{payload:?} {bodies:?} {message:?} {notification:?}");
     assert!(text.contains("<8 bytes>") && !text.contains("hunter"), "{text}");
 }
-
-/// Converts hexadecimal text to bytes. Spaces are ignored.
-#[cfg(any(feature = "amqp", feature = "mqtt"))]
-fn hex(text: &str) -> Vec<u8> {
-    let digits: Vec<_> = text.chars().filter_map(|digit| digit.to_digit(16)).collect();
-    digits.chunks(2).map(|pair| u8::try_from(pair[0] * 16 + pair[1]).unwrap()).collect()
-}

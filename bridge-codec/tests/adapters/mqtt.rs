@@ -1,10 +1,10 @@
 //! Reading and writing MQTT PUBLISH packets.
 
-use super::hex;
 use bridge_codec::{
     Code, Counter, MqttPacket, MqttPacketError, MqttPublish, MqttReceiver, PoisonClass, Settle, Timestamp,
     mqtt::packet_len, mqtt_to_envelope,
 };
+use codec_testkit::fixtures::hex;
 use std::num::NonZeroU16;
 
 fn decode(bytes: &[u8]) -> Result<MqttPacket, MqttPacketError> {

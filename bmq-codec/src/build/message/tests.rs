@@ -177,7 +177,7 @@ fn a_message_that_does_not_fit_leaves_the_slice_unchanged() {
         let mut event = PutBuilder::new(SliceBuffer::new(&mut space));
         let error = event.push(&NewPut { payload: b"hello", ..NewPut::default() }).unwrap_err();
         assert_eq!(error.reason().name(), "buffer_too_small");
-        assert_eq!(event.bytes(), []);
+        assert_eq!(event.bytes(), b"");
         assert_eq!(space, vec![0xAA; room]);
     }
 }
