@@ -1,5 +1,5 @@
-//! Runs every oracle with its smallest seeds. This is the fastest check of everything, for `cargo xtask
-//! quick` and Miri.
+//! Runs every oracle with its smallest seeds. This is the fastest check of everything, and the one that
+//! Miri runs.
 
 use codec_testkit::fixtures::hex;
 use codec_testkit::{mx, oracle, seeds};

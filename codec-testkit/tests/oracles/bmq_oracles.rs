@@ -1,7 +1,7 @@
 //! Runs the oracles of the fuzz targets with fixtures and seeds: complete, truncated, and with single bytes
 //! changed.
 
-use codec_testkit::fixtures::testdata;
+use codec_testkit::fixtures::{testdata, to_hex};
 use codec_testkit::oracle::{self, Oracle};
 use codec_testkit::{alloc_count, seeds};
 use std::collections::BTreeSet;
@@ -11,7 +11,7 @@ use std::panic::{AssertUnwindSafe, catch_unwind, resume_unwind};
 /// Runs an oracle. If it panics, reports the input.
 fn run(oracle: Oracle, name: &str, input: &[u8]) {
     if let Err(panic) = catch_unwind(AssertUnwindSafe(|| oracle(input))) {
-        let hex: String = input.iter().take(400).map(|byte| format!("{byte:02x}")).collect();
+        let hex = to_hex(&input[..input.len().min(400)]);
         eprintln!("{name}, {} bytes: {hex}", input.len());
         resume_unwind(panic);
     }
@@ -90,7 +90,8 @@ fn truncated_seeds_pass() {
 }
 
 #[test]
-fn seeds_with_a_changed_byte_pass() {
+#[ignore = "slow: cargo xtask test --only long"]
+fn slow_seeds_with_a_changed_byte_pass() {
     for (seed, bytes) in built() {
         for (target, oracle) in bmq_oracles() {
             let mut changed = bytes.clone();

@@ -45,7 +45,8 @@ fn every_message_passes() {
 }
 
 #[test]
-fn every_message_with_a_changed_byte_passes() {
+#[ignore = "slow: cargo xtask test --only long"]
+fn slow_every_message_with_a_changed_byte_passes() {
     for (opcode, body) in bodies().into_iter().filter(|(_, body)| body.len() <= 300) {
         let mut data = frame(opcode, &body);
         for index in 10..data.len() {

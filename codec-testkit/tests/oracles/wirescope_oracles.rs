@@ -28,7 +28,8 @@ fn streams_pass_in_every_format_and_with_every_option() {
 
 /// The result does not depend on the chunks, even if bytes of a capture are changed.
 #[test]
-fn damaged_captures_pass() {
+#[ignore = "slow: cargo xtask test --only long"]
+fn slow_damaged_captures_pass() {
     for (name, input) in seeds::of_target("wirescope_capture").unwrap() {
         if !name.starts_with("simple-packets") && !name.starts_with("half-close") && name != "xxd.txt" {
             continue;
@@ -58,7 +59,8 @@ fn seeds_of_filters_and_streams_pass() {
 
 /// Changes bytes of streams.
 #[test]
-fn counts_damaged_streams_like_their_lines() {
+#[ignore = "slow: cargo xtask test --only long"]
+fn slow_counts_damaged_streams_like_their_lines() {
     for (name, input) in seeds::of_target("wirescope_stats").unwrap() {
         if input.len() > 300 {
             continue;
