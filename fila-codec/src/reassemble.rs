@@ -117,7 +117,7 @@ impl Reassembler {
     #[inline(never)]
     fn push_part<'a>(&'a mut self, frame: Frame<'a>) -> Result<Option<Operation<'a>>, ReassemblyError> {
         let header = frame.header();
-        Ok(match self.step(header, frame.body())? {
+        Ok(match self.step(header, frame.body(), frame.offset())? {
             Step::Whole => Some(frame.operation()),
             Step::Ended { frames, drained } => {
                 let body = self.finished.as_deref().unwrap_or_default();
@@ -127,7 +127,7 @@ impl Reassembler {
         })
     }
 
-    fn step(&mut self, header: Header, body: &[u8]) -> Result<Step, ReassemblyError> {
+    fn step(&mut self, header: Header, body: &[u8], offset: u64) -> Result<Step, ReassemblyError> {
         let more = header.continues();
         let id = header.request_id.0;
         if self.streams.get(id).is_none() {
@@ -137,7 +137,7 @@ impl Reassembler {
                     None => Ok(Step::Whole),
                 };
             }
-            self.begin(header)?;
+            self.begin(header, offset)?;
         }
         let Some(stream) = self.streams.get_mut(id) else { return Ok(Step::Nothing) };
         if stream.opcode != header.opcode {
@@ -183,24 +183,24 @@ impl Reassembler {
     }
 
     /// Starts a continued operation.
-    fn begin(&mut self, header: Header) -> Result<(), ReassemblyError> {
+    fn begin(&mut self, header: Header, offset: u64) -> Result<(), ReassemblyError> {
         let state =
             if self.layout.info(header.opcode).is_some() { State::Open(Vec::new()) } else { State::Draining };
-        self.begin_as(header, state)?;
+        self.begin_as(header, state, offset)?;
         match over(self.open(), self.limits.max_open_streams()) {
             Some(limit) => Err(self.poison(Reason::TooManyStreams { limit }, header)),
             None => Ok(()),
         }
     }
 
-    fn begin_as(&mut self, header: Header, state: State) -> Result<(), ReassemblyError> {
+    fn begin_as(&mut self, header: Header, state: State, offset: u64) -> Result<(), ReassemblyError> {
         if matches!(header.opcode, Opcode::HANDSHAKE | Opcode::HANDSHAKE_OK) {
             return Err(ReassemblyError {
                 fatal: true,
                 ..self.error(Reason::ContinuationOnHandshake, header)
             });
         }
-        self.streams.insert(header.request_id.0, Stream { opcode: header.opcode, state, frames: 0 });
+        self.streams.insert(header.request_id.0, Stream { opcode: header.opcode, state, frames: 0, offset });
         Ok(())
     }
 
@@ -246,7 +246,7 @@ impl Reassembler {
         let more = header.continues();
         match self.streams.get(id) {
             None if !more => return Ok(()),
-            None => self.begin_as(header, State::Draining)?,
+            None => self.begin_as(header, State::Draining, 0)?,
             Some(stream) if stream.opcode == header.opcode && !more => {
                 self.remove(id);
                 return Ok(());
@@ -259,6 +259,24 @@ impl Reassembler {
             return Err(ReassemblyError { fatal: true, ..self.error(reason, header) });
         }
         Ok(())
+    }
+
+    /// Poisons the operation of a frame that is longer than `max_message`. Returns the error, unless the
+    /// operation has already had one.
+    pub(crate) fn refuse_long(&mut self, header: Header) -> Option<ReassemblyError> {
+        let ignored = self.streams.get(header.request_id.0).is_some_and(|stream| stream.state.is_ignored());
+        let reason = Reason::MessageTooLarge { limit: self.limits.max_message() };
+        self.refuse(header).err().or_else(|| (!ignored).then(|| self.error(reason, header)))
+    }
+
+    /// Returns the offset at which the oldest unfinished operation began.
+    #[inline]
+    pub(crate) fn oldest(&self) -> Option<u64> {
+        if self.open() == 0 {
+            return None;
+        }
+        let open = self.streams.iter().filter(|(_, stream)| !stream.state.is_ignored());
+        open.map(|(_, stream)| stream.offset).min()
     }
 
     #[cold]

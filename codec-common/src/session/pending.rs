@@ -202,6 +202,22 @@ impl<K: Copy + Ord + Hash, V> Pending<K, V> {
         Some((id, self.remove(id)?))
     }
 
+    /// Returns the ids in the order in which their values were added.
+    #[must_use]
+    pub fn ids(&self) -> Vec<K> {
+        let mut slots: Vec<_> = self.slots.iter().flatten().collect();
+        slots.sort_unstable_by_key(|slot| slot.serial);
+        slots.into_iter().map(|slot| slot.id).collect()
+    }
+
+    /// Releases the memory of a burst, if nothing waits.
+    #[inline]
+    pub fn release(&mut self) {
+        if self.is_empty() && self.slots.capacity() > 2048 {
+            *self = Self::default();
+        }
+    }
+
     /// Removes all values, and returns them in the order in which they were added.
     pub fn drain(&mut self) -> impl Iterator<Item = (K, V)> + use<K, V> {
         let mut slots: Vec<_> = core::mem::take(self).slots.into_iter().flatten().collect();

@@ -8,6 +8,8 @@ pub(super) struct Stream {
     pub(super) opcode: Opcode,
     pub(super) state: State,
     pub(super) frames: usize,
+    /// The offset of its first frame.
+    pub(super) offset: u64,
 }
 
 pub(super) enum State {

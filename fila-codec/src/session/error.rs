@@ -1,9 +1,15 @@
 //! Errors of sessions, and refusals as errors.
 
+use crate::reassemble::ReassemblyReason;
 use crate::{DecodeError, EncodeError, ErrorCode, FrameError, ReassemblyError, message};
 use alloc::boxed::Box;
 use alloc::string::{String, ToString};
+use codec_common::frame::FrameReason;
+use codec_common::session::Overrun;
 use thiserror::Error;
+
+/// Why a server ends a connection whose handshake you have not answered.
+pub(super) const TOO_EARLY: &str = "the client sent more than 1 MiB before it was accepted";
 
 /// An error of a session, or of a message to send.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Error)]
@@ -43,6 +49,27 @@ impl Error {
     #[must_use]
     pub const fn is_fatal(&self) -> bool {
         !matches!(self, Self::Encode(_) | Self::Full | Self::Usage(_))
+    }
+
+    /// Returns true if the peer exceeded a [limit](super::SessionLimits), for example with a frame that is too long.
+    #[must_use]
+    pub fn is_over_limit(&self) -> bool {
+        match self {
+            Self::Frame(error) => matches!(error.reason(), FrameReason::FrameTooLarge { .. }),
+            Self::Reassembly(error) => matches!(
+                error.reason(),
+                ReassemblyReason::TooManyStreams { .. }
+                    | ReassemblyReason::TooManyFragments { .. }
+                    | ReassemblyReason::MessageTooLarge { .. }
+                    | ReassemblyReason::BufferFull { .. }
+            ),
+            Self::Ended(text) => *text == TOO_EARLY || Overrun::has_text(text),
+            _ => false,
+        }
+    }
+
+    pub(super) const fn overrun(overrun: Overrun) -> Self {
+        Self::Ended(overrun.text())
     }
 }
 

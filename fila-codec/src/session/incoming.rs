@@ -3,21 +3,28 @@
 use super::{Error, convert};
 use crate::connection::{Phase, Role, Rules};
 use crate::encode::Encodable;
+use crate::frame::OVERHEAD;
 use crate::{
     DecodeError, ErrorCode, FrameDecoder, Header, LIMITS, Layout, Limits, Message, Opcode, Operation,
     Reassembler, RequestId, message, truncate,
 };
 use alloc::string::ToString;
 use alloc::vec::Vec;
+use codec_common::invariant::lossless;
+use codec_common::session::{Guard, LOGIN_FRAME, Overrun, SessionLimits, space};
 use core::fmt;
 
 /// The largest memory to keep for the next message.
-const KEPT: usize = 256 * 1024;
+const KEPT: usize = 192 * 1024;
+
+const HANDSHAKE: Limits = LIMITS.with_max_frame(LOGIN_FRAME).with_max_open_streams(0);
 
 /// The receive buffer of a client or a server.
 #[derive(Debug)]
 pub(super) struct Incoming {
-    pub frames: FrameDecoder,
+    frames: FrameDecoder,
+    /// The missing bytes of a frame that is too long to store, and its offset.
+    skipped: (usize, u64),
     reassembler: Reassembler,
     role: Role,
     phase: Phase,
@@ -30,9 +37,9 @@ pub(super) struct Incoming {
 impl Incoming {
     /// Waits for a handshake. An unknown peer cannot make the session store more than that.
     pub(super) fn new(role: Role) -> Self {
-        const HANDSHAKE: Limits = LIMITS.with_max_frame(128 * 1024).with_max_open_streams(0);
         Self {
             frames: FrameDecoder::new(HANDSHAKE),
+            skipped: (0, 0),
             reassembler: Reassembler::new(HANDSHAKE),
             role,
             phase: if role == Role::Client { Phase::Handshaking } else { Phase::New },
@@ -41,11 +48,20 @@ impl Incoming {
         }
     }
 
+    /// Applies the limits for the handshake.
+    pub(super) fn set_new(&mut self, limits: &SessionLimits) {
+        self.frames.set_limits(HANDSHAKE.with_max_frame(limits.max_frame().min(LOGIN_FRAME)));
+    }
+
     /// Applies the rules and limits for the messages after the handshake.
-    pub(super) fn set_ready(&mut self, max_frame: usize, max_message: usize) {
-        let max_buffered = LIMITS.max_buffered().max(max_message);
-        let limits =
-            LIMITS.with_max_frame(max_frame).with_max_message(max_message).with_max_buffered(max_buffered);
+    #[inline]
+    pub(super) fn set_ready(&mut self, max_frame: usize, limits: &SessionLimits) {
+        // A peer may split a body into any number of frames. They cost no more than their bytes.
+        let limits = LIMITS
+            .with_max_frame(max_frame.min(limits.max_frame()))
+            .with_max_message(limits.max_message())
+            .with_max_buffered(limits.max_buffered())
+            .with_max_fragments(usize::MAX);
         self.phase = Phase::Ready;
         if *self.frames.limits() != limits {
             self.frames.set_limits(limits);
@@ -54,9 +70,58 @@ impl Incoming {
         }
     }
 
-    /// Returns true if a complete frame waits.
-    pub(super) fn has_frame(&self) -> bool {
-        self.frames.missing() == 0
+    pub(super) fn space(&mut self) -> &mut [u8] {
+        space(&mut self.frames)
+    }
+
+    /// Adds the first `len` bytes of the last space.
+    #[inline]
+    pub(super) fn received(&mut self, len: usize, guard: &mut Guard) -> Result<(), Overrun> {
+        let skipped = self.skipped.0.min(len);
+        let mut kept = len;
+        if skipped > 0 {
+            // The buffer is empty, so this is the same space again.
+            let space = space(&mut self.frames);
+            let end = len.min(space.len());
+            space.copy_within(skipped.min(end)..end, 0);
+            self.skipped.0 = self.skipped.0.saturating_sub(skipped);
+            kept = end.saturating_sub(skipped);
+        }
+        self.frames.advance(kept);
+        guard.received(len, &self.frames)
+    }
+
+    /// Returns the number of bytes whose frames were not handled yet.
+    pub(super) const fn backlog(&self) -> usize {
+        self.frames.buffered()
+    }
+
+    /// Tells the guard that [`next`](Self::next) needs more bytes.
+    #[inline]
+    pub(super) fn drained(&self, guard: &mut Guard) {
+        let frame = match self.skipped {
+            (1.., offset) => Some(offset),
+            _ => (self.backlog() > 0).then(|| self.frames.offset()),
+        };
+        let buffered = self.backlog().saturating_add(self.reassembler.buffered());
+        guard.drained(buffered, self.reassembler.oldest().or(frame));
+    }
+
+    /// Drops an incomplete frame that is longer than a message may be, and then its further bytes.
+    #[inline]
+    fn skip_long_frame(&mut self) -> Option<Error> {
+        let header = Header::from_frame(self.frames.pending())?;
+        let missing = self.frames.missing();
+        let len = self.backlog().saturating_add(missing);
+        if len.saturating_sub(OVERHEAD) <= self.frames.limits().max_message() {
+            return None;
+        }
+        let offset = self.frames.offset();
+        self.frames = FrameDecoder::new(*self.frames.limits());
+        self.frames.reset_at(offset.wrapping_add(lossless(len)));
+        self.skipped = (missing, offset);
+        self.message.header = header;
+        self.reassembler.refuse_long(header).map(Error::from)
     }
 
     /// Receives the next message. Returns `None` if more bytes are needed. The inner error concerns only this
@@ -69,7 +134,12 @@ impl Incoming {
         loop {
             let frame = match self.frames.next() {
                 Ok(Some(frame)) => frame,
-                Ok(None) => return Ok(None),
+                Ok(None) => {
+                    return match self.skip_long_frame() {
+                        Some(Error::Reassembly(error)) if error.is_fatal() => Err(error.into()),
+                        error => Ok(error.map(Err)),
+                    };
+                }
                 Err(error) => {
                     self.message.header = Header::of_error(&error).unwrap_or_default();
                     if error.is_fatal() {
@@ -89,11 +159,12 @@ impl Incoming {
                     }
                     let checked =
                         Rules::new(self.role, self.phase).with_layout(self.layout).check(&operation);
-                    return Ok(Some(
-                        checked
-                            .map_err(Error::from)
-                            .and_then(|()| self.message.read(&operation, self.layout)),
-                    ));
+                    let result = checked
+                        .map_err(Error::from)
+                        .and_then(|()| self.message.read(&operation, self.layout));
+                    // The message has its own copy.
+                    self.reassembler.take_body();
+                    return Ok(Some(result));
                 }
                 Err(error) => {
                     self.message.header = error.header();
@@ -131,7 +202,7 @@ impl Stored {
     }
 
     /// Checks and stores the body of an operation in the peer's layout.
-    fn read(&mut self, operation: &Operation<'_>, layout: &Layout) -> Result<(), Error> {
+    pub(super) fn read(&mut self, operation: &Operation<'_>, layout: &Layout) -> Result<(), Error> {
         if layout == Layout::SPECIFIED {
             operation.decode()?;
             // Both buffers often have nearly the same offset in their pages. On AMD processors, that makes glibc's

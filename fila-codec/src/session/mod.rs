@@ -9,21 +9,12 @@
 //!
 //! # The loop
 //!
-//! You provide the connection and the time. Time is a [`Duration`](core::time::Duration) since any fixed
-//! moment. Repeat these steps until the connection ends:
-//!
-//! | step | calls |
-//! |---|---|
-//! | 1. Start to send the pending bytes. | `output.transmit()` or `output.transmit_into(&mut unsent)` |
-//! | 2. Wait for bytes, but not beyond the deadline. | `output.deadline()` |
-//! | 3. Report the result. | `input.space()`, then `input.received(len, now, &mut output)`; or `output.timed_out(now)` |
-//! | 4. Handle all events. | `input.next(&mut output)` until it returns `None` |
+//! You provide the connection and the time. [`Session`] describes the loop, and [`SessionLimits`] limits what a peer can make a
+//! session store.
 //!
 //! **Keep reading while bytes are unsent**, or publish and consume over separate connections. A Fila server reads nothing
 //! while it writes. If the client does the same and both socket buffers are full, both wait forever. `examples/client.rs`
 //! writes in a second thread.
-//!
-//! When `output.has_ended()`, or after an error of `next`, send the pending bytes and close the connection.
 //!
 //! # Layouts
 //!
@@ -45,10 +36,17 @@ mod incoming;
 mod peer;
 pub mod server;
 
-pub use codec_common::session::Fill;
+pub use codec_common::session::{Fill, Session, SessionLimits};
 pub use error::{Error, Refusal};
 
 use crate::message::*;
+
+/// Returns the limits after `set_max_message`. By default, the buffers have room for one message of any allowed length.
+const fn with_max_message(limits: SessionLimits, bytes: usize) -> SessionLimits {
+    let limits = limits.with_max_message(bytes);
+    let is_default = limits.max_buffered() >= SessionLimits::new().max_buffered();
+    if is_default && bytes > limits.max_buffered() { limits.with_max_buffered(bytes) } else { limits }
+}
 
 /// A request that a server answers with a result, or with an [`Error`](struct@crate::message::Error).
 pub trait Request<'a>: MessageType<'a> {

@@ -1,6 +1,8 @@
 //! Tests of clients with recorded and constructed answers.
 
 mod laws;
+mod limits;
+mod outage;
 
 use crate::{deployed, operations, specified};
 use codec_testkit::fila::vectors;

@@ -18,6 +18,8 @@ mod server;
 
 use fila_codec::{FrameDecoder, FrameEncoder, LIMITS, Operation, RequestId, deployed};
 
+codec_testkit::count_allocations!();
+
 /// Passes the operation of each frame to `each`.
 fn operations(stream: &[u8], mut each: impl FnMut(&Operation<'_>)) {
     let mut decoder = FrameDecoder::new(LIMITS);

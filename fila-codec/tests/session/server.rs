@@ -1,6 +1,7 @@
 //! Tests of servers with recorded and constructed requests.
 
 mod laws;
+mod limits;
 
 use crate::{deployed, operations, specified};
 use codec_testkit::fila::vectors;

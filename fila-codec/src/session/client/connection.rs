@@ -18,9 +18,11 @@ use core::time::Duration;
 pub(super) enum State {
     /// Accepts requests, also before the handshake is complete.
     Open,
+    /// Accepts requests, which wait for the next connection.
+    Offline,
     /// Waits for the last answers.
     Leaving,
-    /// The server has disconnected, and the application does not know it yet.
+    /// The connection has ended without an error, and the application does not know it yet.
     Left,
     Ended,
     /// The application does not know the error yet.
@@ -33,6 +35,10 @@ impl State {
     pub(super) const fn is_open(&self) -> bool {
         matches!(self, Self::Open | Self::Leaving)
     }
+
+    pub(super) const fn accepts_calls(&self) -> bool {
+        matches!(self, Self::Open | Self::Offline)
+    }
 }
 
 /// # The end
@@ -41,14 +47,19 @@ impl Output {
     ///
     /// Continue the loop until [`Disconnected`](super::ClientEvent::Disconnected): then everything was transmitted and has its
     /// result. The server may close the connection first, so handle the events once more at the end of the stream.
+    /// [Without a connection](super::Input::connection_lost), the session ends at once and reports the waiting requests.
     pub fn disconnect(&mut self) {
         for id in self.subscriptions.clear() {
             if self.pending.get(id).is_some_and(|open| open.purpose == Purpose::Restore) {
                 self.close_request(id);
             }
         }
-        if self.state == State::Open {
-            self.leave();
+        self.has_disconnected = true;
+        match self.state {
+            State::Open => self.leave(),
+            State::Leaving => {}
+            State::Offline => self.end(State::Left),
+            state => self.close(state, |_| false),
         }
     }
 
@@ -59,21 +70,24 @@ impl Output {
     }
 
     pub(super) fn set_time(&mut self, now: Duration) {
-        self.now = self.now.max(now);
-        self.pending.start(self.now);
+        self.pending.start(self.guard.set_time(now));
     }
 
     pub(super) fn run_timers(&mut self) {
+        let now = self.guard.now();
         // A server reads no `Ping` after the `Disconnect`, so its silence counts only if that cannot be written.
         let waits_for_writing = self.pending.is_empty() && !self.outgoing.0.is_empty();
         if self.state == State::Leaving && self.peer.is_some() && !waits_for_writing {
-            self.heartbeat.heard(self.now);
+            self.heartbeat.heard(now);
         }
-        let is_ping_due = self.heartbeat.ask(self.now);
+        let is_ping_due = self.guard.ask(&mut self.heartbeat);
         if self.heartbeat.is_dead() {
             return self.end(State::Failing(Error::Silent));
         }
-        while let Some((id, open)) = self.pending.expire(self.now) {
+        if let Err(overrun) = self.guard.check_unfinished() {
+            return self.end(State::Failing(Error::overrun(overrun)));
+        }
+        while let Some((id, open)) = self.pending.expire(now) {
             self.give_up(id, open);
         }
         if is_ping_due {
@@ -97,9 +111,11 @@ impl Output {
     /// Sends the handshake. Servers with the deployed layout also accept the one of the specification.
     pub(super) fn begin(&mut self) {
         self.state = State::Open;
+        self.has_disconnected = false;
+        self.guard.reset();
         self.peer = None;
         self.connection = Arc::new(());
-        self.heartbeat = Heartbeat::new(self.settings.timeout, 0, self.now);
+        self.heartbeat = Heartbeat::new(self.settings.timeout, 0, self.guard.now());
         let api_key = self.settings.api_key.as_deref().map(|key| Secret(key.into()));
         let hello = Handshake { protocol_version: VERSION, api_key, client_capabilities: CAPABILITIES };
         if let Err(error) = FrameEncoder::default().encode(&hello, RequestId::HANDSHAKE, &mut self.outgoing.0)
@@ -107,10 +123,15 @@ impl Output {
             self.notices.push_back(Notice::Unsendable(RequestId::HANDSHAKE, error.into()));
             return self.end(State::Ended);
         }
+        // The subscriptions are older than the requests that wait.
+        let later = mem::take(&mut self.waiting);
         for consume in self.subscriptions.restart() {
-            self.open_request(consume.header.request_id, Opcode::CONSUME_OK, Purpose::Restore);
-            self.write_stored(&consume);
+            if self.pending.get(consume.header.request_id).is_none() {
+                self.open_request(consume.header.request_id, Opcode::CONSUME_OK, Purpose::Restore);
+                self.write_stored(&consume);
+            }
         }
+        self.waiting.extend(later);
     }
 
     /// Handles the answer to the handshake, and then sends the waiting requests.
@@ -124,13 +145,18 @@ impl Output {
         let max_frame = MaxFrame::advertised(answer.max_frame_size);
         debug_assert!(max_frame.is_ok(), "the rules of the handshake check the size");
         self.peer = Some(Peer::new(layout, max_frame.unwrap_or_default(), answer.server_capabilities));
-        self.heartbeat = Heartbeat::new(self.settings.ping_interval, 1, self.now);
+        self.heartbeat = Heartbeat::new(self.settings.ping_interval, 1, self.guard.now());
         let state = mem::replace(&mut self.state, State::Open);
         for request in mem::take(&mut self.waiting) {
-            // A `Consume` may have been cancelled.
-            if self.pending.get(request.header.request_id).is_some() {
-                self.write_stored(&request);
+            let id = request.header.request_id;
+            // It may have expired, and a `Consume` may have been cancelled.
+            let Some(open) = self.pending.get(id) else { continue };
+            if open.outlasts
+                && let Some(open) = self.pending.remove(id)
+            {
+                self.pending.insert(id, open, self.settings.timeout);
             }
+            self.write_stored(&request);
         }
         if state == State::Leaving {
             self.leave();
@@ -142,25 +168,5 @@ impl Output {
         self.flush_settlements();
         self.emit(Disconnect {}, RequestId::HANDSHAKE);
         self.state = State::Leaving;
-    }
-
-    /// Gives up the connection and reports its open requests.
-    pub(super) fn end(&mut self, state: State) {
-        self.flush_settlements();
-        self.state = state;
-        if self.notices.is_empty() && self.calls > 0 {
-            self.never_sent.clear();
-        }
-        for (id, open) in self.pending.drain().filter(|(_, open)| open.purpose != Purpose::Restore) {
-            if open.purpose == Purpose::Call && open.transmission == self.transmissions {
-                self.never_sent.insert(id);
-            }
-            self.give_up(id, open);
-        }
-        self.heartbeat.restart(Duration::ZERO, 0);
-        self.outgoing.0.clear();
-        self.waiting.clear();
-        self.waiting_bytes = 0;
-        self.has_input = false;
     }
 }

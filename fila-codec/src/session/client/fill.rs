@@ -1,10 +1,12 @@
 //! The fill level of the session, and its limits.
 
-use super::Output;
-use codec_common::session::Fill;
+use super::{ClientEvent, Input, Output};
+use crate::session::{Error, Fill, with_max_message};
 
 /// The requests and bytes by which settlements and `Pong`s may exceed the limits.
 const RESERVE: (usize, usize) = (1 << 16, 4 << 20);
+
+codec_common::impl_session!(client Output, Input, ClientEvent, Error);
 
 /// # Limits
 impl Output {
@@ -14,29 +16,47 @@ impl Output {
         let collected = self.settlements.bytes();
         let bytes = self.outgoing.0.len().saturating_add(collected);
         let (stored, unsent) = match self.peer {
-            Some(_) => (bytes, bytes),
-            None => (self.waiting_bytes.saturating_add(collected), self.outgoing.0.len()),
+            Some(_) if self.state.is_open() => (bytes, bytes),
+            _ => (self.waiting_bytes.saturating_add(collected), self.outgoing.0.len()),
         };
-        Fill::new(self.pending.len().saturating_add(usize::from(collected > 0)), stored, unsent)
+        self.guard.fill(self.pending.len().saturating_add(usize::from(collected > 0)), stored, unsent)
     }
 
     /// Returns true if [`Settings::max_pending`](super::Settings::max_pending) or the
-    /// [limit of stored bytes](Self::set_max_stored_bytes) is reached. Results and
-    /// transmitting make room. Messages can be settled at any fill level.
+    /// [limit of stored bytes](Self::set_max_stored_bytes) is reached, or a lower one of the [limits](Self::set_limits). Results
+    /// and transmitting make room. Messages can be settled at any fill level.
     #[must_use]
     pub fn is_full(&self) -> bool {
-        self.calls >= self.settings.max_pending || self.fill().stored_bytes >= self.max_stored_bytes.max(1)
+        self.calls >= self.max_calls() || self.fill().stored_bytes >= self.max_bytes().max(1)
     }
 
     pub(super) fn has_reserve(&self) -> bool {
-        self.calls.saturating_sub(self.settings.max_pending) < RESERVE.0
-            && self.fill().stored_bytes.saturating_sub(self.max_stored_bytes) < RESERVE.1
+        self.calls.saturating_sub(self.max_calls()) < RESERVE.0
+            && self.fill().stored_bytes.saturating_sub(self.max_bytes()) < RESERVE.1
+    }
+
+    fn max_calls(&self) -> usize {
+        self.settings.max_pending.min(self.guard.limits.max_requests())
+    }
+
+    fn max_bytes(&self) -> usize {
+        self.max_stored_bytes.min(self.guard.limits.max_unsent())
+    }
+
+    /// Releases the memory of a burst, once its events are taken.
+    pub(super) fn release(&mut self) {
+        self.notices.shrink_to(16);
+        self.pending.release();
+        self.settlements.release();
     }
 
     /// Limits the bytes that wait for the connection or for [`transmit`](Self::transmit). One request can exceed the limit. The
     /// default is 64 MiB.
     pub const fn set_max_stored_bytes(&mut self, bytes: usize) {
         self.max_stored_bytes = bytes;
+        if bytes > self.guard.limits.max_unsent() {
+            self.guard.limits = self.guard.limits.with_max_unsent(bytes);
+        }
     }
 
     /// Limits the body of a delivery or an answer. A longer frame ends the connection. The default is 64 MiB.
@@ -44,6 +64,6 @@ impl Output {
     /// [`send`](Self::send) refuses to enqueue a message that this session could not receive. It leaves 256 bytes for the fields
     /// that a server adds.
     pub const fn set_max_message(&mut self, bytes: usize) {
-        self.max_message = bytes;
+        self.guard.limits = with_max_message(self.guard.limits, bytes);
     }
 }

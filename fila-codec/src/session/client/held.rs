@@ -16,6 +16,8 @@ pub(super) struct Held {
     hashed: IdMap<Uuid, RequestId>,
     /// The number of further deliveries: those of the same message, and those that do not fit into the table.
     further: BTreeMap<(Uuid, RequestId), u32>,
+    /// The number of subscriptions that have ended, and whose messages are still here.
+    ended: usize,
 }
 
 impl Held {
@@ -44,9 +46,15 @@ impl Held {
         true
     }
 
-    pub(super) fn remove_all(&mut self, subscription: RequestId) {
-        self.hashed.retain(|_, id| *id != subscription);
-        self.further.retain(|(_, id), _| *id != subscription);
+    /// Forgets the messages of ended subscriptions, but only so often that each end costs a constant time on average.
+    pub(super) fn subscription_ended(&mut self, exists: impl Fn(RequestId) -> bool, remaining: usize) {
+        self.ended = self.ended.saturating_add(1);
+        if remaining == 0 || self.ended >= self.hashed.len().saturating_add(self.further.len()) / 16 {
+            self.hashed.retain(|_, id| exists(*id));
+            self.hashed.shrink_to_fit();
+            self.further.retain(|(_, id), _| exists(*id));
+            self.ended = 0;
+        }
     }
 
     /// Returns a subscription that has received a message.
@@ -65,7 +73,7 @@ mod tests {
         let (mut held, [a, b, c]) = (Held::default(), [1, 2, 3].map(RequestId));
         let ids = (0..5000).map(Uuid::from_u128);
         ids.clone().for_each(|id| [a, a, b, c].into_iter().for_each(|to| held.add(id, to)));
-        held.remove_all(c);
+        held.subscription_ended(|id| id != c, 0);
         for id in ids {
             assert_eq!([c, a, a, a].map(|to| held.remove(id, to)), [false, true, true, false]);
             assert_eq!(

@@ -12,7 +12,6 @@ use crate::wire::{Accepted, Wire, decode_length};
 use crate::{Batch, Opcode, RequestId};
 use codec_common::Reader;
 use codec_common::invariant::certain;
-use codec_common::session::space;
 use core::time::Duration;
 
 /// The receive buffer of a connection.
@@ -41,7 +40,7 @@ impl Input {
 
     /// Returns the buffer to read into.
     pub fn space(&mut self) -> &mut [u8] {
-        space(&mut self.incoming.frames)
+        self.incoming.space()
     }
 
     /// Adds the first `len` bytes of the last [`space`](Self::space).
@@ -50,18 +49,20 @@ impl Input {
         if len == 0 || !output.state.is_open() {
             return;
         }
-        self.incoming.frames.advance(len);
-        output.has_input = self.has_input();
+        if let Err(overrun) = self.incoming.received(len, &mut output.guard) {
+            return output.end(State::Failing(Error::overrun(overrun)));
+        }
         // Bytes do not extend the time for the handshake.
         if output.peer.is_some() {
-            output.heartbeat.heard(output.now);
+            output.heartbeat.heard(output.guard.now());
         }
     }
 
     /// Returns the next event; `None` if more bytes are needed. Runs due timers after the received messages.
     ///
     /// # Errors
-    /// If the server sent something invalid, or does not respond. Open requests were reported before. Close the connection: the
+    /// If the server sent something invalid, exceeded a limit, or does not respond.
+    /// Open requests were reported before. Close the connection: the
     /// error repeats until [`reconnect`](Self::reconnect).
     pub fn next(&mut self, output: &mut Output) -> Result<Option<ClientEvent<'_>>, Error> {
         loop {
@@ -83,22 +84,21 @@ impl Input {
                 output.end(State::Ended);
                 return Ok(Some(ClientEvent::Disconnected));
             }
-            match output.state {
-                State::Ended => return Ok(None),
-                State::Failing(error) | State::Failed(error) => {
-                    output.state = State::Failed(error);
-                    return Err(error);
-                }
-                _ => {}
+            if !output.state.is_open() {
+                *self = Self::new();
+                output.release();
+                let (State::Failing(error) | State::Failed(error)) = output.state else { return Ok(None) };
+                output.state = State::Failed(error);
+                return Err(error);
             }
-            let step = self.read(output);
-            output.has_input = output.state.is_open() && self.has_input();
-            match step {
+            match self.read(output) {
                 Ok(Step::Event) => break,
                 Ok(Step::Handled) => {}
                 Ok(Step::NeedsBytes) => {
+                    self.incoming.drained(&mut output.guard);
                     output.run_timers();
                     if !output.has_event() {
+                        output.release();
                         return Ok(None);
                     }
                 }
@@ -114,29 +114,42 @@ impl Input {
         }))
     }
 
+    /// Tells the session that it has no connection until the next [`reconnect`](Self::reconnect). You can call it in any state,
+    /// also before the first attempt to connect. Handle all events first, and discard the unsent bytes of the old connection.
+    ///
+    /// Transmitted requests are reported as [`Unanswered`](ClientEvent::Unanswered) or [`NotSettled`](ClientEvent::NotSettled). The
+    /// others wait, as do new requests and settlements, however many attempts fail. Their timeouts begin when a server accepts the
+    /// connection. The session transmits nothing, wants no input and runs no timer.
+    ///
+    /// After [`Output::disconnect`], the session ends instead, and reports all requests.
+    pub fn connection_lost(&mut self, now: Duration, output: &mut Output) {
+        *self = Self::new();
+        output.set_time(now);
+        output.lose_connection();
+    }
+
     /// Continues the session on a new connection, also after [`Output::disconnect`]. Handle all events first, and discard the
     /// unsent bytes of the old connection.
     ///
     /// Open requests are reported as [`Unanswered`](ClientEvent::Unanswered) or [`NotSettled`](ClientEvent::NotSettled). They are
-    /// not repeated, because a server would store their messages twice.
+    /// not repeated, because a server would store their messages twice. Requests that have waited since
+    /// [`connection_lost`](Self::connection_lost) are sent.
     ///
     /// Accepted subscriptions are restored with their ids and their initial credit. Only a failure makes an event, an error or
     /// `Unanswered`, which ends the subscription.
     pub fn reconnect(&mut self, now: Duration, output: &mut Output) {
         *self = Self::new();
         output.set_time(now);
-        output.end(State::Ended);
+        output.close(State::Ended, |open| open.outlasts);
         output.begin();
     }
 
-    fn has_input(&self) -> bool {
-        self.undelivered > 0 || self.incoming.has_frame()
-    }
-
     fn read(&mut self, output: &mut Output) -> Result<Step, Error> {
-        if output.peer.is_some() {
+        let limits = &output.guard.limits;
+        match output.peer {
             // Servers with the deployed layout send each message in one frame of any length.
-            self.incoming.set_ready(output.max_message.saturating_add(OVERHEAD), output.max_message);
+            Some(_) => self.incoming.set_ready(limits.max_message().saturating_add(OVERHEAD), limits),
+            None => self.incoming.set_new(limits),
         }
         let Some(result) = self.incoming.next()? else { return Ok(Step::NeedsBytes) };
         let message = &mut self.incoming.message;
@@ -162,7 +175,6 @@ impl Input {
         let message = DeliveredMessage::decode_again(&mut reader, Delivery::ITEMS, Accepted(()))?;
         self.undelivered = self.undelivered.saturating_sub(1);
         self.position = self.position.saturating_add(reader.offset());
-        output.has_input = self.has_input();
         Ok(ClientEvent::Delivered(output.unsettled(header.request_id, &message), message))
     }
 }

@@ -1,9 +1,12 @@
 //! Sessions of clients: producers, consumers and tools.
 //!
+//! [`Session`](super::Session) describes the loop.
+//!
 //! ```
 //! use fila_codec::message::{Consume, CreateQueue, Enqueue, EnqueueMessage};
 //! use fila_codec::session::client::{ClientEvent, Settings, connect};
-//! # fn read(space: &mut [u8]) -> Option<usize> { None }
+//! # enum Read { Bytes(usize), TimedOut, Closed }
+//! # fn read_until(space: &mut [u8], deadline: Option<core::time::Duration>) -> Read { Read::Closed }
 //! # fn write(bytes: &[u8]) {}
 //! # fn now() -> core::time::Duration { core::time::Duration::ZERO }
 //!
@@ -13,11 +16,14 @@
 //! let message = EnqueueMessage { queue: "orders".into(), payload: b"hello"[..].into(), ..EnqueueMessage::default() };
 //! output.send(&Enqueue { messages: [message][..].into() })?;
 //! output.send(&Consume { queue: "orders".into(), credit: 100, throttles: [][..].into() })?;
-//! loop {
-//!     // This must not keep the loop from reading.
+//! while !output.has_ended() {
+//!     // This must not keep the loop from reading: write in another thread or task.
 //!     write(&output.transmit());
-//!     let Some(len) = read(input.space()) else { break };
-//!     input.received(len, now(), &mut output);
+//!     match read_until(input.space(), output.deadline()) {
+//!         Read::Bytes(len) => input.received(len, now(), &mut output),
+//!         Read::TimedOut => output.timed_out(now()),
+//!         Read::Closed => break,
+//!     }
 //!     while let Some(event) = input.next(&mut output)? {
 //!         match event {
 //!             ClientEvent::Delivered(unsettled, message) => {
@@ -34,6 +40,7 @@
 mod answers;
 mod held;
 mod input;
+mod outage;
 mod subscriptions;
 
 // Rustdoc lists methods in the order of these modules. The empty lines keep rustfmt from sorting them.

@@ -9,11 +9,11 @@ use crate::session::incoming::Stored;
 use crate::session::peer::{Peer, body_len};
 use crate::session::{Error, Request};
 use crate::wire::{Wire, field};
-use crate::{EncodeError, ErrorCode, LIMITS, Layout, Opcode, RequestId, RequestIds, Uuid};
+use crate::{EncodeError, ErrorCode, Layout, Opcode, RequestId, RequestIds, Uuid};
 use alloc::collections::{BTreeSet, VecDeque};
 use alloc::sync::Arc;
 use alloc::vec::Vec;
-use codec_common::session::{Heartbeat, Pending, transmit_into};
+use codec_common::session::{Guard, Heartbeat, Pending, transmit_into};
 use codec_common::{FirstError, Rule, Secret};
 use core::time::Duration;
 
@@ -24,19 +24,17 @@ const DELIVERY_FIELDS: usize = 256;
 #[derive(Debug)]
 pub struct Output {
     pub(super) settings: Settings,
-    pub(super) max_message: usize,
+    pub(super) guard: Guard,
     pub(super) max_stored_bytes: usize,
 
     pub(super) state: State,
+    /// The application has called `disconnect` on this connection.
+    pub(super) has_disconnected: bool,
     /// `None` until the server has accepted the connection.
     pub(super) peer: Option<Peer>,
     /// Its address identifies the connection, even among those of other sessions.
     pub(super) connection: Arc<()>,
     pub(super) heartbeat: Heartbeat,
-    /// The latest known time.
-    pub(super) now: Duration,
-    /// The receive buffer contains messages that were not handled yet.
-    pub(super) has_input: bool,
 
     pub(super) outgoing: Secret<Vec<u8>>,
     /// How often the application has taken the bytes of an accepted connection.
@@ -63,6 +61,9 @@ pub(super) struct Open {
     pub purpose: Purpose,
     /// The number of transmissions before its own.
     pub transmission: u64,
+    /// It has waited without a connection. Until it is transmitted, it outlasts failed attempts, and its timeout begins with
+    /// the next accepted connection.
+    pub outlasts: bool,
 }
 
 #[derive(Debug, PartialEq, Eq)]
@@ -86,16 +87,17 @@ pub(super) enum Notice {
 /// # The loop
 impl Output {
     pub(super) fn new(settings: Settings, now: Duration) -> Self {
+        let mut guard = Guard::new(now);
+        guard.limits = guard.limits.with_max_requests(guard.limits.max_requests().max(settings.max_pending));
         Self {
             settings,
-            max_message: LIMITS.max_message(),
+            guard,
             max_stored_bytes: 64 << 20,
             state: State::Ended,
+            has_disconnected: false,
             peer: None,
             connection: Arc::new(()),
             heartbeat: Heartbeat::new(Duration::ZERO, 0, now),
-            now,
-            has_input: false,
             outgoing: Secret::default(),
             transmissions: 0,
             waiting: Vec::new(),
@@ -121,26 +123,29 @@ impl Output {
     /// Moves the bytes to send to the end of `buffer`. Reusing it saves allocations.
     pub fn transmit_into(&mut self, buffer: &mut Vec<u8>) {
         self.flush();
-        if self.peer.is_some() {
+        if self.peer.is_some() && self.state.is_open() {
             self.transmissions = self.transmissions.wrapping_add(1);
         }
         transmit_into(&mut self.outgoing.0, buffer);
     }
 
-    /// Returns the time at which to call [`timed_out`](Self::timed_out) if no bytes arrive before. It is due while an event waits.
+    /// Returns the time at which to call [`timed_out`](Self::timed_out) if no bytes arrive before. It is due while an event waits,
+    /// unless reading is paused.
     #[must_use]
     pub fn deadline(&self) -> Option<Duration> {
-        if self.has_event() || self.has_input {
-            return Some(self.now);
+        let now = self.guard.now();
+        if self.guard.expects_next() || self.has_event() && !self.guard.is_paused() {
+            return Some(now);
         }
-        self.pending.deadline(self.now).into_iter().chain(self.heartbeat.deadline()).min()
+        let timers = self.pending.deadline(now).into_iter().chain(self.heartbeat.deadline());
+        timers.chain(self.guard.input_deadline()).min()
     }
 
     /// Sends a `Ping` if one is due, and reports requests without an answer in time. You can call it at any time.
     pub fn timed_out(&mut self, now: Duration) {
         self.set_time(now);
         // Received messages may contain the answers. `Input::next` runs the timers after them.
-        if !self.has_input {
+        if !self.guard.expects_next() {
             self.run_timers();
         }
     }
@@ -156,12 +161,16 @@ impl Output {
     ///
     /// # Errors
     /// [`Error::Full`] if the session [is full](Self::is_full); [`Error::Encode`] if a value is [too long](Self::set_max_message), or
-    /// if the server does not support the request or one of its fields; [`Error::Usage`] after the end of the session, or the
-    /// error that ended it.
+    /// if the server does not support the request or one of its fields; [`Error::Usage`] for a `Consume` beyond
+    /// [`max_subscriptions`](crate::session::SessionLimits::max_subscriptions) and after the end of the session, or the error that
+    /// ended it.
     pub fn send<'m, R: Request<'m>>(&mut self, request: &R) -> Result<RequestId, Error> {
         let settles = matches!(R::OPCODE, Opcode::ACK | Opcode::NACK);
-        if self.state == State::Open && self.is_full() && !(settles && self.has_reserve()) {
+        if self.state.accepts_calls() && self.is_full() && !(settles && self.has_reserve()) {
             return Err(Error::Full);
+        }
+        if R::OPCODE == Opcode::CONSUME && self.subscriptions.len() >= self.guard.limits.max_subscriptions() {
+            return Err(Error::Usage("too many subscriptions"));
         }
         let message = request.to_message();
         if let Message::Enqueue(enqueue) = &message {
@@ -212,7 +221,7 @@ impl Output {
         let (mut errors, at) = (FirstError::new(), field!(Enqueue.messages));
         for message in enqueue.messages {
             let len = message.measure(&mut errors, at);
-            errors.check_len(len, self.max_message.saturating_sub(DELIVERY_FIELDS), at);
+            errors.check_len(len, self.guard.limits.max_message().saturating_sub(DELIVERY_FIELDS), at);
         }
         errors.result()
     }
@@ -220,7 +229,7 @@ impl Output {
     /// Sends a request of the application, at any fill level.
     pub(super) fn call<'m, R: Request<'m>>(&mut self, request: &R) -> Result<RequestId, Error> {
         match self.state {
-            State::Open => {}
+            State::Open | State::Offline => {}
             State::Failing(error) | State::Failed(error) => return Err(error),
             _ => return Err(Error::Usage("the session has ended or is disconnecting")),
         }
@@ -247,10 +256,12 @@ impl Output {
 
     pub(super) fn open_request(&mut self, id: RequestId, result: Opcode, purpose: Purpose) {
         self.calls = self.calls.saturating_add(usize::from(purpose == Purpose::Call));
+        let outlasts = self.state == State::Offline;
+        let timeout = if outlasts { Duration::ZERO } else { self.settings.timeout };
         self.pending.insert(
             id,
-            Open { result, purpose, transmission: self.transmissions },
-            self.settings.timeout,
+            Open { result, purpose, transmission: self.transmissions, outlasts },
+            timeout,
         );
     }
 

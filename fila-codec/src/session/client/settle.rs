@@ -1,7 +1,6 @@
 //! Acknowledging and rejecting messages.
 
 use super::Output;
-use super::connection::State;
 use super::output::{Notice, Purpose};
 use crate::message::{Ack, AckItem, DeliveredMessage, ExtendLease, ExtendLeaseItem, Nack, NackItem};
 use crate::session::Error;
@@ -15,6 +14,9 @@ use core::time::Duration;
 
 /// The length at which a request takes no further settlements.
 const MAX_COLLECTED: usize = 256 * 1024;
+
+/// The number of settlements for which an idle session keeps memory.
+const KEPT_IDS: usize = 1024;
 
 /// An unsettled message.
 ///
@@ -96,6 +98,15 @@ impl Settlements {
         self.request.body.len()
     }
 
+    /// Releases the memory of a burst.
+    pub(super) fn release(&mut self) {
+        self.spare.shrink_to(KEPT_IDS);
+        if self.ids.is_empty() {
+            self.ids.shrink_to(KEPT_IDS);
+            self.request.body.shrink_to(KEPT_IDS * 32);
+        }
+    }
+
     fn push<'a>(&mut self, opcode: Opcode, id: Uuid, item: &impl Wire<'a>) {
         let body = &mut self.request.body;
         match body.first_chunk_mut() {
@@ -155,7 +166,7 @@ impl Output {
     /// except between the end of the session and a reconnect.
     #[must_use]
     pub fn can_settle(&self, _message: &Unsettled) -> bool {
-        self.state == State::Open
+        self.state.accepts_calls()
     }
 
     pub(super) fn unsettled(&mut self, subscription: RequestId, message: &DeliveredMessage<'_>) -> Unsettled {

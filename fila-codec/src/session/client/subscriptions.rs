@@ -38,11 +38,20 @@ impl Subscriptions {
         self.wanted.contains_key(&id)
     }
 
+    pub(super) fn len(&self) -> usize {
+        self.wanted.len()
+    }
+
+    /// Returns the `Consume` of a subscription.
+    pub(super) fn request(&self, id: RequestId) -> Option<&Stored> {
+        self.wanted.get(&id).map(|subscription| &subscription.consume)
+    }
+
     /// Returns true if the subscription existed.
     pub(super) fn remove(&mut self, id: RequestId) -> bool {
         let existed = self.wanted.remove(&id).is_some();
         if existed {
-            self.held.remove_all(id);
+            self.held.subscription_ended(|id| self.wanted.contains_key(&id), self.wanted.len());
             self.grants.remove(&id);
             self.exclusive.take_if(|exclusive| *exclusive == id);
         }
@@ -86,8 +95,11 @@ impl Subscriptions {
 
     /// Returns the credit of a message whose subscription is unknown.
     pub(super) fn settled_anywhere(&mut self, message: Uuid) {
-        if let Some(id) = self.held.subscription(message) {
+        while let Some(id) = self.held.subscription(message) {
             self.settled(message, id);
+            if self.contains(id) {
+                return;
+            }
         }
     }
 

@@ -3,7 +3,7 @@
 use super::Output;
 use crate::message::*;
 use crate::session::requests;
-use crate::{ErrorCode, RequestId};
+use crate::{ErrorCode, Opcode, RequestId};
 use core::fmt;
 use core::marker::PhantomData;
 
@@ -38,8 +38,8 @@ macro_rules! events {
         }
 
         impl<'a> ServerEvent<'a> {
-            pub(super) fn read(message: Message<'a>, request_id: RequestId) -> Option<Self> {
-                let token = Token { request_id, count: count(&message) };
+            pub(super) fn read(message: Message<'a>, request_id: RequestId, len: usize) -> Option<Self> {
+                let token = Token { request_id, opcode: message.opcode(), len, count: count(&message) };
                 Some(match message {
                     Message::Handshake(hello) => Self::Connect(Unanswered { token, request: PhantomData }, hello),
                     $(Message::$request(request) => Self::$request(Unanswered { token, request: PhantomData }, request),)*
@@ -62,17 +62,21 @@ requests!(events);
 
 /// A request that waits for its answer.
 ///
-/// Pass it to [`Output::accept`] or [`Output::refuse`], now or later, in any order.
+/// Pass it to [`Output::accept`] or [`Output::refuse`], now or later, in any order. If you drop it, it counts as
+/// [unanswered](Output::unanswered_requests) until the connection ends.
 #[must_use = "the client waits for an answer"]
 pub struct Unanswered<R> {
-    token: Token,
+    pub(super) token: Token,
     request: PhantomData<fn() -> R>,
 }
 
 /// The properties of a request that its answer depends on.
 #[derive(Clone, Copy, Debug)]
-struct Token {
+pub(super) struct Token {
     request_id: RequestId,
+    pub opcode: Opcode,
+    /// The length of its body.
+    pub len: usize,
     /// The number of items of a batch.
     count: Option<usize>,
 }

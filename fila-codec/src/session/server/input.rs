@@ -4,8 +4,9 @@ use super::output::State;
 use super::{Output, ServerEvent};
 use crate::connection::Role;
 use crate::session::Error;
+use crate::session::error::TOO_EARLY;
 use crate::session::incoming::Incoming;
-use codec_common::session::space;
+use codec_common::session::LOGIN_FRAME;
 use core::time::Duration;
 
 /// The maximum number of bytes that wait for the answer to the handshake.
@@ -25,14 +26,17 @@ impl Input {
 
     /// Returns the buffer to read into.
     pub fn space(&mut self) -> &mut [u8] {
-        space(&mut self.incoming.frames)
+        self.incoming.space()
     }
 
     /// Adds the first `len` bytes of the last [`space`](Self::space).
     pub fn received(&mut self, len: usize, now: Duration, output: &mut Output) {
-        if output.state.is_open() {
-            self.incoming.frames.advance(len);
-            output.has_input = self.incoming.has_frame();
+        let now = output.guard.set_time(now);
+        if len > 0
+            && output.state.is_open()
+            && let Err(error) = self.store(len, output)
+        {
+            output.abort(error);
         }
         // Bytes do not extend the time for the handshake.
         if len > 0 && output.state == State::Ready {
@@ -44,26 +48,25 @@ impl Input {
     /// Returns the next event; `None` if more bytes are needed.
     ///
     /// # Errors
-    /// If the client sent something invalid that ends the session, or does not respond. Transmit the pending
-    /// bytes, then close the connection.
+    /// If the client sent something invalid that ends the session, exceeded a limit, or does not respond. Transmit the
+    /// pending bytes, then close the connection.
     pub fn next(&mut self, output: &mut Output) -> Result<Option<ServerEvent<'_>>, Error> {
         loop {
             if let Some(event) = output.events.pop_front() {
                 return Ok(Some(event));
             }
-            match output.state {
-                State::Failing(error) | State::Failed(error) => {
-                    output.state = State::Failed(error);
-                    return Err(error);
-                }
-                State::ClientLeft | State::Ended => return Ok(None),
-                State::Deciding if self.incoming.frames.buffered() <= MAX_EARLY => return Ok(None),
-                _ => {}
+            output.events.shrink_to(16);
+            if !output.state.is_open() {
+                *self = Self::new();
+                let (State::Failing(error) | State::Failed(error)) = output.state else { return Ok(None) };
+                output.state = State::Failed(error);
+                return Err(error);
             }
             match self.read(output) {
                 Ok(None) => return Ok(None),
                 Ok(Some(true)) => break,
                 Ok(Some(false)) => {}
+                Err(error @ Error::Ended(_)) => output.abort(error),
                 Err(error) => {
                     output.unreadable(&self.incoming.message, &error);
                     output.end(State::Failing(error));
@@ -71,31 +74,48 @@ impl Input {
             }
         }
         let message = &self.incoming.message;
-        let event = ServerEvent::read(message.decode()?, message.header.request_id);
+        let event = ServerEvent::read(message.decode()?, message.header.request_id, message.body.len());
         debug_assert!(event.is_some(), "the session handles all messages that are not requests");
+        output.unanswered = output.unanswered.saturating_add(1);
+        output.unanswered_bytes = output.unanswered_bytes.saturating_add(message.body.len());
         Ok(event)
+    }
+
+    fn store(&mut self, len: usize, output: &mut Output) -> Result<(), Error> {
+        output.check_unsent()?;
+        self.incoming.received(len, &mut output.guard).map_err(Error::overrun)?;
+        // The application may read on without taking events.
+        let is_early = output.state != State::Ready;
+        if is_early && self.incoming.backlog() > MAX_EARLY + LOGIN_FRAME {
+            return Err(Error::Ended(TOO_EARLY));
+        }
+        Ok(())
     }
 
     /// Handles the next message, if it is complete. Returns true if it is for the application.
     fn read(&mut self, output: &mut Output) -> Result<Option<bool>, Error> {
         match output.state {
+            State::Deciding if self.incoming.backlog() > MAX_EARLY => return Err(Error::Ended(TOO_EARLY)),
             State::Deciding => {
-                return Err(Error::Ended("the client sent more than 1 MiB before it was accepted"));
+                output.guard.drained(self.incoming.backlog(), None);
+                return Ok(None);
             }
-            State::Ready => self.incoming.set_ready(output.max_frame(), output.max_message),
-            _ => {}
+            State::Ready => self.incoming.set_ready(output.max_frame(), &output.guard.limits),
+            _ => self.incoming.set_new(&output.guard.limits),
         }
-        let result = self.incoming.next()?;
-        output.has_input = self.incoming.has_frame();
+        let Some(result) = self.incoming.next()? else {
+            self.incoming.drained(&mut output.guard);
+            return output.guard.check_unfinished().map(|()| None).map_err(Error::overrun);
+        };
         let message = &mut self.incoming.message;
         match (result, output.state) {
-            (None, _) => Ok(None),
-            (Some(result), State::New) => {
+            (result, State::New) => {
                 result?;
                 output.connect(message, self.incoming.layout).map(|()| Some(true))
             }
-            (Some(Ok(())), _) => output.take(message).map(Some),
-            (Some(Err(error)), _) => {
+            (Ok(()), _) => output.take(message).map(Some),
+            (Err(error), _) => {
+                output.check_unsent()?;
                 output.unreadable(message, &error);
                 Ok(Some(false))
             }

@@ -1,19 +1,31 @@
 //! Sessions of servers, proxies and test tools.
 //!
+//! This loop runs the timers, but it does not read while it writes, like the real server. Give `write` a timeout, or use
+//! the loop of [`Session`](super::Session).
+//!
 //! ```
 //! use fila_codec::ErrorCode;
-//! use fila_codec::message::{ConsumeOk, EnqueueItemResult, EnqueueResult};
+//! use fila_codec::message::{EnqueueItemResult, EnqueueResult};
 //! use fila_codec::session::server::{ServerEvent, Settings, accept};
-//! # fn read(space: &mut [u8]) -> Option<usize> { None }
+//! # enum Read { Bytes(usize), TimedOut, Closed }
+//! # fn read_until(space: &mut [u8], deadline: Option<core::time::Duration>) -> Read { Read::Closed }
 //! # fn write(bytes: &[u8]) {}
 //! # fn now() -> core::time::Duration { core::time::Duration::ZERO }
 //! # fn new_id() -> fila_codec::Uuid { fila_codec::Uuid::from_u128(7) }
 //!
 //! let (mut input, mut output) = accept(Settings::default(), now());
-//! while let Some(len) = read(input.space()) {
-//!     input.received(len, now(), &mut output);
+//! while !output.has_ended() {
+//!     if output.wants_input() {
+//!         match read_until(input.space(), output.deadline()) {
+//!             Read::Bytes(len) => input.received(len, now(), &mut output),
+//!             Read::TimedOut => output.timed_out(now()),
+//!             Read::Closed => break,
+//!         }
+//!     }
 //!     // After an error, the last bytes tell the client the reason.
-//!     while let Some(event) = input.next(&mut output).inspect_err(|_| write(&output.transmit()))? {
+//!     while !output.is_congested()
+//!         && let Some(event) = input.next(&mut output).inspect_err(|_| write(&output.transmit()))?
+//!     {
 //!         match event {
 //!             ServerEvent::Connect(request, _) => output.welcome(request),
 //!             ServerEvent::Enqueue(request, enqueue) => {
@@ -32,8 +44,13 @@
 
 mod event;
 mod input;
-mod output;
 mod receive;
+mod subscriptions;
+
+// Rustdoc lists methods in the order of these modules. The empty line keeps rustfmt from sorting them.
+mod output;
+
+mod fill;
 
 pub use event::{ServerEvent, Unanswered};
 pub use input::Input;
@@ -49,6 +66,7 @@ pub struct Settings {
     pub node_id: u64,
     /// The maximum length of a frame. Longer messages are split. For clients of the deployed layout it is at least
     /// 16 MiB, because not all of them can split or join frames.
+    /// [`SessionLimits::max_frame`](super::SessionLimits::max_frame) limits the frames of all clients.
     pub max_frame: MaxFrame,
     /// The time that a client has for the handshake, including your answer. 0 means forever.
     pub timeout: Duration,

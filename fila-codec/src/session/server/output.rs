@@ -1,5 +1,6 @@
 //! Answers and deliveries to bytes.
 
+use super::subscriptions::{Stage, Subscription};
 use super::{ServerEvent, Settings, Unanswered};
 use crate::connection::VERSION;
 use crate::message::{self, DeliveredMessage, Delivery, Disconnect, Handshake, HandshakeOk, Message, Ping};
@@ -9,34 +10,36 @@ use crate::session::peer::{CAPABILITIES, Peer, body_len};
 use crate::session::{Error, Request};
 use crate::wire::field;
 use crate::{
-    Capabilities, CreditLedger, EncodeError, ErrorCode, LIMITS, Layout, MaxFrame, Opcode, RequestId,
-    RequestIds, truncate,
+    Capabilities, EncodeError, ErrorCode, Layout, MaxFrame, Opcode, RequestId, RequestIds, truncate,
 };
 use alloc::collections::{BTreeMap, VecDeque};
 use alloc::vec::Vec;
 use codec_common::Secret;
 use codec_common::frame::PREFIX;
 use codec_common::invariant::lossless;
-use codec_common::session::{Heartbeat, transmit_into};
+use codec_common::session::{Guard, Heartbeat, transmit_into};
 use core::time::Duration;
+
+pub(super) const ID_IN_USE: &str = "the request id belongs to a subscription";
 
 /// The state of a connection, and the bytes to send.
 #[derive(Debug)]
 pub struct Output {
-    outgoing: Secret<Vec<u8>>,
+    pub(super) guard: Guard,
+    pub(super) outgoing: Secret<Vec<u8>>,
     pub(super) settings: Settings,
-    pub(super) max_message: usize,
     pub(super) peer: Peer,
+    pub(super) has_handshake: bool,
     pub(super) state: State,
     ids: RequestIds,
     pub(super) subscriptions: BTreeMap<RequestId, Subscription>,
     pub(super) arrivals: u64,
+    pub(super) last_accepted: RequestId,
     pub(super) events: VecDeque<ServerEvent<'static>>,
     pub(super) heartbeat: Heartbeat,
-    /// The receive buffer contains frames that were not handled yet.
-    pub(super) has_input: bool,
-    /// The latest known time.
-    now: Duration,
+    /// The requests that the application has taken and not answered, and the length of their bodies.
+    pub(super) unanswered: usize,
+    pub(super) unanswered_bytes: usize,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -62,62 +65,64 @@ impl State {
     }
 }
 
-/// A `Consume` that was neither refused nor cancelled.
-#[derive(Clone, Copy, Debug)]
-pub(super) struct Subscription {
-    pub credit: CreditLedger,
-    pub is_accepted: bool,
-    /// Its number among the `Consume`s of the connection.
-    pub arrival: u64,
-}
-
 /// # The loop
 impl Output {
     pub(super) fn new(settings: Settings, now: Duration) -> Self {
         Self {
+            guard: Guard::new(now),
             outgoing: Secret::default(),
             settings,
-            max_message: LIMITS.max_message(),
             // The messages before the handshake are the same in all layouts.
             peer: Peer::new(Layout::SPECIFIED, MaxFrame::DEFAULT, Capabilities::empty()),
+            has_handshake: false,
             state: State::New,
             ids: RequestIds::server(),
             subscriptions: BTreeMap::new(),
             arrivals: 0,
+            last_accepted: RequestId::HANDSHAKE,
             events: VecDeque::new(),
             heartbeat: Heartbeat::new(settings.timeout, 0, now),
-            has_input: false,
-            now,
+            unanswered: 0,
+            unanswered_bytes: 0,
         }
     }
 
     /// Removes and returns the bytes to send.
     #[must_use = "the session does not keep the bytes"]
     pub fn transmit(&mut self) -> Vec<u8> {
+        self.guard.transmitting(self.outgoing.0.len(), &[], Some(&mut self.heartbeat));
         core::mem::take(&mut self.outgoing.0)
     }
 
     /// Moves the bytes to send to the end of `buffer`. Reusing it saves allocations.
     pub fn transmit_into(&mut self, buffer: &mut Vec<u8>) {
+        self.guard.transmitting(self.outgoing.0.len(), buffer, Some(&mut self.heartbeat));
         transmit_into(&mut self.outgoing.0, buffer);
     }
 
-    /// Returns the time at which to call [`timed_out`](Self::timed_out) if no bytes arrive before. It is due while an event waits.
+    /// Returns the time at which to call [`timed_out`](Self::timed_out) if no bytes arrive before. It is due while an event waits,
+    /// unless the session is paused or congested.
     #[must_use]
     pub fn deadline(&self) -> Option<Duration> {
-        if self.has_event() { Some(self.now) } else { self.heartbeat.deadline() }
+        let has_event = self.guard.expects_next() || self.has_event() && !self.guard.is_paused();
+        if has_event && !self.is_congested() {
+            return Some(self.guard.now());
+        }
+        self.heartbeat.deadline().into_iter().chain(self.guard.input_deadline()).min()
     }
 
     /// Sends a `Ping` if one is due, and detects a silent client. You can call it at any time.
     pub fn timed_out(&mut self, now: Duration) {
-        self.now = now;
-        if self.heartbeat.ask(now)
+        self.guard.set_time(now);
+        if self.guard.ask(&mut self.heartbeat)
             && let Some(id) = self.ids.next_free(|_| false)
         {
             self.emit(Ping {}, id);
         }
         if self.heartbeat.is_dead() {
             self.end(State::Failing(Error::Silent));
+        } else if let Err(overrun) = self.guard.check_unfinished() {
+            self.abort(Error::overrun(overrun));
         }
     }
 }
@@ -126,31 +131,44 @@ impl Output {
 impl Output {
     /// Accepts a client, unless the session has ended.
     pub fn welcome(&mut self, request: Unanswered<Handshake<'static>>) {
+        self.answered(&request);
         if self.state != State::Deciding {
             return;
+        }
+        let limit = u32::try_from(self.guard.limits.max_frame()).unwrap_or(u32::MAX);
+        let limit = MaxFrame::advertised(limit.max(MaxFrame::LEAST.get())).unwrap_or_default();
+        let max_frame = self.peer.max_frame.min(limit);
+        // A client of the deployed layout may get a longer frame, because it may be unable to join short ones.
+        if !self.peer.is_deployed() {
+            self.peer.max_frame = max_frame;
         }
         let answer = HandshakeOk {
             negotiated_version: VERSION,
             node_id: self.settings.node_id,
-            max_frame_size: self.peer.max_frame.get(),
+            max_frame_size: max_frame.get(),
             server_capabilities: CAPABILITIES,
         };
         self.emit(answer, request.id());
         self.state = State::Ready;
         let interval = if self.peer.is_deployed() { Duration::ZERO } else { self.settings.ping_interval };
-        self.heartbeat = Heartbeat::new(interval, 1, self.now);
+        self.heartbeat = Heartbeat::new(interval, 1, self.guard.now());
+        self.guard.release_input();
     }
 
     /// Answers a request with its result.
     ///
     /// If the result cannot be sent, or has another number of items than the request, the client gets an `InternalError` instead.
     pub fn accept<R: Request<'static>>(&mut self, request: Unanswered<R>, result: &R::Result<'_>) {
+        let id = request.id();
         let result = R::result_to_message(result);
-        if !request.is_answered_by(&result) || self.send(&result, request.id()).is_err() {
+        if R::OPCODE == Opcode::CONSUME && self.stage(id) == Some(Stage::Failed) {
+            self.send_error(id, &refusal(ErrorCode::InvalidFrame, ID_IN_USE));
+        } else if !request.is_answered_by(&result) || self.send(&result, id).is_err() {
             return self.refuse(request, ErrorCode::InternalError, "the result cannot be sent");
         }
+        self.answered(&request);
         if R::OPCODE == Opcode::CONSUME {
-            self.subscribed(request.id());
+            self.subscribed(id);
         }
     }
 
@@ -161,7 +179,11 @@ impl Output {
 
     /// Answers a request with an error that can have [metadata](crate::metadata). If it is too long, the client gets only its code.
     pub fn refuse_with<R>(&mut self, request: Unanswered<R>, error: &message::Error<'_>) {
+        self.answered(&request);
         self.fail(request.id(), error);
+        if request.token.opcode == Opcode::CONSUME {
+            self.subscriptions.remove(&request.id());
+        }
         if self.state == State::Deciding {
             self.end(State::Ended);
         }
@@ -178,11 +200,11 @@ impl Output {
     ///
     /// The subscription continues after `CreditExhausted`. Other codes end it, and [`ServerEvent::Cancel`] follows.
     pub fn report(&mut self, subscription: RequestId, error: &message::Error<'_>) -> bool {
-        let is_accepted = self.subscriptions.get(&subscription).is_some_and(|state| state.is_accepted);
+        let is_accepted = self.stage(subscription) == Some(Stage::Accepted);
         if is_accepted {
             self.send_error(subscription, error);
             if error.error_code != ErrorCode::CreditExhausted {
-                self.unsubscribe(subscription);
+                self.unsubscribe(subscription, Stage::Failed);
             }
         }
         is_accepted
@@ -205,13 +227,14 @@ impl Output {
         message: &DeliveredMessage<'_>,
     ) -> Result<bool, Error> {
         let state = self.subscriptions.get(&subscription);
-        if !state.is_some_and(|state| state.is_accepted && !state.credit.is_exhausted()) {
+        if !state.is_some_and(|state| state.stage == Stage::Accepted && !state.credit.is_exhausted()) {
             return Ok(false);
         }
         let delivery = Delivery { messages: core::slice::from_ref(message).into() }.into();
         let len = body_len(&delivery)?;
-        if len > self.max_message {
-            return Err(EncodeError::too_long(len, self.max_message, field!(Delivery.messages)).into());
+        let max_message = self.guard.limits.max_message();
+        if len > max_message {
+            return Err(EncodeError::too_long(len, max_message, field!(Delivery.messages)).into());
         }
         self.send(&delivery, subscription)?;
         if let Some(state) = self.subscriptions.get_mut(&subscription) {
@@ -223,15 +246,8 @@ impl Output {
     /// Returns how many more messages a subscription can receive. `None` means any number.
     #[must_use]
     pub fn credit(&self, subscription: RequestId) -> Option<u32> {
-        self.subscriptions.get(&subscription).map_or(Some(0), |state| state.credit.balance())
-    }
-}
-
-/// # Limits
-impl Output {
-    /// Limits the body of a request or a delivery. A longer request is refused. The default is 64 MiB.
-    pub const fn set_max_message(&mut self, bytes: usize) {
-        self.max_message = bytes;
+        let state = self.subscriptions.get(&subscription).filter(|state| state.is_wanted());
+        state.map_or(Some(0), |state| state.credit.balance())
     }
 }
 
@@ -245,15 +261,25 @@ impl Output {
         }
     }
 
-    /// Returns true if no further request arrives, and all events were taken. Answer the open requests, transmit, and close.
+    /// Returns true if no further request arrives, and all events were taken. Answer the
+    /// [open requests](Self::unanswered_requests), transmit, and close.
     #[must_use]
     pub fn has_ended(&self) -> bool {
         !self.state.is_open() && !self.has_event()
     }
 
     fn has_event(&self) -> bool {
-        !self.events.is_empty()
-            || matches!((self.state, self.has_input), (State::Failing(_), _) | (State::Ready, true))
+        !self.events.is_empty() || matches!(self.state, State::Failing(_))
+    }
+
+    /// Checks that the client reads its answers. Call this before the session answers by itself.
+    pub(super) fn check_unsent(&self) -> Result<(), Error> {
+        self.guard.check_unsent(self.outgoing.0.len(), self.state == State::Ready).map_err(Error::overrun)
+    }
+
+    const fn answered<R>(&mut self, request: &Unanswered<R>) {
+        self.unanswered = self.unanswered.saturating_sub(1);
+        self.unanswered_bytes = self.unanswered_bytes.saturating_sub(request.token.len);
     }
 
     pub(super) fn max_frame(&self) -> usize {
@@ -262,38 +288,15 @@ impl Output {
 
     pub(super) fn end(&mut self, state: State) {
         self.state = state;
+        self.guard.close();
         self.subscriptions.clear();
         self.heartbeat.restart(Duration::ZERO, 0);
-    }
-
-    /// Records that a `Consume` was accepted.
-    fn subscribed(&mut self, id: RequestId) {
-        let Some(state) = self.subscriptions.remove(&id) else {
-            // The client has already cancelled it.
-            return self.events.push_back(ServerEvent::Cancel(id));
-        };
-        // In the deployed layout, a new subscription replaces the previous one.
-        if self.peer.is_deployed()
-            && let Some((&previous, other)) = self.subscriptions.iter().find(|(_, state)| state.is_accepted)
-        {
-            if other.arrival > state.arrival {
-                return self.events.push_back(ServerEvent::Cancel(id));
-            }
-            self.unsubscribe(previous);
-        }
-        self.subscriptions.insert(id, Subscription { is_accepted: true, ..state });
-    }
-
-    pub(super) fn unsubscribe(&mut self, id: RequestId) {
-        if self.subscriptions.remove(&id).is_some_and(|state| state.is_accepted) {
-            self.events.push_back(ServerEvent::Cancel(id));
-        }
     }
 
     /// Sends an error. The client takes it as the end of a subscription with this id.
     pub(super) fn fail(&mut self, id: RequestId, error: &message::Error<'_>) {
         self.send_error(id, error);
-        self.unsubscribe(id);
+        self.unsubscribe(id, Stage::Failed);
     }
 
     fn send_error(&mut self, id: RequestId, error: &message::Error<'_>) {

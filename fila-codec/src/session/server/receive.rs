@@ -1,15 +1,16 @@
 //! Checks the messages of a client, and handles those that need no decision of the application.
 
-use super::output::{State, Subscription};
+use super::output::{ID_IN_USE, State};
+use super::subscriptions::Stage;
 use super::{Output, ServerEvent};
 use crate::frame::OVERHEAD;
-use crate::message::{self, Credit, Handshake, Message, Pong};
+use crate::message::{self, Credit, Handshake, Message, Pong, SetAclResult};
 use crate::metadata::MAX_VERSION;
 use crate::session::Error;
 use crate::session::incoming::{Stored, refusal};
 use crate::session::peer::Peer;
 use crate::wire::field;
-use crate::{CreditLedger, ErrorCode, Layout, MaxFrame, Opcode, RequestId, Validate};
+use crate::{ErrorCode, Layout, MaxFrame, Opcode, RequestId, Validate};
 use alloc::string::ToString;
 use codec_common::Reader;
 
@@ -22,6 +23,7 @@ impl Output {
         Reader::new_at(rest, end).finish(field!(Handshake))?;
         let least = if layout == Layout::DEPLOYED { MaxFrame::DEFAULT } else { MaxFrame::LEAST };
         self.peer = Peer::new(layout, self.settings.max_frame.max(least), hello.client_capabilities);
+        self.has_handshake = true;
         self.state = State::Deciding;
         message.header.request_id = RequestId::HANDSHAKE;
         Ok(())
@@ -29,45 +31,80 @@ impl Output {
 
     /// Handles a message. Returns true if it is for the application.
     pub(super) fn take(&mut self, message: &Stored) -> Result<bool, Error> {
+        let id = message.header.request_id;
         // The frequent requests have no further rules, which saves decoding them here.
-        if matches!(message.header.opcode, Opcode::ENQUEUE | Opcode::ACK | Opcode::NACK) {
-            return Ok(true);
+        match message.header.opcode {
+            Opcode::ACK | Opcode::NACK | Opcode::EXTEND_LEASE => return Ok(true),
+            Opcode::ENQUEUE => return self.admit(id),
+            _ => {}
         }
-        let (id, message) = (message.header.request_id, message.decode()?);
+        let message = message.decode()?;
         if !self.peer.is_deployed()
             && let Err(problem) = message.validate()
         {
-            self.fail(id, &refusal(problem.code, &problem.to_string()));
+            if !matches!(message, Message::SetAcl(_)) {
+                return self.reject(id, problem.code, &problem.to_string());
+            }
+            // The specification puts this code into the result.
+            self.check_unsent()?;
+            self.emit(SetAclResult { error_code: problem.code }, id);
             return Ok(false);
         }
         match message {
-            Message::Ping(_) => self.emit(Pong {}, id),
+            Message::Ping(_) => {
+                self.check_unsent()?;
+                self.emit(Pong {}, id);
+            }
             Message::Pong(_) => {}
             Message::Credit(Credit { additional_credit }) => {
-                if let Some(state) = self.subscriptions.get_mut(&id) {
+                if let Some(state) = self.subscriptions.get_mut(&id).filter(|state| state.is_wanted()) {
                     state.credit.grant(additional_credit);
                     self.events.push_back(ServerEvent::Credit(id));
                 }
             }
-            Message::CancelConsume(_) => self.unsubscribe(id),
+            Message::CancelConsume(_) => self.unsubscribe(id, Stage::Cancelled),
             Message::Disconnect(_) => {
                 self.end(State::ClientLeft);
                 self.events.push_back(ServerEvent::Disconnect);
             }
-            // Deliveries to two subscriptions with the same id would look alike.
+            // The answers and deliveries of two subscriptions with the same id would look alike.
             Message::Consume(_) if self.subscriptions.contains_key(&id) => {
-                self.fail(id, &refusal(ErrorCode::InvalidFrame, "the request id belongs to a subscription"));
+                return self.reject(id, ErrorCode::InvalidFrame, ID_IN_USE);
+            }
+            Message::Consume(_) if self.subscriptions.len() >= self.guard.limits.max_subscriptions() => {
+                return self.reject(id, ErrorCode::ChannelFull, "too many subscriptions on this connection");
             }
             Message::Consume(consume) => {
-                let credit = CreditLedger::new(consume.credit, self.peer.has_credit);
-                self.arrivals = self.arrivals.wrapping_add(1);
-                self.subscriptions
-                    .insert(id, Subscription { credit, is_accepted: false, arrival: self.arrivals });
-                return Ok(true);
+                let is_admitted = self.admit(id)?;
+                if is_admitted {
+                    self.subscribe(id, consume.credit);
+                }
+                return Ok(is_admitted);
             }
-            _ => return Ok(true),
+            _ => return self.admit(id),
         }
         Ok(false)
+    }
+
+    /// Returns true if another request may wait for the application. Otherwise it is refused.
+    fn admit(&mut self, id: RequestId) -> Result<bool, Error> {
+        if self.unanswered < self.guard.limits.max_requests() {
+            return Ok(true);
+        }
+        self.reject(id, ErrorCode::ChannelFull, "too many requests wait for their answers")
+    }
+
+    /// Refuses a request without the application, and returns false.
+    fn reject(&mut self, id: RequestId, code: ErrorCode, description: &str) -> Result<bool, Error> {
+        self.check_unsent()?;
+        self.fail(id, &refusal(code, description));
+        Ok(false)
+    }
+
+    /// Ends the session for a reason that concerns no request, and tells the client.
+    pub(super) fn abort(&mut self, error: Error) {
+        self.fail(RequestId::HANDSHAKE, &refusal(ErrorCode::InvalidFrame, &error.to_string()));
+        self.end(State::Failing(error));
     }
 
     /// Answers an unreadable message with an error.

@@ -9,14 +9,14 @@ use fila_codec::session::{Error, Refusal, server};
 use fila_codec::{ErrorCode, Layout, Opcode, RequestId, Uuid};
 use std::time::Duration;
 
-const NOTHING: [&str; 0] = [];
+pub(super) const NOTHING: [&str; 0] = [];
 
-fn consume() -> Consume<'static> {
+pub(super) fn consume() -> Consume<'static> {
     Consume { queue: "orders".into(), credit: 5, ..Default::default() }
 }
 
 /// A client whose subscription 1 has received the messages 1 to `N`.
-fn consumer<const N: usize>() -> (Client, [Unsettled; N]) {
+pub(super) fn consumer<const N: usize>() -> (Client, [Unsettled; N]) {
     let mut client = Client::connected(0);
     client.output.send(&consume()).unwrap();
     client.sent();
@@ -26,7 +26,7 @@ fn consumer<const N: usize>() -> (Client, [Unsettled; N]) {
     (client, messages)
 }
 
-fn deployed_client(max_frame_size: u32) -> Client {
+pub(super) fn deployed_client(max_frame_size: u32) -> Client {
     let mut client = Client::new(Settings::default());
     assert_eq!(client.output.layout(), None);
     client.sent();
@@ -36,33 +36,33 @@ fn deployed_client(max_frame_size: u32) -> Client {
 }
 
 impl Client {
-    fn answer(&mut self, bytes: &[u8]) -> Vec<String> {
+    pub(super) fn answer(&mut self, bytes: &[u8]) -> Vec<String> {
         self.receive(bytes).unwrap();
         self.take().unwrap();
         self.events()
     }
 
-    fn enqueue(&mut self, len: usize) -> Result<RequestId, Error> {
+    pub(super) fn enqueue(&mut self, len: usize) -> Result<RequestId, Error> {
         let payload = vec![0; len];
         let message = EnqueueMessage { payload: payload[..].into(), ..Default::default() };
         self.output.send(&Enqueue { messages: [message][..].into() })
     }
 
-    fn fill(&self) -> [usize; 3] {
+    pub(super) fn fill(&self) -> [usize; 3] {
         let fill = self.output.fill();
         [fill.pending, fill.stored_bytes, fill.unsent_bytes]
     }
 }
 
-fn error(error_code: ErrorCode, id: u32) -> Vec<u8> {
+pub(super) fn error(error_code: ErrorCode, id: u32) -> Vec<u8> {
     specified(message::Error { error_code, ..Default::default() }, id)
 }
 
-fn credit(additional_credit: u32) -> Vec<u8> {
+pub(super) fn credit(additional_credit: u32) -> Vec<u8> {
     specified(Credit { additional_credit }, 1)
 }
 
-fn not_settled(id: u128) -> String {
+pub(super) fn not_settled(id: u128) -> String {
     format!("NotSettled({}, None)", Uuid::from_u128(id))
 }
 

@@ -10,46 +10,46 @@ use fila_codec::{ErrorCode, MaxFrame, RequestId};
 use std::time::Duration;
 
 impl Server {
-    fn with(settings: Settings) -> Self {
+    pub(super) fn with(settings: Settings) -> Self {
         let (input, output) = accept(settings, START);
         Self { input, output, events: Vec::new() }
     }
 
-    fn deciding() -> (Self, Unanswered<Handshake<'static>>) {
+    pub(super) fn deciding() -> (Self, Unanswered<Handshake<'static>>) {
         let mut server = Self::new();
         let ServerEvent::Connect(request, _) = server.event(&specified(HELLO, 0)) else { panic!() };
         (server, request)
     }
 
     /// A server with the subscription 1.
-    fn subscribed() -> Self {
+    pub(super) fn subscribed() -> Self {
         let mut server = Self::connected();
         server.receive(&specified(Consume::default(), 1)).unwrap();
         server.sent();
         server
     }
 
-    fn event(&mut self, bytes: &[u8]) -> ServerEvent<'_> {
+    pub(super) fn event(&mut self, bytes: &[u8]) -> ServerEvent<'_> {
         self.input.space()[..bytes.len()].copy_from_slice(bytes);
         self.input.received(bytes.len(), START, &mut self.output);
         self.input.next(&mut self.output).unwrap().unwrap()
     }
 
-    fn deliver(&mut self, len: usize) -> Result<bool, Error> {
+    pub(super) fn deliver(&mut self, len: usize) -> Result<bool, Error> {
         self.output.deliver(
             RequestId(1),
             &DeliveredMessage { payload: vec![0; len][..].into(), ..Default::default() },
         )
     }
 
-    fn codes(&mut self) -> Vec<ErrorCode> {
+    pub(super) fn codes(&mut self) -> Vec<ErrorCode> {
         let mut codes = Vec::new();
         operations(&self.sent(), |operation| codes.extend(operation.error_code()));
         codes
     }
 }
 
-fn deployed_hello() -> Vec<u8> {
+pub(super) fn deployed_hello() -> Vec<u8> {
     deployed(deployed::Handshake { protocol_version: 1, api_key: None }, 0)
 }
 

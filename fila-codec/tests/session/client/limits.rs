@@ -1,0 +1,87 @@
+//! Servers that take too much, and clients that stop reading.
+
+use super::laws::{NOTHING, consume, consumer};
+use super::{Client, SECOND, START, delivery};
+use crate::specified;
+use codec_testkit::alloc_count;
+use fila_codec::message::*;
+use fila_codec::session::client::Settings;
+use fila_codec::session::{Error, SessionLimits};
+use fila_codec::{FrameEncoder, MaxFrame, RequestId};
+
+const LIMITS: SessionLimits = SessionLimits::new();
+
+#[test]
+fn calls_are_limited_by_the_lower_of_limits_and_settings() {
+    for limits in [LIMITS.with_max_requests(1), LIMITS.with_max_unsent(10)] {
+        let mut client = Client::connected(0);
+        client.output.set_limits(limits);
+        client.enqueue(1).unwrap();
+        assert_eq!(client.enqueue(1), Err(Error::Full));
+    }
+    let (mut client, []) = consumer();
+    client.output.set_limits(LIMITS.with_max_subscriptions(1));
+    assert_eq!(client.output.send(&consume()), Err(Error::Usage("too many subscriptions")));
+}
+
+#[test]
+fn settings_above_the_default_limits_apply() {
+    let mut client = Client::new(Settings { max_pending: 1 << 20, ..Settings::default() });
+    client.output.set_max_stored_bytes(1 << 30);
+    client.output.set_max_message(1 << 29);
+    let limits = LIMITS.with_max_requests(1 << 20).with_max_unsent(1 << 30);
+    assert_eq!(client.output.limits(), limits.with_max_message(1 << 29).with_max_buffered(1 << 29));
+}
+
+#[test]
+fn a_server_cannot_exceed_the_limits() {
+    for mut client in [Client::new(Settings::default()), Client::connected(0)] {
+        client.output.set_limits(LIMITS.with_max_frame(1000));
+        assert!(client.receive(&1001_u32.to_be_bytes()).unwrap_err().is_over_limit());
+    }
+    let mut client = Client::connected(0);
+    client.output.set_limits(LIMITS.with_input_timeout(SECOND));
+    client.receive(&[0]).unwrap();
+    client.output.timed_out(client.output.deadline().unwrap());
+    assert!(client.take().unwrap_err().is_over_limit());
+    assert!(!Error::Silent.is_over_limit());
+}
+
+#[test]
+fn a_client_that_does_not_read_keeps_its_server() {
+    let (mut client, []) = consumer();
+    client.output.pause_reading();
+    for round in 1..=100 {
+        client.output.timed_out(client.output.deadline().unwrap());
+        assert_eq!(client.sent_opcodes(), [format!("{} 0x03 Ping", round + 1)]);
+    }
+    assert!(!client.output.wants_input());
+    client.output.resume_reading();
+    assert!(client.answer(&[]) == NOTHING && client.output.wants_input());
+}
+
+#[test]
+fn a_long_message_passes_in_short_frames_and_leaves_no_memory() {
+    let (mut client, []) = consumer();
+    let payload = vec![0; 5 << 20];
+    let messages = [DeliveredMessage { payload: payload[..].into(), ..Default::default() }];
+    let mut bytes = Vec::new();
+    let encoder = FrameEncoder::new(MaxFrame::advertised(1024).unwrap());
+    encoder.encode(&Delivery { messages: messages[..].into() }, RequestId(1), &mut bytes).unwrap();
+    assert!(client.answer(&bytes)[0].ends_with("attempt 0"));
+    assert!(alloc_count::owned_by(client) < 1 << 20);
+}
+
+#[test]
+fn a_burst_of_requests_leaves_no_memory() {
+    let (mut client, []) = consumer();
+    client.answer(&delivery(1, &(0..50_000).collect::<Vec<_>>()));
+    for (number, message) in std::mem::take(&mut client.unsettled).into_iter().enumerate() {
+        if number % 2 == 0 { client.output.ack(message) } else { client.output.nack(message, "") }
+    }
+    client.sent();
+    client.output.timed_out(START);
+    client.receive_at(&specified(Pong {}, 1), START + SECOND * 30).unwrap();
+    assert_eq!(client.events().len(), 50_000);
+    assert!(alloc_count::owned_by(client) < 1 << 20);
+}
