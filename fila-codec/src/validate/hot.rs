@@ -2,7 +2,7 @@
 
 use super::{Path, Problem, Report, Step, UNKNOWN, Validate, check_key, invalid};
 use crate::message::{Consume, Handshake};
-use crate::types::{ErrorCode, List16, Str, Throttle};
+use crate::types::{ErrorCode, Throttle};
 
 impl Validate for Handshake<'_> {
     fn problems(&self, report: Report<'_>) {
@@ -16,45 +16,58 @@ impl Validate for Handshake<'_> {
     }
 }
 
-/// The time is limited: after the first 1,448 throttles, a name is compared with the first 64 only.
+/// The time depends only on the length of the message: a name is looked up among the first 1,448 names.
 impl Validate for Consume<'_> {
     fn problems(&self, report: Report<'_>) {
-        let mut names = Names::new(self.throttles);
-        for (index, throttle) in self.throttles.iter().enumerate() {
-            let path = Path::item("throttles", index);
-            check_throttle(&throttle, path, report);
-            if names.contains(index, throttle.name) {
-                report(Problem {
-                    path: path.then(Step::field("name")),
-                    rule: "is used twice",
-                    code: ErrorCode::InvalidThrottle,
-                });
-            }
+        // The long table takes 26 KB of stack, which a real request does not need.
+        if self.throttles.len() <= 16 {
+            check_throttles::<16>(self, report);
+        } else {
+            check_throttles::<1448>(self, report);
         }
     }
 }
 
-/// Finds repeated names, with a limit on the number of comparisons.
-struct Names<'a> {
-    throttles: List16<'a, Throttle<'a>>,
-    comparisons_left: usize,
+#[inline(never)]
+fn check_throttles<const N: usize>(consume: &Consume<'_>, report: Report<'_>) {
+    let mut names = Names { names: &mut [&[][..]; N], order: &mut [0; N], len: 0 };
+    for (index, throttle) in consume.throttles.iter().enumerate() {
+        let path = Path::item("throttles", index);
+        check_throttle(&throttle, path, report);
+        if !names.insert(throttle.name.as_bytes()) {
+            report(Problem {
+                path: path.then(Step::field("name")),
+                rule: "is used twice",
+                code: ErrorCode::InvalidThrottle,
+            });
+        }
+    }
 }
 
-impl<'a> Names<'a> {
-    const MAX_COMPARISONS: usize = 1 << 20;
+/// A set of names without an allocator. It is sorted, because a peer could make hashes collide.
+struct Names<'t, 'a> {
+    names: &'t mut [&'a [u8]],
+    /// The indexes of the names, in the order of the names. They are cheaper to move than the names.
+    order: &'t mut [u16],
+    len: u16,
+}
 
-    /// The number of names to compare with after that.
-    const FEW: usize = 64;
-
-    const fn new(throttles: List16<'a, Throttle<'a>>) -> Self {
-        Self { throttles, comparisons_left: Self::MAX_COMPARISONS }
-    }
-
-    /// Returns true if a throttle before `index` has the name.
-    fn contains(&mut self, index: usize, name: Str<'a>) -> bool {
-        let among = if index <= self.comparisons_left { index } else { Self::FEW };
-        self.comparisons_left = self.comparisons_left.saturating_sub(index);
-        self.throttles.iter().take(among).any(|other| other.name == name)
+impl<'a> Names<'_, 'a> {
+    /// Adds a name if there is room. Returns false if the set already contains it.
+    fn insert(&mut self, name: &'a [u8]) -> bool {
+        let len = usize::from(self.len);
+        let order = self.order.get(..len).unwrap_or_default();
+        let found = order.binary_search_by_key(&Some(name), |at| self.names.get(usize::from(*at)).copied());
+        let Err(place) = found else { return false };
+        if let Some(free) = self.names.get_mut(len)
+            && let Some(later) = self.order.get_mut(place..=len)
+        {
+            // `rotate_right` and `copy_within` would link a panic.
+            later.iter_mut().fold(self.len, |moved, slot| core::mem::replace(slot, moved));
+            *free = name;
+            self.len = self.len.saturating_add(1);
+        }
+        true
     }
 }
 

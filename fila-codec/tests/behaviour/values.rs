@@ -204,14 +204,14 @@ fn validate_reports_fields_that_contradict_each_other() {
 #[test]
 fn validate_finds_repeated_throttles() {
     let limits = [ThrottleLimit { max_deliveries: 1, window_ms: 1 }];
-    let names: Vec<_> = (0..1000).map(|number| number.to_string()).collect();
+    let names: Vec<_> = (0..1449).map(|number| number.to_string()).collect();
     let throttle = |name| Throttle {
         name: Str::new(name),
         key: Key::default(),
         when_key_missing: WhenThrottleKeyMissing(0),
         limits: limits[..].into(),
     };
-    for count in [64, 65, 1000] {
+    for count in [15, 16, 64, 65, 1000, 1449] {
         let mut throttles: Vec<_> = names[..count].iter().map(|name| throttle(name)).collect();
         throttles.push(throttles[count - 2]);
         let consume = Consume { queue: "q".into(), credit: 0, throttles: throttles[..count].into() };
@@ -220,6 +220,17 @@ fn validate_finds_repeated_throttles() {
         let rule = format!("throttles[{count}].name is used twice");
         assert_eq!(consume.validate().unwrap_err().to_string(), rule);
     }
+}
+
+// If each comparison of names decoded the earlier throttles again, this would take a quarter of an hour.
+#[test]
+fn validate_reads_long_throttles_once() {
+    let long = [&b"\0\x01a\0\0\xFF\xFF"[..], &[0; 3 * 65_535 + 1]].concat();
+    let short = b"\0\x01b\0\0\0\0\0";
+    let body = [&b"\0\x01q\0\0\0\0\xFF\xFF"[..], &long.repeat(64), &short.repeat(65_535 - 64)].concat();
+    let mut repeated = 0;
+    decodes(0x12, &body).problems(&mut |problem| repeated += usize::from(problem.rule == "is used twice"));
+    assert_eq!(repeated, 65_535 - 2);
 }
 
 /// Returns all problems of a message.
