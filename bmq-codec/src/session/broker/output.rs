@@ -206,6 +206,7 @@ impl Output {
     pub(super) fn end(&mut self, state: State) {
         if !self.has_ended() {
             self.state = state;
+            self.guard.close();
             self.queues = Queues::default();
         }
     }

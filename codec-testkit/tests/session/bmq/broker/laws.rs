@@ -126,6 +126,20 @@ fn refuses_a_final_close_without_counts() {
 }
 
 #[test]
+fn a_rejected_message_can_still_be_confirmed() {
+    let mut broker = Broker::connected(ClientIdentity { client_type: ClientType::E_TCPBROKER, ..official() });
+    broker.request(1, OpenQueue { handle_parameters: parameters("bmq://d/q", 1, 0, 2) });
+    let guid = MessageGuid([7; 16]);
+    let mut reject = bmq_codec::RejectBuilder::new(Vec::new());
+    reject.push(&bmq_codec::RejectMessage { queue_id: 1, sub_queue_id: 0, guid }).unwrap();
+    let mut confirm = ConfirmBuilder::new(Vec::new());
+    confirm.push(&ConfirmMessage { queue_id: 1, sub_queue_id: 0, guid }).unwrap();
+    broker.receive(&[reject.bytes(), confirm.bytes()].concat()).unwrap();
+    assert_eq!(broker.events[2..], [format!("confirm 1 {guid}")]);
+    assert!(broker.sent().is_empty());
+}
+
+#[test]
 fn a_handle_has_its_names_until_its_close_is_handled() {
     let mut broker = Broker::connected(official());
     let handle_parameters = parameters("bmq://d/q?id=foo", 1, 1, 2);

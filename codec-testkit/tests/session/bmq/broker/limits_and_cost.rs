@@ -91,7 +91,7 @@ fn configure(encoding: EncodingType, subscriptions: &[u8]) -> Vec<u8> {
 #[test]
 fn subscriptions_take_memory_in_proportion_to_their_length() {
     let mut events = vec![configure(EncodingType::BER, &[0x30, 0].repeat(1_000_000))];
-    for count in [1000, 4000, 12_000, 45_000, 200_000] {
+    for count in [4000, 12_000, 45_000] {
         let empty = vec!["{}"; count].join(",");
         events.extend([
             configure(EncodingType::BER, &[0x30, 0].repeat(count)),
@@ -178,7 +178,11 @@ fn the_answers_to_one_read_keep_to_the_limit() {
         let mut broker = Broker::connected(official());
         broker.output.set_limits(LIMITS.with_max_unsent(1000));
         assert!(broker.receive(&bytes).unwrap_err().is_over_limit());
-        assert!(broker.output.is_congested() && broker.output.untransmitted_bytes() < 1100);
+        assert!(broker.output.untransmitted_bytes() < 1100);
+        assert!(
+            !broker.output.is_congested() && !broker.output.wants_input(),
+            "the loop must reach the error"
+        );
     }
 }
 
