@@ -166,7 +166,8 @@ fn bridge_peers(ws: &Workspace) -> Result<()> {
     })
 }
 
-/// Tests the example broker with the official BlazingMQ client, directly and through `wirescope proxy`.
+/// Tests the example broker with the official BlazingMQ client, directly and through `wirescope proxy`, and
+/// the example server of bmq-codec.
 fn sessions(ws: &Workspace) -> Result<()> {
     let python = peers::BLAZINGMQ.python(ws)?;
     build_programs(ws)?;
@@ -176,7 +177,10 @@ fn sessions(ws: &Workspace) -> Result<()> {
         .hidden_env("PEERS_PYTHON", &python)
         .run()?;
     client().arg(&broker).run()?;
-    client().arg("--proxy").arg(wirescope).arg(broker).run()
+    client().arg("--proxy").arg(wirescope).arg(broker).run()?;
+    ws.cmd("cargo build --all-features --example tokio_server").run()?;
+    let server = ws.target.join("debug/examples/tokio_server");
+    Cmd::program(&python).dir(&ws.root).arg("bmq-codec/tests/stalled_storage.py").arg(server).run()
 }
 
 /// Runs the fast tests of the core crates with 32-bit pointers. The step `web` tests
