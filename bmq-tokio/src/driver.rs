@@ -21,6 +21,8 @@ const IDLE: Duration = Duration::from_secs(3600);
 /// The age at which a connection counts as working, even without an acknowledgement.
 const STABLE: Duration = Duration::from_secs(1);
 
+const CLOSED_OFFLINE: &str = "the client was closed without a connection";
+
 pub(crate) struct Driver {
     input: Input,
     shared: Arc<Shared>,
@@ -69,7 +71,7 @@ impl Driver {
                 _ => tracing::warn!(%error, "no connection"),
             }
             self.result = Err(error.clone());
-            self.restart(&mut shared.lock());
+            self.lose_connection(&mut shared.lock());
             let may_retry = |failures: &u32| shared.options.max_reconnects.is_none_or(|max| *failures < max);
             let Some(failures) = self.failures.filter(may_retry) else { return };
             self.failures = Some(failures.saturating_add(1));
@@ -98,7 +100,7 @@ impl Driver {
         });
         let too_slow = |_| io::Error::new(ErrorKind::TimedOut, "connecting took too long");
         let mut stream = pin!(self.offline(opening).await?.map_err(too_slow)??);
-        self.restart(&mut shared.lock());
+        self.reconnect()?;
         let opened = Instant::now();
         let result = self.online(&mut stream).await;
         if self.failures == Some(0) && opened.elapsed() >= STABLE {
@@ -145,12 +147,7 @@ impl Driver {
     async fn offline<T>(&mut self, future: impl Future<Output = T>) -> Result<T, Error> {
         let mut future = pin!(future);
         loop {
-            // A handshake that is never sent times out, which starts the next one.
-            while self.turn(0, None).is_err() {
-                if self.shared.lock().end.is_some() {
-                    return Err(lost("the client was closed without a connection"));
-                }
-            }
+            self.turn(0, None).map_err(|_| lost(CLOSED_OFFLINE))?;
             tokio::select! {
                 value = &mut future => return Ok(value),
                 () = self.shared.called.notified() => {}
@@ -209,17 +206,23 @@ impl Driver {
             }
         };
         // A refused session would fail the calls that should wait for the next attempt.
-        self.restart(session);
+        self.lose_connection(session);
         Err(error)
     }
 
-    /// Makes the session forget its connection.
-    fn restart(&mut self, session: &mut Session) {
-        self.input.reconnect(self.start.elapsed(), &mut session.output);
+    fn lose_connection(&mut self, session: &mut Session) {
+        self.input.connection_lost(self.start.elapsed(), &mut session.output);
         session.queues.values_mut().for_each(|slot| slot.inbox.discard_repeatable());
+    }
+
+    /// Starts the handshake, unless the client was closed since the last turn.
+    fn reconnect(&mut self) -> Result<(), Error> {
+        let mut session = self.shared.lock();
         if session.end.is_some() {
-            session.output.disconnect();
+            return Err(lost(CLOSED_OFFLINE));
         }
+        self.input.reconnect(self.start.elapsed(), &mut session.output);
+        Ok(())
     }
 
     /// Returns a future that gets credentials before the session needs them.
@@ -241,7 +244,7 @@ impl Drop for Driver {
         let shared = self.shared.clone();
         let mut session = shared.lock();
         session.finish(self.result.clone().err().unwrap_or(Error::Closed));
-        self.restart(&mut session);
+        self.lose_connection(&mut session);
         let _ = self.handle_events(&mut session);
         drop(session);
         shared.changed.notify_waiters();

@@ -139,7 +139,8 @@ impl Options {
         let mut id = [0; 6];
         getrandom::fill(&mut id).map_err(io::Error::from)?;
         let settings = Settings { guid_client_id: Some(id), ..self.settings.clone() };
-        let (input, mut output) = client::connect(settings, Duration::ZERO);
+        let (mut input, mut output) = client::connect(settings, Duration::ZERO);
+        input.connection_lost(Duration::ZERO, &mut output);
         output.set_timeout(Timeout::Connect, self.connect_timeout);
         output.set_timeout(Timeout::Close, self.close_timeout);
         output.set_timeout(Timeout::Disconnect, self.close_timeout);

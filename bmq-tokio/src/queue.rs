@@ -4,7 +4,6 @@ use std::sync::Arc;
 
 use bmq_codec::schema::{QueueFlags, StatusCategory};
 use bmq_codec::session::Handle;
-use bmq_codec::session::client::QueueState;
 use tokio::sync::oneshot;
 
 use crate::shared::{Session, Shared, Slot};
@@ -26,10 +25,9 @@ impl Queue {
     ) -> Result<Arc<Self>, Error> {
         let request = client.shared().retry(|session| {
             session.end.clone().map_or(Ok(()), Err)?;
-            let is_open = |slot: &Slot| slot.uri == uri && slot.end.is_none();
             let handle = match session.output.open(uri, flags, subscriptions) {
-                Err(_) if session.closing.values().any(|closing| closing == uri) => return Ok(None),
-                Err(_) if session.queues.values().any(is_open) => return Err(Error::AlreadyOpen),
+                Err(error) if error.is_busy() => return Ok(None),
+                Err(error) if error.is_already_open() => return Err(Error::AlreadyOpen),
                 result => result?,
             };
             let (sender, answer) = oneshot::channel();
@@ -95,10 +93,10 @@ pub(crate) async fn configure(
                 let message = "a later call replaced the subscriptions".into();
                 return Err(Error::Queue(Refusal { category: StatusCategory::E_CANCELED, message }));
             }
-            if session.output.queue_state(handle) == Some(QueueState::Configuring) {
-                return Ok(None);
+            match session.output.configure(handle, subscriptions) {
+                Err(error) if error.is_busy() => return Ok(None),
+                result => result?,
             }
-            session.output.configure(handle, subscriptions)?;
             let (sender, answer) = oneshot::channel();
             session.slot(handle)?.configured.push_back(sender);
             Ok(Some(answer))

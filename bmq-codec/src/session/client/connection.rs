@@ -1,6 +1,7 @@
 //! The life of a connection: authentication, negotiation, disconnecting and reconnecting.
 
 use super::consume::Delivering;
+use super::errors::{DISCONNECTED, REFUSED};
 use super::output::{Output, Timer};
 use super::queue::Goal;
 use super::routes::Routes;
@@ -10,14 +11,13 @@ use crate::schema::{
     AuthenticationMessage, AuthenticationRequest, BrokerResponse, ClientLanguage, ClientType, ControlMessage,
     Disconnect, GuidInfo, NegotiationMessage, Status, StatusCategory,
 };
-use crate::session::outgoing::Outgoing;
 use crate::session::{Credentials, Error, Identity};
-use crate::{EncodingType, Features, SchemaEvent};
+use crate::{EncodingType, Features, Limits, SchemaEvent};
 use alloc::format;
 use alloc::string::{String, ToString};
 use alloc::vec::Vec;
 use codec_common::Secret;
-use codec_common::session::{Heartbeat, Pending};
+use codec_common::session::{Heartbeat, IdMap, Pending};
 use core::time::Duration;
 
 /// The shortest time between renewals, even if the broker announces a shorter lifetime.
@@ -26,6 +26,8 @@ const MIN_RENEWAL: Duration = Duration::from_millis(10);
 /// The state of the connection.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Link {
+    /// There is no connection. Calls are kept for the next one.
+    Offline,
     Authenticating,
     Negotiating,
     Open,
@@ -61,11 +63,24 @@ impl Link {
         matches!(self, Self::Disconnected | Self::Refused | Self::Failed { .. })
     }
 
+    /// Returns true if received bytes are handled.
+    #[inline]
+    pub(super) const fn reads(&self) -> bool {
+        !self.is_over() && !matches!(self, Self::Offline)
+    }
+
+    /// Returns true if `disconnect` has reached the point from which nothing more is sent.
+    pub(super) const fn has_left(&self) -> bool {
+        matches!(self, Self::Disconnecting(_) | Self::Disconnected)
+    }
+
     pub(super) const fn check_call(&self) -> Result<(), Error> {
         match self {
-            Self::Authenticating | Self::Negotiating | Self::Open | Self::Failed { .. } => Ok(()),
-            Self::Refused => Err(Error::Usage("the broker has refused the client")),
-            _ => Err(Error::Usage("the session is disconnected")),
+            Self::Offline | Self::Authenticating | Self::Negotiating | Self::Open | Self::Failed { .. } => {
+                Ok(())
+            }
+            Self::Refused => Err(REFUSED),
+            _ => Err(DISCONNECTED),
         }
     }
 }
@@ -118,11 +133,14 @@ impl Output {
     /// Returns true if nothing more happens on this connection, and you have taken all events.
     #[must_use]
     pub fn has_ended(&self) -> bool {
-        self.link.is_over() && self.deadline().is_none()
+        self.link.is_over() && !self.has_events()
     }
 
     pub(super) fn leave_if_drained(&mut self) {
-        if matches!(self.link, Link::Draining) && self.unacknowledged.messages.is_empty() {
+        if matches!(self.link, Link::Draining)
+            && self.unacknowledged.messages.is_empty()
+            && self.held_confirmations == 0
+        {
             self.leave();
         }
     }
@@ -144,11 +162,13 @@ impl Output {
     /// Gives each open call its result. Queues that were open remain for a reconnect.
     fn finish(&mut self) {
         self.link = Link::Disconnected;
+        self.renews_at = None;
         let refusal = Refusal::cancelled("the session was disconnected");
         for handle in self.queues.handles() {
             if self.queues.get(handle).is_some_and(|queue| queue.was_open && queue.goal == Goal::Open) {
                 self.fail_change(handle, &refusal);
                 self.fail_messages(handle, |_| true);
+                self.lose_held_confirmations(handle);
             } else {
                 self.remove(handle, &refusal);
             }
@@ -175,27 +195,37 @@ impl Output {
         }
     }
 
-    /// Starts a new connection with the same queues and messages.
-    pub(super) fn reconnect(&mut self, now: Duration) {
+    /// Drops the state of the connection, and keeps the queues and messages.
+    pub(super) fn connection_lost(&mut self, now: Duration) {
         self.queues.handles().into_iter().for_each(|handle| self.recall_messages(handle));
+        let untransmitted = self.outgoing.transmit();
+        self.recall_confirmations(&untransmitted);
         // The outage may have been long, so the last messages count as sent before it.
-        self.unacknowledged.messages.start(self.now);
-        self.now = now;
-        self.end(Link::Disconnected);
+        self.unacknowledged.messages.start(self.guard.now());
+        let now = self.guard.set_time(now);
+        if self.link.is_leaving() {
+            self.finish();
+        } else if self.link != Link::Disconnected {
+            self.link = Link::Offline;
+        }
         let refusal = Refusal::new(StatusCategory::E_NOT_CONNECTED, "the connection was lost");
         self.queues.handles().into_iter().for_each(|handle| self.detach(handle, &refusal));
-        self.outgoing = Outgoing::default();
-        self.broker = Broker::default();
-        self.requests.clear();
+        self.connection = self.connection.wrapping_add(1);
+        self.unacknowledged.clear_untracked();
+        self.requests = IdMap::default();
         self.timers = Pending::default();
+        self.heartbeat = Heartbeat::new(Duration::ZERO, 0, now);
+        self.renews_at = None;
         self.routes = Routes::default();
         self.delivering = Delivering::default();
-        self.introduce();
+        self.broker = Broker { has_answered_disconnect: self.is_disconnect_answered(), ..Broker::default() };
     }
 
     /// Sends the first message of a connection.
     pub(super) fn introduce(&mut self) {
-        self.heartbeat = Heartbeat::new(self.timeouts.connect, 0, self.now);
+        self.guard.reset();
+        self.broker = Broker::default();
+        self.heartbeat = Heartbeat::new(self.timeouts.connect, 0, self.guard.now());
         self.link = Link::Authenticating;
         if self.settings.credentials.is_some() { self.authenticate() } else { self.negotiate() }
     }
@@ -230,13 +260,17 @@ impl Output {
         }
     }
 
+    const fn schema_limits(&self) -> Limits {
+        Limits::new().with_max_depth(self.guard.limits.max_depth())
+    }
+
     pub(super) fn authentication(&mut self, message: &SchemaEvent<'_>) -> Result<(), Error> {
-        match message.authentication(&mut Vec::new())? {
+        match message.read(&self.schema_limits(), &mut Vec::new(), &mut |_| {})? {
             AuthenticationMessage::AuthenticationResponse(response) if response.status.is_success() => {
                 // The Java SDK authenticates again after the same part of the time.
                 let wait = response.lifetime_ms.map(|ms| Duration::from_millis(ms.saturating_sub(ms / 5)));
                 let wait = wait.filter(|_| !matches!(self.link, Link::Disconnecting(_)));
-                self.renews_at = wait.map(|wait| self.now.saturating_add(wait.max(MIN_RENEWAL)));
+                self.renews_at = wait.map(|wait| self.guard.now().saturating_add(wait.max(MIN_RENEWAL)));
                 if self.link == Link::Authenticating {
                     self.negotiate();
                 }
@@ -250,8 +284,11 @@ impl Output {
 
     pub(super) fn control(&mut self, message: &SchemaEvent<'_>) -> Result<(), Error> {
         let mut space = Vec::new();
+        let limits = self.schema_limits();
         if self.link.is_starting() {
-            let NegotiationMessage::BrokerResponse(response) = message.negotiation(&mut space)? else {
+            let NegotiationMessage::BrokerResponse(response) =
+                message.read(&limits, &mut space, &mut |_| {})?
+            else {
                 return Err(Error::NoNegotiation);
             };
             if response.result.is_success() {
@@ -261,7 +298,7 @@ impl Output {
             }
             return Ok(());
         }
-        let message = message.control(&mut space)?;
+        let message: ControlMessage<'_> = message.read(&limits, &mut space, &mut |_| {})?;
         match message.r_id {
             Some(id) if self.link == Link::Disconnecting(id) => {
                 self.broker.has_answered_disconnect = true;
@@ -277,7 +314,7 @@ impl Output {
         let most = u32::try_from(response.max_missed_heartbeats).unwrap_or(0);
         // A broker turns heartbeats off with a maximum of 0, and still announces an interval.
         let millis = if most == 0 { 0 } else { u64::try_from(response.heartbeat_interval_ms).unwrap_or(0) };
-        self.heartbeat = Heartbeat::new(Duration::from_millis(millis), most, self.now);
+        self.heartbeat = Heartbeat::new(Duration::from_millis(millis), most, self.guard.now());
         let features = response.broker_identity.features.to_string();
         let features = Features::new(&features);
         self.broker = Broker {

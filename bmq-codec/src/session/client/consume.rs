@@ -1,12 +1,11 @@
-//! Receiving and confirming messages.
+//! Receiving messages.
 
 use super::Unconfirmed;
+use super::fill::KEPT;
 use super::output::Output;
-use super::queue::{Queue, Stage};
 use crate::message::cursor::Cursor;
-use crate::schema::QueueFlags;
 use crate::session::Handle;
-use crate::{ConfirmMessage, DecodeError, MessageOption, Options, Push};
+use crate::{DecodeError, MessageOption, Options, Push};
 use alloc::collections::VecDeque;
 
 /// The PUSH event that is being delivered. The broker sends a message once for all applications of a connection.
@@ -18,6 +17,11 @@ pub(super) struct Delivering {
 }
 
 impl Delivering {
+    #[inline]
+    pub(super) fn release_memory(&mut self) {
+        self.wire_ids.shrink_to(KEPT);
+    }
+
     /// Returns the first subscription of a message, and keeps the others.
     #[inline(never)]
     fn subscriptions(&mut self, options: Options<'_>) -> Result<u32, DecodeError> {
@@ -36,47 +40,19 @@ impl Delivering {
     }
 }
 
-/// # Settling
+/// # Receiving
 impl Output {
-    /// Confirms a processed message. The broker then deletes it, and does not answer.
-    ///
-    /// This does nothing for a broadcast queue, or unless [`can_settle`](Self::can_settle) is true.
-    #[inline]
-    pub fn confirm(&mut self, message: Unconfirmed) {
-        if self.listening_queue(message.handle).is_some_and(|queue| !queue.is_broadcast) {
-            let Handle { queue_id, sub_queue_id } = message.handle;
-            let confirm = ConfirmMessage { queue_id, sub_queue_id, guid: message.guid };
-            let result = self.outgoing.messages::<ConfirmMessage>().push(&confirm);
-            debug_assert!(result.is_ok(), "all values can be written, and a long event is not continued");
-        }
-    }
-
-    /// Returns true if the broker has the queue of a message open.
-    ///
-    /// That is not so while the queue opens again, or in the last step of closing or disconnecting. The broker
-    /// then delivers the message again, except from a broadcast queue.
-    #[must_use]
-    pub fn can_settle(&self, message: &Unconfirmed) -> bool {
-        self.listening_queue(message.handle).is_some()
-    }
-
     /// Returns true if the broker has opened a queue as a broadcast queue. That has no flow control, and delivers nothing again.
     #[must_use]
     pub fn is_broadcast(&self, handle: Handle) -> bool {
         self.queues.get(handle).is_some_and(|queue| queue.is_broadcast)
     }
 
-    #[inline]
-    fn listening_queue(&self, handle: Handle) -> Option<&Queue> {
-        let queue = self.queues.get(handle).filter(|queue| queue.flags.contains(QueueFlags::READ))?;
-        (self.link.is_up() && matches!(queue.remote.stage, Stage::Accepted | Stage::Ready)).then_some(queue)
-    }
-
     /// Finds the next consumer of the current message, or of a later one in its event.
     #[inline(always)]
     pub(super) fn next_delivery(&mut self, event: &[u8]) -> Result<Option<Unconfirmed>, DecodeError> {
-        let delivering = &mut self.delivering;
         loop {
+            let delivering = &mut self.delivering;
             let (message, wire_id) = match delivering.wire_ids.pop_front() {
                 Some(wire_id) => (delivering.messages.current(event), wire_id),
                 None => {
@@ -88,7 +64,15 @@ impl Output {
                 }
             };
             if let Some((handle, subscription)) = self.routes.get(message.queue_id(), wire_id) {
-                return Ok(Some(Unconfirmed { handle, guid: message.guid(), subscription }));
+                let guid = message.guid();
+                let unconfirmed = Unconfirmed { handle, guid, subscription, connection: self.connection };
+                if !self.is_confirmed(&unconfirmed) {
+                    return Ok(Some(unconfirmed));
+                }
+                // A proxy that passed the copy on after the confirmation counts it as unconfirmed.
+                if self.can_settle(&unconfirmed) {
+                    self.send_confirmation(handle, guid);
+                }
             }
         }
     }

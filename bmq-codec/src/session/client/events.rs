@@ -98,6 +98,8 @@ pub struct Unconfirmed {
     pub(super) handle: Handle,
     pub(super) guid: MessageGuid,
     pub(super) subscription: u32,
+    /// The number of the connection that delivered the message.
+    pub(super) connection: u32,
 }
 
 impl Unconfirmed {

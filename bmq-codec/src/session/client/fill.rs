@@ -2,15 +2,26 @@
 
 use super::output::CONGESTED;
 use super::{Output, Timeout};
-use codec_common::session::Fill;
+use codec_common::session::{Fill, IdMap, Pending, SessionLimits};
+use core::hash::Hash;
 use core::time::Duration;
+
+/// The number of entries for which an idle session keeps room in each collection.
+pub(super) const KEPT: usize = 1024;
+
+/// Shrinks a large map that is mostly empty.
+pub(super) fn release<K: Eq + Hash, V>(map: &mut IdMap<K, V>) {
+    if map.capacity() / 8 > map.len().max(16) {
+        map.shrink_to_fit();
+    }
+}
 
 /// # Limits
 impl Output {
     /// Returns how many messages wait for their [`Ack`](super::Ack), and their size.
     #[must_use]
     pub fn fill(&self) -> Fill {
-        Fill::new(self.unacknowledged.messages.len(), self.unacknowledged.bytes(), self.outgoing.len())
+        self.guard.fill(self.unacknowledged.messages.len(), self.unacknowledged.bytes(), self.outgoing.len())
     }
 
     /// Returns true if the limit is reached, or if the last message that got [`Error::Full`](crate::session::Error::Full)
@@ -22,9 +33,29 @@ impl Output {
 
     pub(super) fn has_room(&self, len: usize) -> bool {
         let max_bytes = self.settings.max_unacknowledged_bytes;
+        let limits = &self.guard.limits;
+        // The size limit admits far more small messages than the default number of requests.
+        let is_default = limits.max_requests() == SessionLimits::new().max_requests();
         // Messages without an acknowledgement occupy only the send buffer.
-        self.outgoing.len() <= max_bytes.saturating_add(CONGESTED)
+        self.outgoing.len() <= max_bytes.saturating_add(CONGESTED).min(limits.max_unsent())
+            && (is_default || self.unacknowledged.messages.len() < limits.max_requests())
             && self.unacknowledged.has_room(len, max_bytes)
+    }
+
+    /// Gives back the memory of a burst. Call this when all events are taken.
+    #[inline]
+    pub(super) fn release_memory(&mut self) {
+        self.events.shrink_to(KEPT);
+        self.delivering.release_memory();
+        self.unacknowledged.release_memory();
+        if self.requests.is_empty() && self.requests.capacity() > KEPT && self.timers.is_empty() {
+            self.requests = IdMap::default();
+            self.timers = Pending::default();
+        }
+        if self.has_deflated_much {
+            self.deflater = None;
+            self.has_deflated_much = false;
+        }
     }
 
     /// Changes [`Settings::max_unacknowledged_bytes`](super::Settings::max_unacknowledged_bytes). Stored

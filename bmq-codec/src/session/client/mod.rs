@@ -1,13 +1,16 @@
 //! The side that connects: producers and consumers.
 //!
+//! [`Session`](super::Session) describes the loop. This one uses a blocking socket:
+//!
 //! ```
 //! use bmq_codec::compression::Inflater;
 //! use bmq_codec::schema::QueueFlags;
 //! use bmq_codec::session::Subscription;
 //! use bmq_codec::session::client::{ClientEvent, Settings, connect};
-//! # fn read(space: &mut [u8]) -> Option<usize> { None }
+//! # use core::time::Duration;
+//! # fn read_until(space: &mut [u8], deadline: Option<Duration>) -> Option<usize> { Some(0) }
 //! # fn write(bytes: &[u8]) {}
-//! # fn now() -> core::time::Duration { core::time::Duration::ZERO }
+//! # fn now() -> Duration { Duration::ZERO }
 //!
 //! let (mut input, mut output) = connect(Settings::new([1, 2, 3, 4, 5, 6]), now());
 //! let flags = QueueFlags::READ | QueueFlags::WRITE;
@@ -17,8 +20,11 @@
 //! loop {
 //!     // One small message fits into the socket's buffer. With more, read while you write.
 //!     write(&output.transmit());
-//!     let Some(len) = read(input.space()) else { break };
-//!     input.received(len, now(), &mut output);
+//!     match read_until(input.space(), output.deadline()) {
+//!         Some(0) => break,
+//!         Some(len) => input.received(len, now(), &mut output),
+//!         None => output.timed_out(now()),
+//!     }
 //!     while let Some(event) = input.next(&mut output).transpose() {
 //!         match event {
 //!             Ok(ClientEvent::Ack(ack)) => println!("stored as {}", output.outcome(&ack)?),
@@ -37,13 +43,24 @@
 //!
 //! # After a lost connection
 //!
-//! Call [`Input::reconnect`] for each attempt to connect, and continue the loop. All calls work in the meantime.
-//! The session opens the queues again, and gives one up only if the broker refuses it with a category other than
-//! `E_NOT_READY`.
+//! Call [`Input::connection_lost`], keep running the timers, and call [`Input::reconnect`] when you have a new
+//! connection. All calls work in the meantime. The session opens the queues again, and gives one up only if the
+//! broker refuses it with a category other than `E_NOT_READY`.
 //!
 //! A message without an acknowledgement is sent again if the broker will recognise its GUID: within the queue's
 //! deduplication time, and not in a broadcast queue. Otherwise its result is [`PutError::Unknown`].
+//!
+//! # Limits
+//!
+//! | [limit](super::SessionLimits) | beyond it |
+//! |---|---|
+//! | `max_frame`, `max_buffered`, `input_timeout` | the connection ends |
+//! | `max_message`, `max_depth` | [`Input::next`] reports and skips the message |
+//! | `max_unsent` | [`Output::put`] fails with [`Error::Full`] |
+//! | `max_requests` | `put`, `open` and `configure` fail with [`Error::Full`]. The default allows 4,194,304 messages |
+//! | `max_subscriptions` | `open` and `configure` fail with [`Error::Usage`] |
 
+mod errors;
 mod events;
 mod options;
 mod queue;
@@ -61,6 +78,8 @@ mod produce;
 
 mod consume;
 
+mod confirm;
+
 mod fill;
 
 mod connection;
@@ -72,7 +91,8 @@ pub use queue::QueueState;
 
 use super::incoming::Incoming;
 use super::{Credentials, Error, Identity};
-use crate::{EncodingType, limits};
+use crate::names::message as at;
+use crate::{DecodeError, EncodingType, limits};
 use connection::Link;
 use core::time::Duration;
 
@@ -137,10 +157,13 @@ impl Input {
 
     /// Adds the first `len` bytes of the last [`space`](Self::space).
     pub fn received(&mut self, len: usize, now: Duration, output: &mut Output) {
-        if !output.link.is_over() {
-            self.incoming.received(len);
-        }
         output.received(len, now);
+        if output.link.reads() {
+            self.incoming.received(len);
+            if let Err(overrun) = output.guard.received(len, self.incoming.frames()) {
+                output.fail(Error::Ended(overrun.text()));
+            }
+        }
     }
 
     /// Returns the next event; `None` if more bytes are needed. Timers that are due run after the last
@@ -154,36 +177,70 @@ impl Input {
             if let Some(event) = output.events.pop_front() {
                 return Ok(Some(event));
             }
-            match output.link {
-                Link::Failed { error, ref mut is_reported } => {
+            if !output.link.reads() {
+                self.discard(output);
+                if let Link::Failed { error, is_reported } = &mut output.link {
                     *is_reported = true;
-                    return Err(error);
+                    return Err(*error);
                 }
-                Link::Refused | Link::Disconnected => return Ok(None),
-                _ => {}
-            }
-            if let Some(unconfirmed) = output.next_delivery(self.incoming.bytes())? {
+            } else if let Some(unconfirmed) = output.next_delivery(self.incoming.bytes())? {
                 let message = output.delivering.messages.current(self.incoming.bytes());
-                return Ok(Some(ClientEvent::Delivered(unconfirmed, message)));
-            }
-            match self.incoming.next(|event, position| output.take(event, position)) {
-                Ok(Some(())) => {}
-                Ok(None) => {
-                    output.run_timers();
-                    if output.events.is_empty() && !output.link.is_over() {
-                        return Ok(None);
-                    }
+                let len = message.app_data().len();
+                let max = output.guard.limits.max_message();
+                if len > max {
+                    return Err(DecodeError::too_long(len, max, 0, &at::APP_DATA).into());
                 }
-                Err(error) if error.is_fatal() => output.fail(error),
-                Err(_) if output.link.is_starting() => output.fail(Error::NoNegotiation),
-                Err(error) => return Err(error),
+                return Ok(Some(ClientEvent::Delivered(unconfirmed, message)));
+            } else if self.take_event(output)? {
+                continue;
+            }
+            output.run_timers();
+            if output.events.is_empty() && !matches!(output.link, Link::Failed { .. }) {
+                output.release_memory();
+                return Ok(None);
             }
         }
     }
 
+    /// Passes the next event to the session. Returns false if more bytes are needed.
+    #[inline]
+    fn take_event(&mut self, output: &mut Output) -> Result<bool, Error> {
+        let max_frame = output.guard.limits.max_frame().min(limits::EVENT_SOFT_MAX);
+        self.incoming.set_limits(limits::client().with_max_frame(max_frame));
+        match self.incoming.next(|event, position| output.take(event, position)) {
+            Ok(Some(())) => {}
+            Ok(None) => {
+                let frames = self.incoming.frames();
+                output.guard.drained(frames.buffered(), (frames.buffered() > 0).then(|| frames.offset()));
+                return Ok(false);
+            }
+            Err(error) if error.is_fatal() => output.fail(error),
+            Err(_) if output.link.is_starting() => output.fail(Error::NoNegotiation),
+            Err(error) => return Err(error),
+        }
+        Ok(true)
+    }
+
+    /// Drops the bytes of a connection that has ended.
+    #[cold]
+    fn discard(&mut self, output: &mut Output) {
+        self.incoming = Incoming::new(limits::client());
+        output.guard.close();
+    }
+
+    /// Tells the session that it has no connection. Discard any bytes that you have not written yet.
+    ///
+    /// Until [`reconnect`](Self::reconnect), nothing is transmitted, and neither a handshake nor heartbeats run.
+    /// Calls, unsent messages and confirmations wait. Sent messages still expire, so keep running the timers and
+    /// taking events. You can call this in any state; after [`disconnect`](Output::disconnect), it completes the end.
+    pub fn connection_lost(&mut self, now: Duration, output: &mut Output) {
+        self.discard(output);
+        output.connection_lost(now);
+    }
+
     /// Starts a new connection after the old one was lost. Discard any bytes that you have not written yet.
     pub fn reconnect(&mut self, now: Duration, output: &mut Output) {
-        self.incoming = Incoming::new(limits::client());
-        output.reconnect(now);
+        self.connection_lost(now, output);
+        output.introduce();
     }
 }

@@ -6,7 +6,7 @@ use super::options::Timeouts;
 use super::queues::Queues;
 use super::routes::Routes;
 use super::unacknowledged::Unacknowledged;
-use super::{ClientEvent, Refusal, Settings};
+use super::{ClientEvent, Input, Refusal, Settings};
 use crate::build::{HEARTBEAT_REQ, HEARTBEAT_RSP};
 use crate::compression::Deflater;
 use crate::message::cursor::Cursor;
@@ -15,7 +15,7 @@ use crate::session::{Error, Guids, Handle};
 use crate::{Body, Event, Push, Strictness};
 use alloc::collections::{BTreeSet, VecDeque};
 use alloc::vec::Vec;
-use codec_common::session::{Heartbeat, IdMap, Pending};
+use codec_common::session::{Guard, Heartbeat, IdMap, Pending};
 use core::time::Duration;
 
 /// The number of unsent bytes from which the broker counts as not reading.
@@ -26,8 +26,7 @@ pub(super) const CONGESTED: usize = 64 * 1024;
 pub struct Output {
     pub(super) settings: Settings,
     pub(super) timeouts: Timeouts,
-    /// The last time that was passed to the session.
-    pub(super) now: Duration,
+    pub(super) guard: Guard,
     pub(super) events: VecDeque<ClientEvent<'static>>,
     pub(super) queues: Queues,
     /// The number of queues whose goal is `Forget`.
@@ -38,6 +37,14 @@ pub struct Output {
     /// The size of the last message if it did not fit, otherwise 0.
     pub(super) refused_len: usize,
     pub(super) deflater: Option<Deflater>,
+    /// True if the deflater has a large buffer.
+    pub(super) has_deflated_much: bool,
+    pub(super) held_confirmations: usize,
+    pub(super) lost_confirmations: u64,
+    /// False until a message of an earlier connection is confirmed. This saves a lookup for each message.
+    pub(super) has_late_confirmations: bool,
+    /// The number of the connection.
+    pub(super) connection: u32,
     pub(super) last_request: i32,
     pub(super) last_subscription: u32,
     /// The number of the transmission that `outgoing` collects.
@@ -73,7 +80,7 @@ impl Output {
         let mut output = Self {
             timeouts: Timeouts::all(settings.timeout),
             settings,
-            now,
+            guard: Guard::new(now),
             events: VecDeque::new(),
             queues: Queues::default(),
             forgotten: 0,
@@ -81,6 +88,11 @@ impl Output {
             never_sent: BTreeSet::new(),
             refused_len: 0,
             deflater: None,
+            has_deflated_much: false,
+            held_confirmations: 0,
+            lost_confirmations: 0,
+            has_late_confirmations: false,
+            connection: 0,
             last_request: 0,
             last_subscription: 0,
             transmission: 0,
@@ -113,37 +125,54 @@ impl Output {
 
     /// Returns the time at which to call [`timed_out`](Self::timed_out) if no bytes arrive before.
     ///
-    /// It is due at once if an event waits, or if a new request or message needs the time for its timeout.
+    /// It is due at once if a new request or message needs the time for its timeout, or if an event or received
+    /// bytes wait and reading is not paused.
     #[must_use]
     pub fn deadline(&self) -> Option<Duration> {
-        if !self.events.is_empty() || matches!(self.link, Link::Failed { is_reported: false, .. }) {
-            return Some(self.now);
+        let now = self.guard.now();
+        if self.has_events() && !self.guard.is_paused() {
+            return Some(now);
         }
         if self.link.is_over() {
             return None;
         }
-        let messages = self.unacknowledged.messages.deadline(self.now);
-        let deadlines = [self.timers.deadline(self.now), messages, self.heartbeat.deadline(), self.renews_at];
+        if self.guard.expects_next() {
+            return Some(now);
+        }
+        let deadlines = [
+            self.timers.deadline(now),
+            self.unacknowledged.messages.deadline(now),
+            self.heartbeat.deadline(),
+            self.renews_at,
+            self.guard.input_deadline(),
+        ];
         deadlines.into_iter().flatten().min()
     }
 
+    pub(super) fn has_events(&self) -> bool {
+        !self.events.is_empty() || matches!(self.link, Link::Failed { is_reported: false, .. })
+    }
+
     /// Runs the timers: heartbeats, the renewal of credentials, and the timeouts of requests and messages.
-    /// Handle all received bytes first: they may contain an answer.
+    ///
+    /// Received bytes may contain an answer. While they wait, [`Input::next`] runs the timers after their last event.
     pub fn timed_out(&mut self, now: Duration) {
         self.set_time(now);
-        self.run_timers();
+        if !self.guard.expects_next() {
+            self.run_timers();
+        }
     }
 
     pub(super) fn received(&mut self, len: usize, now: Duration) {
         self.set_time(now);
         // A peer cannot prolong the handshake by sending it slowly.
         if len > 0 && !self.link.is_starting() {
-            self.heartbeat.heard(now);
+            self.heartbeat.heard(self.guard.now());
         }
     }
 
     fn set_time(&mut self, now: Duration) {
-        self.now = now;
+        let now = self.guard.set_time(now);
         self.timers.start(now);
         // A loop that missed a heartbeat was stalled. Its last messages must not count as newer than they are.
         self.unacknowledged.messages.start(self.heartbeat.deadline().map_or(now, |due| due.min(now)));
@@ -159,17 +188,19 @@ impl Output {
         if self.link.is_over() {
             return;
         }
-        if self.heartbeat.ask(self.now) {
+        if self.guard.ask(&mut self.heartbeat) {
             self.send_heartbeat(&HEARTBEAT_REQ);
         }
         self.expire_messages();
         while !self.link.is_over()
-            && let Some((timer, ())) = self.timers.expire(self.now)
+            && let Some((timer, ())) = self.timers.expire(self.guard.now())
         {
             self.fire(timer);
         }
         if self.heartbeat.is_dead() {
             self.fail(Error::Silent);
+        } else if let Err(overrun) = self.guard.check_unfinished() {
+            self.fail(Error::Ended(overrun.text()));
         }
         self.leave_if_drained();
     }
@@ -219,3 +250,5 @@ impl Output {
         Ok(Some(()))
     }
 }
+
+codec_common::impl_session!(client Output, Input, ClientEvent, Error);

@@ -1,6 +1,6 @@
 //! Sending messages, and reporting their results.
 
-use super::output::Output;
+use super::output::{CONGESTED, Output};
 use super::queue::{Goal, Stage};
 use super::unacknowledged::Message;
 use super::{Ack, ClientEvent, PutError, PutOptions};
@@ -43,11 +43,13 @@ impl Output {
         options: PutOptions,
     ) -> Result<u64, Error> {
         self.link.check_call()?;
-        let queue = self.queues.wanted(handle).ok().filter(|queue| queue.flags.contains(QueueFlags::WRITE));
-        let queue = queue.ok_or(Error::Usage("the queue is not open for writing"))?;
+        let queue = self.queues.wanted(handle)?;
+        if !queue.flags.contains(QueueFlags::WRITE) {
+            return Err(Error::Usage("the queue is not open for writing"));
+        }
         let is_ready = queue.remote.stage == Stage::Ready && self.link.is_up();
         let (deduplication, store) = (queue.deduplication, &mut self.unacknowledged);
-        let (id, wants_ack) = (store.next_id(self.now), !options.is_without_ack);
+        let (id, wants_ack) = (store.next_id(self.guard.now()), !options.is_without_ack);
         let has_new_properties = self.broker.reads_new_properties && !properties.is_empty();
         let put = NewPut {
             queue_id: handle.queue_id,
@@ -60,6 +62,7 @@ impl Output {
         };
         let mut event = PutBuilder::new(store.buffer());
         if options.compresses.unwrap_or(self.settings.compresses) {
+            self.has_deflated_much |= payload.len() > CONGESTED;
             event.push_compressed(&put, self.deflater.get_or_insert_default())?;
         } else {
             event.push(&put)?;
@@ -162,7 +165,7 @@ impl Output {
     }
 
     pub(super) fn expire_messages(&mut self) {
-        while let Some((id, message)) = self.unacknowledged.expire(self.now) {
+        while let Some((id, message)) = self.unacknowledged.expire(self.guard.now()) {
             if let Some(closing) = self.give_up(id, message) {
                 self.advance(closing);
             }

@@ -1,5 +1,6 @@
 //! One queue: what the application wants, what the broker has confirmed, and the step between the two.
 
+use super::confirm::Confirmations;
 use super::unacknowledged::Backlog;
 use crate::schema::QueueFlags;
 use crate::session::Subscription;
@@ -33,6 +34,9 @@ pub(super) struct Queue {
     /// True after `open` has succeeded. From then on, only a refusal takes the queue from the application.
     pub(super) was_open: bool,
     pub(super) backlog: Backlog,
+    pub(super) confirmations: Confirmations,
+    /// The number of subscriptions that count towards the limit.
+    pub(super) counted: usize,
     pub(super) is_broadcast: bool,
     /// The time for which the broker recognises a repeated message.
     pub(super) deduplication: Duration,

@@ -1,11 +1,14 @@
 //! The table of queues, and the ids under which the broker knows them.
 
+use super::errors::{ALREADY_OPEN, CLOSING, NOT_OPEN};
+use super::fill::release;
 use super::queue::{Goal, Queue, Stage};
 use crate::session::{Error, Handle};
 use alloc::collections::BTreeMap;
 use alloc::string::String;
 use alloc::vec::Vec;
 use codec_common::session::IdMap;
+use core::mem;
 
 #[derive(Debug, Default)]
 pub(super) struct Queues {
@@ -17,6 +20,8 @@ pub(super) struct Queues {
     /// The number of handles that have not released a queue id.
     users: IdMap<u32, usize>,
     next_id: u32,
+    /// The number of subscriptions of all queues.
+    subscriptions: usize,
 }
 
 impl Queues {
@@ -34,7 +39,7 @@ impl Queues {
     #[inline]
     pub(super) fn wanted(&mut self, handle: Handle) -> Result<&mut Queue, Error> {
         let queue = self.get_mut(handle).filter(|queue| queue.goal == Goal::Open);
-        queue.ok_or(Error::Usage("the queue is not open"))
+        queue.ok_or(NOT_OPEN)
     }
 
     /// Returns all handles in order.
@@ -49,7 +54,8 @@ impl Queues {
             None => self.shared_ids.get(queue.name()).copied(),
             // The broker may still have the old handle, and closing that must not affect the new one.
             Some(Queue { goal: Goal::Forget, .. }) => None,
-            Some(_) => return Err(Error::Usage("the queue is open")),
+            Some(Queue { goal: Goal::Close, .. }) => return Err(CLOSING),
+            Some(_) => return Err(ALREADY_OPEN),
         };
         let queue_id = shared_id.map_or_else(|| self.new_id(), Ok)?;
         let sub_queue_id = if queue.app().is_some() { self.new_id()? } else { 0 };
@@ -60,7 +66,28 @@ impl Queues {
         self.handles.insert(queue.uri.clone(), handle);
         let old = self.queues.insert(handle, queue);
         debug_assert!(old.is_none());
+        self.recount(handle);
         Ok(handle)
+    }
+
+    /// Checks that a queue, or a new one, may have `count` subscriptions.
+    pub(super) fn check_room(&self, handle: Option<Handle>, count: usize, max: usize) -> Result<(), Error> {
+        let counted = handle.and_then(|handle| self.get(handle)).map_or(0, |queue| queue.counted);
+        if handle.is_none() && self.queues.len() >= max {
+            return Err(Error::Usage("too many queues are open"));
+        }
+        if count > counted && self.subscriptions.saturating_sub(counted).saturating_add(count) > max {
+            return Err(Error::Usage("there are too many subscriptions"));
+        }
+        Ok(())
+    }
+
+    /// Updates the total after the subscriptions of a queue, or its pending change, were replaced.
+    pub(super) fn recount(&mut self, handle: Handle) {
+        let Some(queue) = self.queues.get_mut(&handle) else { return };
+        let count = queue.subscriptions.len().max(queue.change.as_ref().map_or(0, Vec::len));
+        let old = mem::replace(&mut queue.counted, count);
+        self.subscriptions = self.subscriptions.saturating_sub(old).saturating_add(count);
     }
 
     /// Ids are never reused, because a late message of the broker may contain one.
@@ -89,10 +116,12 @@ impl Queues {
 
     pub(super) fn remove(&mut self, handle: Handle) {
         self.release(handle);
-        if let Some(queue) = self.queues.remove(&handle)
-            && self.handles.get(&queue.uri) == Some(&handle)
-        {
+        let Some(queue) = self.queues.remove(&handle) else { return };
+        self.subscriptions = self.subscriptions.saturating_sub(queue.counted);
+        if self.handles.get(&queue.uri) == Some(&handle) {
             self.handles.remove(&queue.uri);
         }
+        release(&mut self.queues);
+        release(&mut self.users);
     }
 }

@@ -3,8 +3,9 @@
 //! Calls and timeouts change the goal of a queue, and answers change what is known of the broker. After each
 //! change, [`Output::advance`] sends the next request towards the goal.
 
+use super::errors::CONFIGURING;
 use super::output::{Output, Timer};
-use super::queue::{Goal, Queue, QueueState, Remote, Request, Stage, Step, Stream};
+use super::queue::{Goal, Queue, QueueState, Request, Stage, Step, Stream};
 use super::{ClientEvent, Refusal};
 use crate::QueueUri;
 use crate::expression::Expression;
@@ -29,6 +30,7 @@ impl Output {
     /// # Errors
     /// [`Error::Usage`] if the URI or an expression is invalid, if the queue is already open, or if the session
     /// has ended. [`QueueUri::parse`] and [`Expression::parse`] give the position of a mistake.
+    /// [`Error::Full`] if too many requests wait.
     pub fn open(
         &mut self,
         uri: &str,
@@ -40,7 +42,7 @@ impl Output {
         if parsed.app_id().is_some() && flags.contains(QueueFlags::WRITE) {
             return Err(Error::Usage("a producer's URI has no application"));
         }
-        check(subscriptions)?;
+        self.check_request(None, subscriptions)?;
         let queue = Queue { uri: uri.into(), flags, subscriptions: subscriptions.into(), ..Queue::default() };
         let handle = self.queues.insert(queue)?;
         self.advance(handle);
@@ -55,15 +57,17 @@ impl Output {
     ///
     /// # Errors
     /// [`Error::Usage`] if an expression is invalid, if the queue is closed or
-    /// [configuring](QueueState::Configuring), or if the session has ended.
+    /// [configuring](QueueState::Configuring), or if the session has ended. [`Error::Full`] if too many requests
+    /// wait.
     pub fn configure(&mut self, handle: Handle, subscriptions: &[Subscription]) -> Result<(), Error> {
         self.link.check_call()?;
-        check(subscriptions)?;
+        self.check_request(Some(handle), subscriptions)?;
         if self.queue_state(handle) == Some(QueueState::Configuring) {
-            return Err(Error::Usage("the queue is busy with another configuration"));
+            return Err(CONFIGURING);
         }
         self.fail_change(handle, &Refusal::cancelled("a later call replaced the subscriptions"));
         self.queues.wanted(handle)?.change = Some(subscriptions.into());
+        self.queues.recount(handle);
         self.advance(handle);
         Ok(())
     }
@@ -104,6 +108,13 @@ impl Output {
             Goal::Open if queue.change.is_some() => QueueState::Configuring,
             Goal::Open => QueueState::Open,
         })
+    }
+
+    fn check_request(&self, handle: Option<Handle>, subscriptions: &[Subscription]) -> Result<(), Error> {
+        check(subscriptions)?;
+        let limits = &self.guard.limits;
+        self.queues.check_room(handle, subscriptions.len(), limits.max_subscriptions())?;
+        if self.requests.len() >= limits.max_requests() { Err(Error::Full) } else { Ok(()) }
     }
 
     /// Takes all steps towards the goal of a queue that are possible now.
@@ -161,6 +172,9 @@ impl Output {
         if queue.is_broadcast || queue.deduplication < old {
             self.fail_messages(handle, |message| message.was_sent());
         }
+        if self.link.is_up() {
+            self.send_held_confirmations(handle);
+        }
     }
 
     fn configured(&mut self, handle: Handle) {
@@ -174,6 +188,7 @@ impl Output {
         };
         if let Some(subscriptions) = queue.change.take_if(|_| request == Some(Request::Change)) {
             queue.subscriptions = subscriptions;
+            self.queues.recount(handle);
             self.announce(handle);
             self.events.push_back(ClientEvent::Configured(handle, Ok(())));
         }
@@ -229,6 +244,7 @@ impl Output {
             && queue.change.take().is_some()
         {
             queue.give_up_configuration();
+            self.queues.recount(handle);
             self.events.push_back(ClientEvent::Configured(handle, Err(refusal.clone())));
         }
     }
@@ -249,6 +265,7 @@ impl Output {
         }
         self.fail_change(handle, refusal);
         self.fail_messages(handle, |_| true);
+        self.lose_held_confirmations(handle);
         if goal == Goal::Close {
             self.events.push_back(ClientEvent::Closed(handle));
         }
@@ -269,7 +286,10 @@ impl Output {
             self.fail_change(handle, refusal);
         }
         let Ok(queue) = self.queues.wanted(handle) else { return self.remove(handle, refusal) };
-        queue.remote = Remote::default();
+        // Copies follow the subscriptions, so a queue that was ready has had its chance to get them.
+        if mem::take(&mut queue.remote).stage == Stage::Ready {
+            queue.confirmations.late.clear();
+        }
         if queue.is_broadcast || queue.deduplication.is_zero() || !self.unacknowledged.has_guids() {
             // The broker would not recognise a repetition.
             self.fail_messages(handle, |message| message.was_sent());

@@ -1,5 +1,6 @@
 //! The subscription ids that the broker puts into messages, and their consumers.
 
+use super::fill::release;
 use crate::session::Handle;
 use alloc::vec::Vec;
 use codec_common::session::IdMap;
@@ -50,6 +51,8 @@ impl Routes {
     pub(super) fn remove(&mut self, handle: Handle) {
         self.edit(handle, Vec::clear);
         self.configurations.remove(&handle);
+        release(&mut self.configurations);
+        release(&mut self.targets);
     }
 
     fn edit(&mut self, handle: Handle, edit: impl FnOnce(&mut Vec<Configuration>)) {

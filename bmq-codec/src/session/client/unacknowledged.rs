@@ -1,5 +1,6 @@
 //! The store of messages that wait for their result.
 
+use super::fill::KEPT;
 use crate::session::{Guids, Handle};
 use crate::{CorrelationId, MessageGuid};
 use alloc::collections::VecDeque;
@@ -22,6 +23,8 @@ const MAX_SPARE_BYTES: usize = 256 * 1024;
 pub(super) struct Unacknowledged {
     pub(super) messages: Pending<MessageGuid, Message>,
     bytes: usize,
+    /// True if `messages` has grown beyond what an idle session keeps.
+    is_large: bool,
     next_number: u64,
     last_correlation_id: u32,
     /// `None` to use correlation ids.
@@ -104,6 +107,21 @@ impl Unacknowledged {
         message.event.0.shrink_to(len.saturating_mul(4));
         self.bytes = self.bytes.saturating_add(len);
         self.messages.insert(id, message, timeout);
+        self.is_large |= self.messages.len() > KEPT;
+    }
+
+    #[inline]
+    pub(super) fn release_memory(&mut self) {
+        if self.is_large && self.messages.is_empty() {
+            self.messages = Pending::default();
+            self.is_large = false;
+        }
+    }
+
+    /// Forgets the messages without an acknowledgement, whose refusal cannot come on another connection.
+    pub(super) fn clear_untracked(&mut self) {
+        self.untracked = IdMap::default();
+        self.untracked_order = VecDeque::new();
     }
 
     #[inline]

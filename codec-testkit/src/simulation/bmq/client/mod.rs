@@ -4,10 +4,11 @@
 mod application;
 pub mod peer;
 
+use crate::alloc_count;
 use application::{Application, MAX_BYTES, Trouble};
 use bmq_codec::schema::StatusCategory;
-use bmq_codec::session::Error;
 use bmq_codec::session::client::{Input, Output, Settings, connect};
+use bmq_codec::session::{Error, SessionLimits};
 use bmq_codec::{EncodingType, MessageGuid};
 use peer::{Connection, Peer};
 use std::time::Duration;
@@ -27,6 +28,11 @@ struct World {
 
 /// Runs the steps that the bytes describe.
 pub fn run(bytes: &[u8]) {
+    // The peak includes the records of the application and the broker, which grow with each step.
+    alloc_count::at_most("the simulation", (256 << 10) + 1024 * bytes.len(), || simulate(bytes));
+}
+
+fn simulate(bytes: &[u8]) {
     let Some((&setup, steps)) = bytes.split_first() else { return };
     let is_set = |bits: u8| setup & bits == bits;
     let settings = Settings {
@@ -43,7 +49,11 @@ pub fn run(bytes: &[u8]) {
         ..Peer::default()
     };
     let (now, application) = (Duration::ZERO, Application::default());
-    let (input, output) = connect(settings, now);
+    let (input, mut output) = connect(settings, now);
+    if is_set(0x02) {
+        let limits = SessionLimits::new().with_max_frame(4096).with_max_buffered(4096);
+        output.set_limits(limits.with_input_timeout(TIMEOUT));
+    }
     let mut world = World { input, output, application, peer, now, calm_at: now, pushes: 0 };
     world.turn();
     for (index, step) in steps.chunks_exact(2).enumerate().take(1000) {
@@ -58,6 +68,7 @@ pub fn run(bytes: &[u8]) {
     world.output.disconnect();
     world.answer_all();
     assert!(world.application.has_left && world.output.deadline().is_none());
+    assert!(alloc_count::owned_by((world.input, world.output)) < 1 << 20);
 }
 
 impl World {
@@ -91,6 +102,8 @@ impl World {
             (29, _) if choice < 128 || application.has_left || application.trouble.has_failed => {
                 self.reconnect()
             }
+            (29, _) if choice < 192 => self.lose_connection(),
+            (30, _) if choice >= 192 => self.pause(TIMEOUT / 4 * (choice as u32 % 8)),
             (30, _) if choice < 40 => {
                 application.is_leaving = true;
                 output.disconnect();
@@ -159,13 +172,41 @@ impl World {
         }
     }
 
-    fn reconnect(&mut self) {
+    /// Runs only the timers for a while.
+    fn pause(&mut self, time: Duration) {
+        self.output.pause_reading();
+        self.wait(time, false);
+        for round in 0.. {
+            if self.output.deadline().is_none_or(|deadline| deadline > self.now) {
+                break;
+            }
+            assert!(round < 5, "the paused loop never sleeps");
+            self.output.timed_out(self.now);
+        }
+        assert!(!self.output.wants_input());
+        self.output.resume_reading();
+    }
+
+    fn cut(&mut self) {
         self.now += Duration::from_millis(1);
         self.calm_at = self.now;
         self.peer.connection = Connection::default();
         self.peer.connection.since = self.now;
         self.application.expected.clear();
         self.application.trouble = Trouble { is_cut: true, ..Trouble::default() };
+    }
+
+    fn lose_connection(&mut self) {
+        self.cut();
+        self.input.connection_lost(self.now, &mut self.output);
+        assert!(self.output.transmit().is_empty() && !self.output.wants_input());
+        self.turn();
+        assert_eq!(self.output.has_ended(), self.application.is_leaving);
+        self.application.trouble = Trouble { has_failed: true, ..Trouble::default() };
+    }
+
+    fn reconnect(&mut self) {
+        self.cut();
         self.input.reconnect(self.now, &mut self.output);
         self.turn();
         let application = &mut self.application;

@@ -1,6 +1,8 @@
 //! The client's side of a session, tested with recorded brokers and with a scripted one.
 
+mod contract;
 mod laws;
+mod rig;
 
 use bmq_codec::build::authentication_event;
 use bmq_codec::compression::Inflater;

@@ -1,0 +1,151 @@
+//! Confirming messages, also across a lost connection.
+
+use super::Unconfirmed;
+use super::errors::{DISCONNECTED, NOT_OPEN};
+use super::output::Output;
+use super::queue::{Goal, Queue, Stage};
+use crate::schema::QueueFlags;
+use crate::session::{Error, Handle};
+use crate::{Body, ConfirmMessage, MessageGuid, Split, limits, split_frame};
+use alloc::collections::BTreeSet;
+use core::mem;
+
+/// The confirmations of one queue that concern more than one connection.
+#[derive(Debug, Default)]
+pub(super) struct Confirmations {
+    /// Those that wait until the queue is open again.
+    held: BTreeSet<MessageGuid>,
+    /// Those that were sent for messages of an earlier connection. The broker may already have sent a copy.
+    pub(super) late: BTreeSet<MessageGuid>,
+}
+
+/// # Settling
+impl Output {
+    /// Confirms a processed message. The broker then deletes it, and does not answer.
+    ///
+    /// After a lost connection, the confirmation waits until the queue is open again, and the session drops a copy
+    /// of the message that arrives later. This does nothing for a broadcast queue, or if the queue is closed.
+    #[inline]
+    pub fn confirm(&mut self, message: Unconfirmed) {
+        let _ = self.try_confirm(message);
+    }
+
+    /// Like [`confirm`](Self::confirm), but reports if the confirmation cannot be sent any more.
+    ///
+    /// # Errors
+    /// An error that [is closed](Error::is_closed). The broker delivers the message again.
+    #[inline]
+    pub fn try_confirm(&mut self, message: Unconfirmed) -> Result<(), Error> {
+        let Unconfirmed { handle, guid, connection, .. } = message;
+        match self.listening_queue(handle) {
+            Some(queue) if queue.is_broadcast => {}
+            Some(_) if connection == self.connection => self.send_confirmation(handle, guid),
+            Some(_) => self.send_late_confirmation(handle, guid),
+            None => return self.hold_confirmation(handle, guid),
+        }
+        Ok(())
+    }
+
+    /// Returns true if the broker has the queue of a message open, so that a confirmation is sent at once.
+    ///
+    /// That is not so while the queue opens again, or in the last step of closing or disconnecting.
+    #[must_use]
+    pub fn can_settle(&self, message: &Unconfirmed) -> bool {
+        self.listening_queue(message.handle).is_some()
+    }
+
+    /// Returns true if this is a copy of a message from an earlier connection that you have confirmed since.
+    /// If you store messages for later, ask this before you process one.
+    #[inline]
+    #[must_use]
+    pub fn is_confirmed(&self, message: &Unconfirmed) -> bool {
+        self.has_late_confirmations
+            && self
+                .queues
+                .get(message.handle)
+                .is_some_and(|queue| queue.confirmations.late.contains(&message.guid))
+    }
+
+    /// Returns the number of confirmations that wait for their queue to open again.
+    #[must_use]
+    pub const fn held_confirmations(&self) -> usize {
+        self.held_confirmations
+    }
+
+    /// Returns the number of confirmations that were never sent, because their queue or the session ended first.
+    #[must_use]
+    pub const fn lost_confirmations(&self) -> u64 {
+        self.lost_confirmations
+    }
+
+    /// Takes back the confirmations in a transmission that you could not write completely, so that the next
+    /// connection repeats them. Pass all its bytes, before [`connection_lost`](super::Input::connection_lost).
+    pub fn recall_confirmations(&mut self, mut transmission: &[u8]) {
+        while let Ok(Split::Frame { frame, rest }) = split_frame(transmission, &limits::client()) {
+            if let Ok(Body::Confirm(confirms)) = frame.decode().and_then(|event| event.body()) {
+                for ConfirmMessage { queue_id, sub_queue_id, guid } in confirms.iter() {
+                    let _ = self.hold_confirmation(Handle { queue_id, sub_queue_id }, guid);
+                }
+            }
+            transmission = rest;
+        }
+    }
+
+    #[inline]
+    fn listening_queue(&self, handle: Handle) -> Option<&Queue> {
+        let queue = self.queues.get(handle).filter(|queue| queue.flags.contains(QueueFlags::READ))?;
+        (self.link.is_up() && matches!(queue.remote.stage, Stage::Accepted | Stage::Ready)).then_some(queue)
+    }
+
+    #[inline]
+    pub(super) fn send_confirmation(&mut self, handle: Handle, guid: MessageGuid) {
+        let confirm = ConfirmMessage { queue_id: handle.queue_id, sub_queue_id: handle.sub_queue_id, guid };
+        let result = self.outgoing.messages::<ConfirmMessage>().push(&confirm);
+        debug_assert!(result.is_ok(), "all values can be written, and a long event is not continued");
+    }
+
+    #[cold]
+    fn send_late_confirmation(&mut self, handle: Handle, guid: MessageGuid) {
+        if let Some(queue) = self.queues.get_mut(handle) {
+            queue.confirmations.late.insert(guid);
+            self.has_late_confirmations = true;
+        }
+        self.send_confirmation(handle, guid);
+    }
+
+    #[cold]
+    fn hold_confirmation(&mut self, handle: Handle, guid: MessageGuid) -> Result<(), Error> {
+        let error = match self.queues.get_mut(handle) {
+            Some(queue) if queue.is_broadcast => return Ok(()),
+            _ if self.link.has_left() => DISCONNECTED,
+            Some(queue) if queue.goal != Goal::Forget && queue.remote.stage != Stage::Released => {
+                let is_new = queue.confirmations.held.insert(guid);
+                self.held_confirmations = self.held_confirmations.saturating_add(is_new.into());
+                return Ok(());
+            }
+            _ => NOT_OPEN,
+        };
+        self.lost_confirmations = self.lost_confirmations.saturating_add(1);
+        Err(error)
+    }
+
+    fn take_held_confirmations(&mut self, handle: Handle) -> BTreeSet<MessageGuid> {
+        let Some(queue) = self.queues.get_mut(handle) else { return BTreeSet::new() };
+        let held = mem::take(&mut queue.confirmations.held);
+        self.held_confirmations = self.held_confirmations.saturating_sub(held.len());
+        held
+    }
+
+    /// Sends the held confirmations of a reopened queue. They precede its subscriptions, which prevents most copies.
+    pub(super) fn send_held_confirmations(&mut self, handle: Handle) {
+        let held = self.take_held_confirmations(handle);
+        if !self.is_broadcast(handle) {
+            held.into_iter().for_each(|guid| self.send_late_confirmation(handle, guid));
+        }
+    }
+
+    pub(super) fn lose_held_confirmations(&mut self, handle: Handle) {
+        let lost = codec_common::invariant::lossless(self.take_held_confirmations(handle).len());
+        self.lost_confirmations = self.lost_confirmations.saturating_add(lost);
+    }
+}

@@ -1,0 +1,138 @@
+//! The state without a connection, pauses, limits and the queries of errors.
+
+use super::receive;
+use super::rig::{Rig, SECOND, subscription};
+use bmq_codec::build::{HEARTBEAT_REQ, HEARTBEAT_RSP};
+use bmq_codec::schema::QueueFlags;
+use bmq_codec::session::{Error, SessionLimits};
+
+const LIMITS: SessionLimits = SessionLimits::new();
+
+#[test]
+fn without_a_connection_calls_wait_and_sent_messages_expire() {
+    let (mut rig, queue) = Rig::with("bmq://d/q");
+    rig.put(queue, "sent").turn().put(queue, "unsent").lose().lose();
+    rig.open("bmq://d/other");
+    assert!(!rig.output.wants_input() && !rig.output.has_ended());
+    rig.wait(3600).expect("put", "Unknown");
+    assert_eq!(rig.output.deadline(), None);
+    rig.reconnect(0).lose().reconnect(0).answer();
+    rig.expect("open open configure configure put", "Connected Opened Opened Ack");
+    rig.lose().put(queue, "last").output.disconnect();
+    rig.lose().expect("", "NeverSent Disconnected");
+    assert!(rig.output.has_ended());
+}
+
+#[test]
+fn confirmations_wait_for_the_queue_and_copies_are_dropped() {
+    for case in 0..4 {
+        let (mut rig, _) = Rig::with("bmq://d/q");
+        rig.push(0).expect("", "Delivered:1");
+        match case {
+            0 => _ = rig.confirm().lose(),
+            1 => _ = rig.lose().confirm(),
+            2 => _ = rig.lose().reconnect(0).confirm(),
+            _ => {
+                let unwritten = rig.confirm().output.transmit();
+                rig.output.recall_confirmations(&unwritten);
+            }
+        }
+        assert_eq!(rig.lose().output.held_confirmations(), 1);
+        rig.reconnect(1).answer().expect("open confirm configure", "Connected Opened");
+        rig.push(0).expect("confirm", "");
+        assert_eq!((rig.output.held_confirmations(), rig.output.lost_confirmations()), (0, 0));
+    }
+}
+
+#[test]
+fn confirmations_that_cannot_be_sent_are_counted() {
+    let (mut rig, queue) = Rig::with("bmq://d/q");
+    let late = rig.push(0).unconfirmed.remove(0);
+    rig.push(0).lose().confirm().output.close(queue).unwrap();
+    assert!(rig.output.try_confirm(late).unwrap_err().is_closed());
+    assert_eq!((rig.output.held_confirmations(), rig.output.lost_confirmations()), (0, 2));
+}
+
+#[test]
+fn timers_wait_for_received_bytes_and_time_does_not_go_back() {
+    let mut rig = Rig::new();
+    rig.answer().output.open("bmq://d/q", QueueFlags::WRITE, &[]).unwrap();
+    rig.wait(1).peer.release(0);
+    let answer: Vec<_> = rig.peer.connection.wire.drain(..).collect();
+    receive(&mut rig.input, &mut rig.output, &answer);
+    assert_eq!((rig.output.deadline(), rig.output.wants_input()), (Some(SECOND), false));
+    rig.output.timed_out(SECOND * 99);
+    rig.expect("open", "Connected Opened");
+}
+
+#[test]
+fn a_paused_client_sends_heartbeats_and_does_not_spin() {
+    let mut rig = Rig::new();
+    rig.peer.max_missed_heartbeats = 1;
+    rig.answer();
+    receive(&mut rig.input, &mut rig.output, &HEARTBEAT_RSP);
+    rig.output.pause_reading();
+    for _ in 0..20 {
+        let deadline = rig.output.deadline().unwrap();
+        rig.output.timed_out(deadline);
+        assert_eq!(rig.output.transmit(), HEARTBEAT_REQ);
+    }
+    rig.output.resume_reading();
+    assert!(matches!(rig.input.next(&mut rig.output), Ok(None)));
+}
+
+#[test]
+fn the_limits_apply_to_the_broker() {
+    let cases = [
+        (LIMITS.with_max_frame(20), true),
+        (LIMITS.with_max_message(0), false),
+        (LIMITS.with_input_timeout(SECOND), true),
+    ];
+    for (limits, is_fatal) in cases {
+        let (mut rig, _) = Rig::with("bmq://d/q");
+        rig.output.set_limits(limits);
+        rig.peer.push(0, bmq_codec::MessageGuid([7; 16]), 0);
+        let mut push: Vec<_> = rig.peer.connection.wire.drain(..).collect();
+        if limits.input_timeout() == SECOND {
+            push.pop();
+        }
+        receive(&mut rig.input, &mut rig.output, &push);
+        let error = rig.input.next(&mut rig.output).err().unwrap_or_else(|| {
+            assert_eq!(rig.output.deadline(), Some(SECOND));
+            rig.output.timed_out(SECOND);
+            rig.input.next(&mut rig.output).unwrap_err()
+        });
+        assert!(error.is_over_limit() && error.is_fatal() == is_fatal, "{error}");
+    }
+}
+
+#[test]
+fn the_limits_apply_to_calls() {
+    for limits in [LIMITS.with_max_requests(1), LIMITS.with_max_unsent(10)] {
+        let (mut rig, queue) = Rig::with("bmq://d/q");
+        rig.output.set_limits(limits);
+        assert_eq!(rig.put(queue, "a").output.put(queue, &[], b"b"), Err(Error::Full));
+        assert!(!rig.answer().output.is_full());
+    }
+    let (mut rig, queue) = Rig::with("bmq://d/q");
+    rig.output.set_limits(LIMITS.with_max_subscriptions(2).with_max_requests(1));
+    let two = [subscription(1), subscription(2)].concat();
+    assert!(matches!(rig.output.open("bmq://d/r", QueueFlags::READ, &two), Err(Error::Usage(_))));
+    rig.output.configure(queue, &two).unwrap();
+    assert_eq!(rig.output.open("bmq://d/r", QueueFlags::WRITE, &[]), Err(Error::Full));
+    rig.answer().output.open("bmq://d/r", QueueFlags::WRITE, &[]).unwrap();
+    assert!(matches!(rig.answer().output.open("bmq://d/s", QueueFlags::WRITE, &[]), Err(Error::Usage(_))));
+}
+
+#[test]
+fn errors_say_whether_to_try_again() {
+    let (mut rig, queue) = Rig::with("bmq://d/q");
+    let open = |rig: &mut Rig| rig.output.open("bmq://d/q", QueueFlags::WRITE, &[]).unwrap_err();
+    assert!(open(&mut rig).is_already_open());
+    rig.output.configure(queue, &[]).unwrap();
+    assert!(rig.output.configure(queue, &[]).unwrap_err().is_busy());
+    rig.output.close(queue).unwrap();
+    assert!(open(&mut rig).is_busy() && rig.output.put(queue, &[], b"x").unwrap_err().is_closed());
+    rig.output.disconnect();
+    assert!(open(&mut rig).is_closed());
+}
