@@ -35,6 +35,8 @@ pub(crate) fn run(stream: TcpStream, queue: &str, count: usize, text: &str) -> R
     let start = Instant::now();
     let settings = Settings { api_key: std::env::var("FILA_API_KEY").ok(), ..Settings::default() };
     let (mut input, mut output) = connect(settings, start.elapsed());
+    // The official SDK cannot receive a longer message.
+    output.set_max_message(16 << 20);
     // The session keeps requests until the server has accepted the connection.
     let queue = queue.into();
     let creation = output.send(&CreateQueue { name: queue, ..CreateQueue::default() })?;
@@ -65,6 +67,8 @@ pub(crate) fn run(stream: TcpStream, queue: &str, count: usize, text: &str) -> R
                 ClientEvent::Response(_, result) => check(&result?)?,
                 ClientEvent::Refused(error) => Err(error)?,
                 ClientEvent::Unanswered(id) => Err(format!("no answer to request {id}"))?,
+                // The leader in a cluster answers this even if it has deleted the message.
+                ClientEvent::NotSettled(_, Some(ErrorCode::MessageNotFound)) => {}
                 ClientEvent::NotSettled(id, _) => Err(format!("message {id} was not acknowledged"))?,
                 ClientEvent::Disconnected if !to_receive.is_empty() => Err("the server disconnected")?,
                 _ => {}

@@ -1,147 +1,296 @@
-//! Sends 1,000 messages and receives as many, with tokio. It connects again when the connection is lost.
+//! A worker with tokio: a task for each job, back pressure, reconnects, redirects, and a clean end on a signal.
 //!
 //! ```sh
 //! cargo run -p fila-codec --example fila_tokio -- 127.0.0.1:5555
 //! ```
+//!
+//! The arguments are `ADDRESS[,ADDRESS...] [COUNT [MILLISECONDS]]`. The worker sends itself `COUNT` messages
+//! (1,000) over the queue `greetings`, and ends when it has them all. With a count of 0 it works until Ctrl-C or
+//! SIGTERM. Each job takes `MILLISECONDS` (0).
 #![allow(clippy::arithmetic_side_effects, reason = "an example")]
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::io::{self, Cursor};
+use std::sync::Arc;
 use std::time::Duration;
 
 use bytes::Buf;
 use fila_codec::message::{Consume, CreateQueue, Enqueue, EnqueueMessage};
+use fila_codec::metadata::Advice;
 use fila_codec::session::Error;
-use fila_codec::session::client::{ClientEvent, Input, Output, Settings, connect};
-use fila_codec::{Message, OwnedMessage, RequestId};
+use fila_codec::session::client::{ClientEvent, Input, Output, Settings, Unsettled, connect};
+use fila_codec::{ErrorCode, Message, OwnedMessage, RequestId};
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::net::TcpStream;
-use tokio::time::{Instant, sleep, sleep_until};
+use tokio::sync::{Semaphore, watch};
+use tokio::task::JoinSet;
+use tokio::time::{Instant, sleep, sleep_until, timeout};
 
 type Result<T> = std::result::Result<T, Box<dyn std::error::Error>>;
 
 const QUEUE: &str = "greetings";
-const COUNT: usize = 1000;
+/// The number of jobs that run at a time.
+const RUNNING: usize = 32;
+/// The deliveries pause at this number of jobs, and resume at half of it. Leases run while jobs wait.
+const MAX_JOBS: usize = 128;
+
+/// The work for one message. A message can arrive twice, so this must be repeatable.
+async fn job(message: OwnedMessage, time: Duration) -> io::Result<()> {
+    sleep(time).await;
+    eprintln!("done: {}", message.message_id);
+    Ok(())
+}
 
 #[tokio::main(flavor = "current_thread")]
 async fn main() -> Result<()> {
-    let arguments: Vec<_> = std::env::args().skip(1).collect();
-    let Ok([address]) = <[String; 1]>::try_from(arguments) else {
-        return Err("usage: fila_tokio ADDRESS".into());
-    };
+    let mut arguments = std::env::args().skip(1);
+    let nodes = arguments.next().ok_or("usage: fila_tokio ADDRESS[,ADDRESS...] [COUNT [MILLISECONDS]]")?;
+    let count = arguments.next().map_or(Ok(1000), |count| count.parse())?;
+    let job_time = Duration::from_millis(arguments.next().map_or(Ok(0), |time| time.parse())?);
+
     let settings = Settings { api_key: std::env::var("FILA_API_KEY").ok(), ..Settings::default() };
-    println!("received {} messages", run(&address, settings).await?.len());
+    let has_key = settings.api_key.is_some();
+    let (input, mut output) = connect(settings, Duration::ZERO);
+    // The official SDK cannot receive a longer message.
+    output.set_max_message(16 << 20);
+    // A node that loses the lead of the queue does not tell its consumers.
+    output.set_idle_interval(Duration::from_secs(5));
+    let (stop, is_stopped) = watch::channel(false);
+    let mut worker = Worker {
+        input,
+        output,
+        start: Instant::now(),
+        nodes: nodes.split(',').map(String::from).collect(),
+        has_key,
+        is_stopped,
+        consume: None,
+        must_move: false,
+        jobs: JoinSet::new(),
+        slots: Arc::new(Semaphore::new(RUNNING)),
+        job_time,
+        greetings: Greetings::new(count),
+    };
+    let grace_period = async {
+        signal().await?;
+        stop.send_replace(true);
+        timeout(Duration::from_secs(30), signal()).await.unwrap_or(Ok(()))
+    };
+    tokio::select! {
+        result = worker.run() => result?,
+        result = grace_period => Err(result.err().unwrap_or(io::Error::other("stopped with unsettled jobs")))?,
+    }
+    println!("received {} messages", worker.greetings.received);
     Ok(())
 }
 
-pub(crate) async fn run(address: &str, settings: Settings) -> Result<Vec<OwnedMessage>> {
-    let (start, mut work) = (Instant::now(), Work::default());
-    let (mut input, mut output) = connect(settings, start.elapsed());
-    loop {
-        match serve(address, &mut input, &mut output, start, &mut work).await {
-            Err(error) if error.is::<io::Error>() || error.downcast_ref().is_some_and(Error::is_fatal) => {
-                eprintln!("no connection: {error}")
-            }
-            result => result?,
-        }
-        if work.is_done() {
-            return Ok(work.received);
-        }
-        sleep(Duration::from_millis(500)).await;
-        input.reconnect(start.elapsed(), &mut output);
+#[cfg(unix)]
+async fn signal() -> io::Result<()> {
+    let mut terminate = tokio::signal::unix::signal(tokio::signal::unix::SignalKind::terminate())?;
+    tokio::select! {
+        _ = terminate.recv() => Ok(()),
+        result = tokio::signal::ctrl_c() => result,
     }
 }
 
-/// Uses one connection.
-async fn serve(
-    address: &str,
-    input: &mut Input,
-    output: &mut Output,
+#[cfg(not(unix))]
+use tokio::signal::ctrl_c as signal;
+
+struct Worker {
+    input: Input,
+    output: Output,
     start: Instant,
-    work: &mut Work,
-) -> Result<()> {
-    let stream = TcpStream::connect(address).await?;
-    stream.set_nodelay(true)?;
-    let (mut reader, mut writer) = stream.into_split();
-    let mut unwritten = Cursor::new(Vec::new());
-    while !output.has_ended() {
-        work.send(output)?;
-        if !unwritten.has_remaining() {
-            unwritten = Cursor::new(output.transmit());
-        }
-        let deadline = start + output.deadline().unwrap_or(start.elapsed() + Duration::from_secs(60));
-        let mut is_closed = false;
-        // Read while writing: the peer may read nothing until its own bytes were read.
-        tokio::select! {
-            len = writer.write_buf(&mut unwritten), if unwritten.has_remaining() => len.map(drop)?,
-            len = reader.read(input.space()) => match len? {
-                0 => is_closed = true,
-                len => input.received(len, start.elapsed(), output),
-            },
-            () = sleep_until(deadline) => output.timed_out(start.elapsed()),
-        }
-        while let Some(event) = input.next(output)? {
-            work.handle(event, output)?;
-        }
-        if is_closed {
-            break;
-        }
-    }
-    Ok(())
-}
-
-#[derive(Default)]
-struct Work {
-    /// The last request that prepares the queue. After it has succeeded, the session restores the consumer.
+    /// The addresses, in the order in which to try them.
+    nodes: VecDeque<String>,
+    has_key: bool,
+    is_stopped: watch::Receiver<bool>,
     consume: Option<RequestId>,
-    unanswered: BTreeSet<RequestId>,
-    stored: usize,
-    received: Vec<OwnedMessage>,
+    /// The current node does not deliver the messages of the queue.
+    must_move: bool,
+    jobs: JoinSet<(Unsettled, io::Result<()>)>,
+    slots: Arc<Semaphore>,
+    job_time: Duration,
+    greetings: Greetings,
 }
 
-impl Work {
-    fn is_done(&self) -> bool {
-        self.stored == COUNT && self.received.len() >= COUNT
+impl Worker {
+    async fn run(&mut self) -> Result<()> {
+        loop {
+            let address = self.nodes.pop_front().ok_or("no address")?;
+            self.nodes.push_back(address.clone());
+            match self.serve(&address).await {
+                Err(error)
+                    if error.is::<io::Error>() || error.downcast_ref().is_some_and(Error::is_fatal) =>
+                {
+                    eprintln!("no connection to {address}: {error}");
+                }
+                result => result?,
+            }
+            // Settlements that were not transmitted wait for the next connection.
+            self.input.connection_lost(self.start.elapsed(), &mut self.output);
+            self.handle_events()?;
+            if self.output.has_ended() {
+                return Ok(());
+            }
+            sleep(Duration::from_millis(500)).await;
+            self.input.reconnect(self.start.elapsed(), &mut self.output);
+        }
     }
 
-    fn send(&mut self, output: &mut Output) -> Result<()> {
-        let queue = QUEUE.into();
-        if self.consume.is_none() {
-            output.send(&CreateQueue { name: queue, ..CreateQueue::default() })?;
-            self.consume = Some(output.send(&Consume { queue, credit: 100, ..Consume::default() })?);
-        }
-        let messages = [EnqueueMessage { queue, payload: b"hello"[..].into(), ..EnqueueMessage::default() }];
-        while self.stored + self.unanswered.len() < COUNT && !output.is_full() {
-            self.unanswered.insert(output.send(&Enqueue { messages: messages[..].into() })?);
-        }
-        if self.is_done() {
-            output.disconnect();
+    /// Uses one connection.
+    async fn serve(&mut self, address: &str) -> Result<()> {
+        let stream =
+            timeout(Duration::from_secs(5), TcpStream::connect(address)).await.map_err(io::Error::from)??;
+        stream.set_nodelay(true)?;
+        let (mut reader, mut writer) = stream.into_split();
+        let mut unwritten = Cursor::new(Vec::new());
+        self.must_move = false;
+        while !self.must_move && (!self.output.has_ended() || unwritten.has_remaining()) {
+            if !unwritten.has_remaining() {
+                unwritten = Cursor::new(self.output.transmit());
+            }
+            let deadline = self.output.deadline();
+            // Read while writing: a server reads nothing while it writes. The timer comes last, because a
+            // read may bring the answer.
+            tokio::select! {
+                biased;
+                Ok(()) = self.is_stopped.changed() => {}
+                len = writer.write_buf(&mut unwritten), if unwritten.has_remaining() => len.map(drop)?,
+                Some(job) = self.jobs.join_next() => match job? {
+                    (message, Ok(())) => self.output.ack(message),
+                    (message, Err(error)) => self.output.nack(message, &error.to_string()),
+                },
+                len = reader.read(self.input.space()), if self.output.wants_input() => match len? {
+                    0 => return Ok(()),
+                    len => self.input.received(len, self.start.elapsed(), &mut self.output),
+                },
+                () = sleep_until(self.start + deadline.unwrap_or_default()), if deadline.is_some() => {
+                    self.output.timed_out(self.start.elapsed());
+                }
+            }
+            self.handle_events()?;
         }
         Ok(())
     }
 
-    fn handle(&mut self, event: ClientEvent<'_>, output: &mut Output) -> Result<()> {
-        match event {
-            ClientEvent::Delivered(unsettled, message) => {
-                let message = OwnedMessage::from(message);
-                // A message arrives again if its acknowledgement was lost.
-                if self.received.iter().all(|known| known.message_id != message.message_id) {
-                    self.received.push(message);
+    fn handle_events(&mut self) -> Result<()> {
+        let queue = QUEUE.into();
+        let output = &mut self.output;
+        while let Some(event) = self.input.next(output)? {
+            match event {
+                ClientEvent::Connected(_) if self.consume.is_none() && !*self.is_stopped.borrow() => {
+                    // A single server accepts a `Consume` even if the queue does not exist.
+                    output.send(&CreateQueue { name: queue, ..CreateQueue::default() })?;
+                    self.consume =
+                        Some(output.send(&Consume { queue, credit: 100, ..Consume::default() })?);
                 }
-                output.ack(unsettled);
+                ClientEvent::Delivered(unsettled, message) => {
+                    self.greetings.arrived(message.payload.as_bytes());
+                    let work = job(message.into(), self.job_time);
+                    let slots = self.slots.clone();
+                    self.jobs.spawn(async move {
+                        let _slot = slots.acquire().await;
+                        (unsettled, work.await)
+                    });
+                }
+                ClientEvent::Response(id, Err(error)) if self.consume == Some(id) => {
+                    eprintln!("not subscribed: {error}");
+                    match error.advice() {
+                        Advice::Redirect { leader_addr: Some(leader) } => {
+                            let known = self.nodes.iter().position(|node| leader == node.as_str());
+                            // The API key goes only to the given addresses.
+                            if known.and_then(|index| self.nodes.remove(index)).is_some() || !self.has_key {
+                                self.nodes.push_front(leader.as_str().into());
+                            }
+                        }
+                        // The nodes of a cluster learn of a new queue one after the other.
+                        Advice::GiveUp if error.error_code != ErrorCode::QueueNotFound => Err(error)?,
+                        _ => {}
+                    }
+                    (self.consume, self.must_move) = (None, true);
+                }
+                ClientEvent::Unanswered(id) if self.consume == Some(id) => {
+                    (self.consume, self.must_move) = (None, true);
+                }
+                ClientEvent::Refused(error) if error.advice() == Advice::GiveUp => Err(error)?,
+                // The leader in a cluster answers this even if it has deleted the message.
+                ClientEvent::NotSettled(_, Some(ErrorCode::MessageNotFound)) => {}
+                ClientEvent::NotSettled(id, _) => eprintln!("not settled, may arrive again: {id}"),
+                event => self.greetings.handle(event)?,
             }
+        }
+        self.steer()
+    }
+
+    /// Applies back pressure, and ends the session once the last settlement has its answer.
+    fn steer(&mut self) -> Result<()> {
+        let is_ending = *self.is_stopped.borrow() || self.greetings.is_done();
+        let output = &mut self.output;
+        if is_ending || self.jobs.len() >= MAX_JOBS {
+            output.pause();
+        } else if self.jobs.len() <= MAX_JOBS / 2 {
+            output.resume();
+        }
+        if is_ending && output.is_drained() && self.jobs.is_empty() && output.fill().pending == 0 {
+            output.disconnect();
+            // Without a connection, the event `Disconnected` is due at once.
+            while self.input.next(output)?.is_some() {}
+        } else if !is_ending && !output.has_ended() && output.layout().is_some() && !self.must_move {
+            self.greetings.send(output)?;
+        }
+        Ok(())
+    }
+}
+
+/// The producer that gives this example something to do.
+#[derive(Default)]
+struct Greetings {
+    count: usize,
+    has_queue: bool,
+    unsent: Vec<Vec<u8>>,
+    unanswered: BTreeMap<RequestId, Vec<u8>>,
+    missing: BTreeSet<Vec<u8>>,
+    received: usize,
+}
+
+impl Greetings {
+    fn new(count: usize) -> Self {
+        let unsent: Vec<_> = (0..count).map(|number| format!("hello {number}").into_bytes()).collect();
+        Self { count, missing: unsent.iter().cloned().collect(), unsent, ..Self::default() }
+    }
+
+    fn arrived(&mut self, payload: &[u8]) {
+        self.received += usize::from(self.missing.remove(payload) || self.count == 0);
+    }
+
+    fn is_done(&self) -> bool {
+        self.count > 0 && self.missing.is_empty()
+    }
+
+    fn send(&mut self, output: &mut Output) -> Result<()> {
+        while self.has_queue
+            && self.unanswered.len() < 100
+            && let Some(payload) = self.unsent.pop()
+        {
+            let message =
+                EnqueueMessage { queue: QUEUE.into(), payload: payload[..].into(), ..Default::default() };
+            // One message in each request, as a cluster needs it.
+            self.unanswered.insert(output.send(&Enqueue { messages: [message][..].into() })?, payload);
+        }
+        Ok(())
+    }
+
+    fn handle(&mut self, event: ClientEvent<'_>) -> Result<()> {
+        match event {
+            ClientEvent::Response(_, Ok(Message::ConsumeOk(_))) => self.has_queue = true,
             ClientEvent::Response(id, Ok(Message::EnqueueResult(answer))) => {
                 if let Some(item) = answer.results.iter().find(|item| !item.error_code.is_ok()) {
                     Err(format!("the server answered {}", item.error_code))?;
                 }
-                self.stored += usize::from(self.unanswered.remove(&id));
+                self.unanswered.remove(&id);
             }
-            ClientEvent::Response(_, Err(error))
-                if error.error_code == fila_codec::ErrorCode::QueueAlreadyExists => {}
-            ClientEvent::Refused(error) | ClientEvent::Response(_, Err(error)) => Err(error)?,
-            ClientEvent::Unanswered(id) if self.consume == Some(id) => self.consume = None,
+            ClientEvent::Response(id, Err(error)) if self.unanswered.contains_key(&id) => Err(error)?,
             // Sending it again can cause a duplicate, unless `was_never_sent` is true.
-            ClientEvent::Unanswered(id) => _ = self.unanswered.remove(&id),
+            ClientEvent::Unanswered(id) => self.unsent.extend(self.unanswered.remove(&id)),
             _ => {}
         }
         Ok(())

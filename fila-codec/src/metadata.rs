@@ -31,6 +31,19 @@ pub enum Advice<'a> {
     GiveUp,
 }
 
+impl<'a> Advice<'a> {
+    pub(crate) const fn new(code: ErrorCode, leader_addr: Option<Str<'a>>, ms: Option<u64>) -> Self {
+        match code {
+            ErrorCode::NotLeader => Self::Redirect { leader_addr },
+            ErrorCode::ChannelFull | ErrorCode::NodeNotReady | ErrorCode::ScriptTimeout => {
+                Self::RetryAfter { ms }
+            }
+            ErrorCode::AuthStateStale => Self::TryAnotherNode,
+            _ => Self::GiveUp,
+        }
+    }
+}
+
 impl<'a> Error<'a> {
     /// Returns the address of the leader.
     #[must_use]
@@ -63,13 +76,6 @@ impl<'a> Error<'a> {
     /// Returns what a client can do about the error.
     #[must_use]
     pub fn advice(&self) -> Advice<'a> {
-        match self.error_code {
-            ErrorCode::NotLeader => Advice::Redirect { leader_addr: self.leader_addr() },
-            ErrorCode::ChannelFull | ErrorCode::NodeNotReady | ErrorCode::ScriptTimeout => {
-                Advice::RetryAfter { ms: self.retry_after_ms() }
-            }
-            ErrorCode::AuthStateStale => Advice::TryAnotherNode,
-            _ => Advice::GiveUp,
-        }
+        Advice::new(self.error_code, self.leader_addr(), self.retry_after_ms())
     }
 }

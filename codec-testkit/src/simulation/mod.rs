@@ -14,6 +14,7 @@ pub mod bmq {
 #[cfg(feature = "fila")]
 pub mod fila {
     pub mod client;
+    mod memory;
     pub mod server;
 }
 

@@ -1,5 +1,6 @@
 //! Errors of sessions, and refusals as errors.
 
+use crate::metadata::Advice;
 use crate::reassemble::ReassemblyReason;
 use crate::{DecodeError, EncodeError, ErrorCode, FrameError, ReassemblyError, message};
 use alloc::boxed::Box;
@@ -81,6 +82,8 @@ impl Error {
 pub struct Refusal {
     code: ErrorCode,
     text: String,
+    leader_addr: Option<String>,
+    retry_after_ms: Option<u64>,
 }
 
 impl Refusal {
@@ -89,11 +92,22 @@ impl Refusal {
     pub const fn code(&self) -> ErrorCode {
         self.code
     }
+
+    /// Returns what a client can do about it, for example connect to the leader of the queue.
+    #[must_use]
+    pub fn advice(&self) -> Advice<'_> {
+        Advice::new(self.code, self.leader_addr.as_deref().map(Into::into), self.retry_after_ms)
+    }
 }
 
 impl From<message::Error<'_>> for Refusal {
     fn from(error: message::Error<'_>) -> Self {
-        Self { code: error.error_code, text: error.to_string() }
+        Self {
+            code: error.error_code,
+            text: error.to_string(),
+            leader_addr: error.leader_addr().map(|address| address.as_str().into()),
+            retry_after_ms: error.retry_after_ms(),
+        }
     }
 }
 

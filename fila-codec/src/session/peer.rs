@@ -19,6 +19,8 @@ pub(super) struct Peer {
     /// The maximum length of a frame for the peer.
     pub max_frame: MaxFrame,
     pub has_credit: bool,
+    /// A node of a deployed cluster forwards and replicates only the first item of a batch, but confirms all.
+    pub loses_batches: bool,
 }
 
 impl Peer {
@@ -27,7 +29,8 @@ impl Peer {
         max_frame: MaxFrame,
         capabilities: Capabilities,
     ) -> Self {
-        Self { layout, max_frame, has_credit: capabilities.contains(Capabilities::CREDIT_FLOW_CONTROL) }
+        let has_credit = capabilities.contains(Capabilities::CREDIT_FLOW_CONTROL);
+        Self { layout, max_frame, has_credit, loses_batches: false }
     }
 
     pub(super) fn is_deployed(&self) -> bool {

@@ -1,8 +1,10 @@
 //! Tests of clients with recorded and constructed answers.
 
+mod cluster;
 mod laws;
 mod limits;
 mod outage;
+mod pause;
 
 use crate::{deployed, operations, specified};
 use codec_testkit::fila::vectors;

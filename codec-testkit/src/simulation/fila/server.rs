@@ -1,8 +1,8 @@
 //! Drives a server with a client on the bare codec that does not wait for the welcome. A model predicts each event and frame.
 
 use fila_codec::message::*;
-use fila_codec::session::Error;
 use fila_codec::session::server::{Input, Output, ServerEvent, Settings, Unanswered, accept};
+use fila_codec::session::{Error, SessionLimits};
 use fila_codec::{
     Capabilities, ErrorCode, FrameEncoder, LIMITS, Layout, RequestId, Split, deployed, split_frame,
 };
@@ -10,11 +10,16 @@ use std::collections::{BTreeMap, VecDeque};
 use std::time::Duration;
 
 const TIMEOUT: Duration = Duration::from_secs(30);
+const MAX_REQUESTS: usize = 5;
 
 /// Each pair of bytes is a step and its argument.
 pub fn run(bytes: &[u8]) {
     let Some((first, steps)) = bytes.split_first() else { return };
-    let mut world = World::new(first.is_multiple_of(2));
+    super::memory::bounded(steps.len(), || simulate(first.is_multiple_of(2), steps));
+}
+
+fn simulate(is_deployed: bool, steps: &[u8]) -> (Input, Output) {
+    let mut world = World::new(is_deployed);
     for step in steps.chunks_exact(2) {
         world.check();
         world.step(step[0], step[1]);
@@ -26,6 +31,8 @@ pub fn run(bytes: &[u8]) {
         assert_eq!(world.model.phase, Phase::Ready);
         event.refuse(&mut world.output, ErrorCode::Forbidden, "no");
     }
+    let _ = world.output.transmit();
+    (world.input, world.output)
 }
 
 #[derive(Clone, Copy, Debug, Default, PartialEq)]
@@ -66,6 +73,8 @@ struct Model {
     /// The start of the current timeout.
     since: Duration,
     is_asked: bool,
+    is_paused: bool,
+    unanswered: usize,
     last_id: u32,
     unread: VecDeque<(u32, Sent)>,
     /// Whether each subscription is accepted, and its credit.
@@ -77,8 +86,15 @@ struct Model {
 impl Model {
     fn read(&mut self, id: u32, sent: Sent) {
         match sent {
-            Sent::Enqueue => self.events.push((id, "Enqueue")),
+            Sent::Enqueue | Sent::Consume if self.unanswered == MAX_REQUESTS => {
+                self.frames.push((id, "Error"))
+            }
+            Sent::Enqueue => {
+                self.unanswered += 1;
+                self.events.push((id, "Enqueue"));
+            }
             Sent::Consume => {
+                self.unanswered += 1;
                 self.subscriptions.insert(id, (false, 2));
                 self.events.push((id, "Consume"));
             }
@@ -141,13 +157,14 @@ impl Model {
 
     fn wait(&mut self, time: Duration) {
         self.now += time;
+        self.is_asked &= !self.is_paused;
         if self.deadline().is_none_or(|deadline| deadline > self.now) {
             return;
         }
         if self.is_asked || self.phase == Phase::Deciding {
             return self.end(Phase::Silent);
         }
-        (self.since, self.is_asked) = (self.now, true);
+        (self.since, self.is_asked) = (self.now, !self.is_paused);
         self.frames.push((0, "Ping"));
     }
 }
@@ -161,8 +178,9 @@ struct World {
 
 impl World {
     fn new(is_deployed: bool) -> Self {
-        let (input, output) = accept(Settings::default(), Duration::ZERO);
-        let model = Model { is_deployed, events: vec![(0, "Connect")], ..Model::default() };
+        let (input, mut output) = accept(Settings::default(), Duration::ZERO);
+        output.set_limits(SessionLimits::new().with_max_requests(MAX_REQUESTS).with_max_frame(1000));
+        let model = Model { is_deployed, events: vec![(0, "Connect")], unanswered: 1, ..Model::default() };
         let mut world = Self { input, output, open: Vec::new(), model };
         let hello = match is_deployed {
             true => frame(0, deployed::Handshake { protocol_version: 1, api_key: None }),
@@ -220,6 +238,10 @@ impl World {
                 self.output.timed_out(model.now);
             }
             22 | 23 if self.output.has_ended() => *self = Self::new(choice.is_multiple_of(2)),
+            22 => {
+                model.is_paused = choice < 128;
+                if model.is_paused { self.output.pause_reading() } else { self.output.resume_reading() }
+            }
             _ => {}
         }
     }
@@ -264,6 +286,7 @@ impl World {
 
     fn answer(&mut self, choice: u8) {
         let Self { output, model, open, .. } = self;
+        model.unanswered -= 1;
         match (open.remove(usize::from(choice) % open.len()), choice >= 32) {
             (Open::Connect(request), true) => {
                 output.welcome(request);
@@ -322,6 +345,8 @@ impl World {
             other => panic!("{other:?}"),
         }
         assert_eq!(output.deadline(), model.deadline());
+        assert_eq!(output.unanswered_requests(), model.unanswered);
+        assert_eq!(output.wants_input(), !model.is_paused && !output.has_ended());
         assert_eq!(output.has_ended(), !matches!(model.phase, Phase::Deciding | Phase::Ready));
 
         let layout = if model.is_deployed { Layout::DEPLOYED } else { Layout::SPECIFIED };

@@ -5,6 +5,7 @@ use super::connection::State;
 use super::output::{Notice, Open, Purpose};
 use crate::connection::ViolationReason;
 use crate::message::{AckResult, Message, NackResult, Pong};
+use crate::metadata::Advice;
 use crate::session::Error;
 use crate::session::incoming::Stored;
 use crate::types::List32;
@@ -22,6 +23,7 @@ impl Output {
             // A server that does not read must not fill the memory with answers.
             (_, Opcode::PING) if !self.has_reserve() => {}
             (_, Opcode::PING) => self.emit(Pong {}, id),
+            (_, Opcode::PONG) if self.pending.get(id).is_none() => self.pong(id),
             (_, Opcode::DISCONNECT) => self.end(State::Left),
             (_, Opcode::ERROR) if id == RequestId::HANDSHAKE => {
                 self.end(State::Ended);
@@ -35,7 +37,11 @@ impl Output {
     /// Reports a request that was removed from the pending ones without an answer.
     pub(super) fn give_up(&mut self, id: RequestId, open: Open) {
         self.uncount(&open);
-        self.unsubscribe(id);
+        if open.purpose == Purpose::Restore {
+            self.suspend(id)
+        } else {
+            self.unsubscribe(id)
+        }
         match open.purpose {
             Purpose::Settle(ids) => {
                 self.notices.extend(ids.into_iter().map(|id| Notice::NotSettled(id, None)))
@@ -49,7 +55,7 @@ impl Output {
         let id = message.header.request_id;
         let is_unknown =
             matches!(error, Error::Handshake(rule) if rule.reason() == ViolationReason::UnknownOpcode);
-        if self.pending.get(id).is_none() && (is_unknown || !self.subscriptions.contains(id)) {
+        if self.pending.get(id).is_none() && (is_unknown || !self.subscriptions.is_live(id)) {
             return false;
         }
         self.unsubscribe(id);
@@ -62,20 +68,31 @@ impl Output {
         let (id, opcode) = (message.header.request_id, message.header.opcode);
         let Some(open) = self.close_request(id) else {
             // Other answers without a request are late.
-            let is_for_subscription = message.is_error() && self.subscriptions.contains(id);
+            let is_for_subscription = message.is_error() && self.subscriptions.is_live(id);
             if is_for_subscription && message.operation().error_code() != Some(ErrorCode::CreditExhausted) {
-                // The specification does not promise that the server has ended it.
-                self.unsubscribe(id);
+                self.subscription_failed(id, message);
             }
             return is_for_subscription;
         };
-        if message.is_error() {
+        if message.is_error() && open.purpose == Purpose::Restore {
+            self.subscription_failed(id, message);
+        } else if message.is_error() {
             self.subscriptions.remove(id);
         } else if opcode != open.result {
             self.unsubscribe(id);
             message.fail(id, &EncodeError::bad_value(opcode.0.into(), &OTHER, field!(frame.opcode)).into());
+        } else if opcode == Opcode::CONSUME_OK {
+            self.accepted(id);
         }
         self.finish(open, message)
+    }
+
+    /// Handles an error of a subscription that a server has accepted before. It is cancelled, because the specification does not
+    /// promise that the server has ended it.
+    fn subscription_failed(&mut self, id: RequestId, error: &Stored) {
+        let code = error.operation().error_code();
+        let may_pass = code.is_some_and(|code| Advice::new(code, None, None) != Advice::GiveUp);
+        if may_pass { self.suspend(id) } else { self.unsubscribe(id) }
     }
 
     /// Returns true if the answer itself is the event.

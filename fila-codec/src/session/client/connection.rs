@@ -7,7 +7,7 @@ use crate::message::{Disconnect, Handshake, HandshakeOk, Ping};
 use crate::session::Error;
 use crate::session::incoming::Stored;
 use crate::session::peer::{CAPABILITIES, Peer};
-use crate::{FrameEncoder, Layout, MaxFrame, Opcode, RequestId};
+use crate::{FrameEncoder, Layout, MaxFrame, RequestId};
 use alloc::sync::Arc;
 use codec_common::Secret;
 use codec_common::session::Heartbeat;
@@ -44,6 +44,7 @@ impl State {
 /// # The end
 impl Output {
     /// Ends the session after all earlier calls. Subscriptions end at once, and later calls fail, so settle your messages first.
+    /// Messages on their way stay leased until their leases expire, unless you [pause](Self::pause) first.
     ///
     /// Continue the loop until [`Disconnected`](super::ClientEvent::Disconnected): then everything was transmitted and has its
     /// result. The server may close the connection first, so handle the events once more at the end of the stream.
@@ -55,6 +56,7 @@ impl Output {
             }
         }
         self.has_disconnected = true;
+        self.drain = None;
         match self.state {
             State::Open => self.leave(),
             State::Leaving => {}
@@ -70,7 +72,9 @@ impl Output {
     }
 
     pub(super) fn set_time(&mut self, now: Duration) {
-        self.pending.start(self.guard.set_time(now));
+        let now = self.guard.set_time(now);
+        self.pending.start(now);
+        self.subscriptions.timers.start(now);
     }
 
     pub(super) fn run_timers(&mut self) {
@@ -90,6 +94,7 @@ impl Output {
         while let Some((id, open)) = self.pending.expire(now) {
             self.give_up(id, open);
         }
+        self.renew_idle(now);
         if is_ping_due {
             let id = self.next_id();
             self.emit(Ping {}, id);
@@ -121,17 +126,8 @@ impl Output {
         if let Err(error) = FrameEncoder::default().encode(&hello, RequestId::HANDSHAKE, &mut self.outgoing.0)
         {
             self.notices.push_back(Notice::Unsendable(RequestId::HANDSHAKE, error.into()));
-            return self.end(State::Ended);
+            self.end(State::Ended);
         }
-        // The subscriptions are older than the requests that wait.
-        let later = mem::take(&mut self.waiting);
-        for consume in self.subscriptions.restart() {
-            if self.pending.get(consume.header.request_id).is_none() {
-                self.open_request(consume.header.request_id, Opcode::CONSUME_OK, Purpose::Restore);
-                self.write_stored(&consume);
-            }
-        }
-        self.waiting.extend(later);
     }
 
     /// Handles the answer to the handshake, and then sends the waiting requests.
@@ -144,9 +140,14 @@ impl Output {
         let (answer, _) = message.operation().decode_as::<HandshakeOk>()?;
         let max_frame = MaxFrame::advertised(answer.max_frame_size);
         debug_assert!(max_frame.is_ok(), "the rules of the handshake check the size");
-        self.peer = Some(Peer::new(layout, max_frame.unwrap_or_default(), answer.server_capabilities));
+        let peer = Peer::new(layout, max_frame.unwrap_or_default(), answer.server_capabilities);
+        self.peer = Some(Peer { loses_batches: peer.is_deployed() && answer.node_id != 0, ..peer });
         self.heartbeat = Heartbeat::new(self.settings.ping_interval, 1, self.guard.now());
         let state = mem::replace(&mut self.state, State::Open);
+        // Subscriptions that have failed once wait for `transmit`: the application may replace them when it learns of the
+        // connection, and their first deliveries would be lost.
+        self.restore_all(false);
+        self.may_restore = true;
         for request in mem::take(&mut self.waiting) {
             let id = request.header.request_id;
             // It may have expired, and a `Consume` may have been cancelled.

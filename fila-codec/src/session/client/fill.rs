@@ -48,6 +48,7 @@ impl Output {
         self.notices.shrink_to(16);
         self.pending.release();
         self.settlements.release();
+        self.subscriptions.timers.release();
     }
 
     /// Limits the bytes that wait for the connection or for [`transmit`](Self::transmit). One request can exceed the limit. The
@@ -63,6 +64,8 @@ impl Output {
     ///
     /// [`send`](Self::send) refuses to enqueue a message that this session could not receive. It leaves 256 bytes for the fields
     /// that a server adds.
+    ///
+    /// **Set 16 MiB if the official Rust SDK consumes your messages.** A longer one ends its connection at every delivery.
     pub const fn set_max_message(&mut self, bytes: usize) {
         self.guard.limits = with_max_message(self.guard.limits, bytes);
     }

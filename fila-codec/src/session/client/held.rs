@@ -50,11 +50,16 @@ impl Held {
     pub(super) fn subscription_ended(&mut self, exists: impl Fn(RequestId) -> bool, remaining: usize) {
         self.ended = self.ended.saturating_add(1);
         if remaining == 0 || self.ended >= self.hashed.len().saturating_add(self.further.len()) / 16 {
-            self.hashed.retain(|_, id| exists(*id));
-            self.hashed.shrink_to_fit();
-            self.further.retain(|(_, id), _| exists(*id));
-            self.ended = 0;
+            self.retain(exists);
         }
+    }
+
+    /// Keeps only the messages of some subscriptions.
+    pub(super) fn retain(&mut self, keeps: impl Fn(RequestId) -> bool) {
+        self.hashed.retain(|_, id| keeps(*id));
+        self.hashed.shrink_to_fit();
+        self.further.retain(|(_, id), _| keeps(*id));
+        self.ended = 0;
     }
 
     /// Returns a subscription that has received a message.

@@ -66,8 +66,7 @@ impl Input {
     /// error repeats until [`reconnect`](Self::reconnect).
     pub fn next(&mut self, output: &mut Output) -> Result<Option<ClientEvent<'_>>, Error> {
         loop {
-            if self.undelivered > 0 && output.subscriptions.contains(self.incoming.message.header.request_id)
-            {
+            if self.undelivered > 0 && output.subscriptions.is_live(self.incoming.message.header.request_id) {
                 return self.delivered(output).map(Some);
             }
             self.undelivered = 0;
@@ -132,16 +131,16 @@ impl Input {
     /// unsent bytes of the old connection.
     ///
     /// Open requests are reported as [`Unanswered`](ClientEvent::Unanswered) or [`NotSettled`](ClientEvent::NotSettled). They are
-    /// not repeated, because a server would store their messages twice. Requests that have waited since
-    /// [`connection_lost`](Self::connection_lost) are sent.
+    /// not repeated, because a server would store their messages twice. Settlements that were never transmitted are
+    /// kept until their timeout, and requests that have waited since [`connection_lost`](Self::connection_lost) are sent.
     ///
-    /// Accepted subscriptions are restored with their ids and their initial credit. Only a failure makes an event, an error or
-    /// `Unanswered`, which ends the subscription.
+    /// Accepted subscriptions are restored with their ids and their initial credit. Only a failure makes an event, which ends the
+    /// subscription on this connection. After `Unanswered`, or an error whose [advice](crate::message::Error::advice) is to try
+    /// again, the next reconnect restores it, unless you [cancel](Output::cancel) it. A new `Consume` of its queue replaces it.
     pub fn reconnect(&mut self, now: Duration, output: &mut Output) {
         *self = Self::new();
         output.set_time(now);
-        output.close(State::Ended, |open| open.outlasts);
-        output.begin();
+        output.replace_connection();
     }
 
     fn read(&mut self, output: &mut Output) -> Result<Step, Error> {

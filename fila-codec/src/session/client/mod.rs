@@ -48,6 +48,8 @@ mod output;
 
 mod settle;
 
+mod pause;
+
 mod fill;
 
 mod connection;
@@ -116,6 +118,7 @@ pub enum ClientEvent<'i> {
     ///
     /// [`Error::advice`](crate::message::Error::advice) says what to do about an error, for example to connect to the leader of a queue.
     /// An error for a `Consume` that was accepted ends the subscription, except for `CreditExhausted`: see [`Output::grant`].
+    /// If the advice is to try again, the next [`reconnect`](Input::reconnect) restores it.
     Response(RequestId, Result<Message<'i>, crate::message::Error<'i>>),
     /// There was no answer in time, or before the connection ended. The request may still succeed, unless it
     /// [was never sent](Output::was_never_sent). A `Consume` is cancelled.
@@ -124,6 +127,8 @@ pub enum ClientEvent<'i> {
     Delivered(Unsettled, DeliveredMessage<'i>),
     /// The server did not accept an [`ack`](Output::ack) or [`nack`](Output::nack) of the message with this id, or did not answer it
     /// (`None`). Expect that the message is delivered again.
+    ///
+    /// The leader in a cluster of the deployed layout answers every `ack` with `MessageNotFound`, even if it deletes the message.
     NotSettled(Uuid, Option<ErrorCode>),
     /// [`Output::disconnect`] is complete, or the server leaves. All requests have had their results. Close the connection.
     Disconnected,

@@ -31,6 +31,13 @@ impl Output {
         }
     }
 
+    /// Gives up the connection, or an attempt to make one, for a new one.
+    pub(super) fn replace_connection(&mut self) {
+        // A lease belongs to no connection. Giving up the settlement would make a worker do the job again.
+        self.close(State::Ended, |open| open.outlasts || matches!(open.purpose, Purpose::Settle(_)));
+        self.begin();
+    }
+
     /// Gives up the connection. Requests that were never transmitted wait for the next one if `keeps` returns true. The
     /// others are reported.
     pub(super) fn close(&mut self, state: State, keeps: impl Fn(&Open) -> bool) {
@@ -57,6 +64,8 @@ impl Output {
                 self.give_up(id, open);
             }
         }
+        self.subscriptions.restart(|id| self.pending.get(id).is_some());
+        self.drain = None;
         let outgoing = mem::take(&mut self.outgoing.0);
         let mut waiting = mem::take(&mut self.waiting);
         if has_kept {

@@ -2,6 +2,7 @@
 
 use super::Settings;
 use super::connection::State;
+use super::pause::Drain;
 use super::settle::Settlements;
 use super::subscriptions::Subscriptions;
 use crate::message::{CancelConsume, Credit, Enqueue, Message, MessageType};
@@ -50,6 +51,11 @@ pub struct Output {
     pub(super) calls: usize,
     pub(super) never_sent: BTreeSet<RequestId>,
     pub(super) subscriptions: Subscriptions,
+    /// The connection is new, and subscriptions that have failed once are not restored yet.
+    pub(super) may_restore: bool,
+    pub(super) is_paused: bool,
+    pub(super) drain: Option<Drain>,
+    pub(super) idle_interval: Duration,
     pub(super) notices: VecDeque<Notice>,
 }
 
@@ -72,7 +78,7 @@ pub(super) enum Purpose {
     Call,
     /// Settles these messages for [`Output::ack`] or [`Output::nack`].
     Settle(Vec<Uuid>),
-    /// Restores a subscription on a new connection.
+    /// Restores a subscription: on a new connection, after a pause, or because it is idle.
     Restore,
 }
 
@@ -108,6 +114,10 @@ impl Output {
             calls: 0,
             never_sent: BTreeSet::new(),
             subscriptions: Subscriptions::default(),
+            may_restore: false,
+            is_paused: false,
+            drain: None,
+            idle_interval: Duration::ZERO,
             notices: VecDeque::new(),
         }
     }
@@ -122,6 +132,9 @@ impl Output {
 
     /// Moves the bytes to send to the end of `buffer`. Reusing it saves allocations.
     pub fn transmit_into(&mut self, buffer: &mut Vec<u8>) {
+        if core::mem::take(&mut self.may_restore) {
+            self.restore_all(true);
+        }
         self.flush();
         if self.peer.is_some() && self.state.is_open() {
             self.transmissions = self.transmissions.wrapping_add(1);
@@ -138,7 +151,7 @@ impl Output {
             return Some(now);
         }
         let timers = self.pending.deadline(now).into_iter().chain(self.heartbeat.deadline());
-        timers.chain(self.guard.input_deadline()).min()
+        timers.chain(self.guard.input_deadline()).chain(self.subscriptions.timers.deadline(now)).min()
     }
 
     /// Sends a `Ping` if one is due, and reports requests without an answer in time. You can call it at any time.
@@ -159,6 +172,9 @@ impl Output {
     /// The id of a `Consume` identifies the subscription. Servers of the deployed layout allow one subscription for each connection.
     /// An `Ack` or a `Nack` returns the credit of its messages, and may exceed the limits by 65,536 requests and 4 MiB.
     ///
+    /// **A cluster of the deployed layout loses all items of a batch but the first**, so the session refuses a longer `Enqueue`,
+    /// `Ack` or `Nack` for it. Send several requests without waiting instead.
+    ///
     /// # Errors
     /// [`Error::Full`] if the session [is full](Self::is_full); [`Error::Encode`] if a value is [too long](Self::set_max_message), or
     /// if the server does not support the request or one of its fields; [`Error::Usage`] for a `Consume` beyond
@@ -169,16 +185,24 @@ impl Output {
         if self.state.accepts_calls() && self.is_full() && !(settles && self.has_reserve()) {
             return Err(Error::Full);
         }
-        if R::OPCODE == Opcode::CONSUME && self.subscriptions.len() >= self.guard.limits.max_subscriptions() {
-            return Err(Error::Usage("too many subscriptions"));
-        }
         let message = request.to_message();
-        if let Message::Enqueue(enqueue) = &message {
-            self.check_lengths(enqueue)?;
+        let mut replaced = None;
+        match &message {
+            Message::Enqueue(enqueue) => self.check_lengths(enqueue)?,
+            Message::Consume(consume) => {
+                replaced = self.subscriptions.replaceable(&consume.queue);
+                if replaced.is_none() && self.subscriptions.len() >= self.guard.limits.max_subscriptions() {
+                    return Err(Error::Usage("too many subscriptions"));
+                }
+            }
+            _ => {}
         }
         let id = self.call(request)?;
         match message {
-            Message::Consume(consume) => self.subscriptions.add(id, &consume),
+            Message::Consume(consume) => {
+                replaced.into_iter().for_each(|old| self.cancel(old));
+                self.subscriptions.add(id, &consume);
+            }
             Message::Ack(ack) => {
                 ack.items.iter().for_each(|item| self.subscriptions.settled_anywhere(item.message_id))
             }
@@ -191,6 +215,7 @@ impl Output {
     }
 
     /// Ends a subscription. It gets no further answer or delivery. Unsettled messages remain leased until their leases expire.
+    /// So do those on their way, unless you [pause](Self::pause) first.
     pub fn cancel(&mut self, subscription: RequestId) {
         if self.subscriptions.contains(subscription) {
             self.close_request(subscription);
@@ -276,14 +301,32 @@ impl Output {
     /// Appends a request to the bytes to send, or stores it until the client is connected.
     pub(super) fn write(&mut self, message: &Message<'_>, id: RequestId) -> Result<(), Error> {
         static ONE: Rule = Rule("the server allows one subscription for each connection");
+        static SINGLE: Rule = Rule("a cluster loses all items but the first: send one in each request");
         let Some(peer) = self.peer else {
             self.waiting_bytes = self.waiting_bytes.saturating_add(body_len(message)?);
             self.waiting.push(Stored::new(message, id));
             return Ok(());
         };
+        if peer.loses_batches {
+            let (len, at) = match message {
+                Message::Enqueue(batch) => (batch.messages.len(), field!(Enqueue.messages)),
+                Message::Ack(batch) => (batch.items.len(), field!(Ack.items)),
+                Message::Nack(batch) => (batch.items.len(), field!(Nack.items)),
+                _ => (0, field!(frame.body)),
+            };
+            if len > 1 {
+                return Err(EncodeError::refused(&SINGLE, at).into());
+            }
+        }
         let is_exclusive = message.opcode() == Opcode::CONSUME && peer.is_deployed();
-        if is_exclusive && self.subscriptions.exclusive.is_some() {
-            return Err(EncodeError::refused(&ONE, field!(Consume)).into());
+        if is_exclusive {
+            // A subscription that has failed once must not take the only place from another one.
+            while let Some(old) = self.subscriptions.other_replaceable(id) {
+                self.cancel(old);
+            }
+            if self.subscriptions.exclusive.is_some_and(|other| other != id) {
+                return Err(EncodeError::refused(&ONE, field!(Consume)).into());
+            }
         }
         peer.encode(message, id, &mut self.outgoing.0)?;
         if is_exclusive {
@@ -295,6 +338,9 @@ impl Output {
     /// Writes a request that is already open. A failure becomes its result.
     pub(super) fn write_stored(&mut self, request: &Stored) {
         let id = request.header.request_id;
+        if self.peer.is_some_and(|peer| peer.loses_batches) && self.write_singly(request) {
+            return;
+        }
         let Err(error) = request.decode().map_err(Error::from).and_then(|message| self.write(&message, id))
         else {
             return;
@@ -320,6 +366,13 @@ impl Output {
     pub(super) fn unsubscribe(&mut self, id: RequestId) {
         if self.subscriptions.remove(id) {
             self.flush_settlements();
+            self.emit(CancelConsume {}, id);
+        }
+    }
+
+    /// Ends a subscription on this connection, and keeps it for the next one.
+    pub(super) fn suspend(&mut self, id: RequestId) {
+        if self.subscriptions.suspend(id) {
             self.emit(CancelConsume {}, id);
         }
     }

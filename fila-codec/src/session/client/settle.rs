@@ -2,7 +2,7 @@
 
 use super::Output;
 use super::output::{Notice, Purpose};
-use crate::message::{Ack, AckItem, DeliveredMessage, ExtendLease, ExtendLeaseItem, Nack, NackItem};
+use crate::message::{Ack, AckItem, DeliveredMessage, ExtendLease, ExtendLeaseItem, Message, Nack, NackItem};
 use crate::session::Error;
 use crate::session::incoming::Stored;
 use crate::wire::Wire;
@@ -174,7 +174,11 @@ impl Output {
             subscription,
             message,
             self.peer.is_some_and(|peer| peer.has_credit),
+            self.guard.now(),
         );
+        if self.is_paused {
+            self.delivered_late();
+        }
         Unsettled { connection: self.connection.clone(), subscription, queue, message_id: message.message_id }
     }
 
@@ -193,6 +197,31 @@ impl Output {
         if Arc::ptr_eq(&message.connection, &self.connection) {
             self.subscriptions.settled(message.id(), message.subscription);
         }
+    }
+
+    /// Replaces a request of several settlements by one request for each. Returns false for other requests.
+    pub(super) fn write_singly(&mut self, request: &Stored) -> bool {
+        let id = request.header.request_id;
+        let purpose = self.pending.get(id).map(|open| &open.purpose);
+        if !matches!(purpose, Some(Purpose::Settle(ids)) if ids.len() > 1) {
+            return false;
+        }
+        self.close_request(id);
+        let mut write = |single: Message<'_>, result, message_id| {
+            let id = self.next_id();
+            self.open_request(id, result, Purpose::Settle(Vec::from([message_id])));
+            self.write_stored(&Stored::new(&single, id));
+        };
+        match request.decode() {
+            Ok(Message::Ack(batch)) => batch.items.iter().for_each(|item| {
+                write(Ack { items: [item][..].into() }.into(), Opcode::ACK_RESULT, item.message_id);
+            }),
+            Ok(Message::Nack(batch)) => batch.items.iter().for_each(|item| {
+                write(Nack { items: [item][..].into() }.into(), Opcode::NACK_RESULT, item.message_id);
+            }),
+            other => debug_assert!(other.is_err(), "only these requests settle messages"),
+        }
+        true
     }
 
     pub(super) fn flush_settlements(&mut self) {

@@ -4,19 +4,30 @@ use super::held::Held;
 use crate::message::{Consume, DeliveredMessage};
 use crate::session::incoming::Stored;
 use crate::{RequestId, Uuid};
-use alloc::collections::BTreeMap;
+use alloc::collections::{BTreeMap, BTreeSet};
 use alloc::sync::Arc;
 use alloc::vec::Vec;
+use codec_common::session::Pending;
+use core::mem;
+use core::time::Duration;
 
 /// The subscriptions that the application wants. Those that the server has not accepted yet are also pending requests.
 #[derive(Debug, Default)]
 pub(super) struct Subscriptions {
     wanted: BTreeMap<RequestId, Subscription>,
+    /// Those that have failed once, by their queues. The application may believe that they have ended.
+    replaceable: BTreeSet<(Arc<str>, RequestId)>,
+    /// Those whose `Consume` was sent on this connection, or waits for it, and was not cancelled.
+    active: BTreeSet<RequestId>,
+    /// Those that have failed on this connection, and wait for the next one.
+    suspended: BTreeSet<RequestId>,
     held: Held,
     /// The credit to send.
     grants: BTreeMap<RequestId, u32>,
     /// The subscription of a server that allows only one.
     pub exclusive: Option<RequestId>,
+    /// The times at which to check whether a subscription is idle.
+    pub timers: Pending<RequestId, ()>,
 }
 
 #[derive(Debug)]
@@ -25,21 +36,43 @@ struct Subscription {
     /// Its messages share the name.
     queue: Arc<str>,
     is_limited: bool,
+    /// It was cancelled and not accepted again, so its deliveries have used credit that no longer exists.
+    is_cancelled: bool,
+    /// The number of its messages whose credit has not returned.
+    held: usize,
+    /// The time of its last delivery.
+    heard: Duration,
 }
 
 impl Subscriptions {
     pub(super) fn add(&mut self, id: RequestId, consume: &Consume<'_>) {
-        let (queue, is_limited) = (consume.queue.as_str().into(), consume.credit != 0);
-        self.wanted
-            .insert(id, Subscription { consume: Stored::new(&(*consume).into(), id), queue, is_limited });
+        let subscription = Subscription {
+            consume: Stored::new(&(*consume).into(), id),
+            queue: consume.queue.as_str().into(),
+            is_limited: consume.credit != 0,
+            is_cancelled: false,
+            held: 0,
+            heard: Duration::ZERO,
+        };
+        self.wanted.insert(id, subscription);
+        self.active.insert(id);
     }
 
     pub(super) fn contains(&self, id: RequestId) -> bool {
         self.wanted.contains_key(&id)
     }
 
+    /// Returns true if the application gets the deliveries and errors of a subscription.
+    pub(super) fn is_live(&self, id: RequestId) -> bool {
+        self.contains(id) && !self.suspended.contains(&id)
+    }
+
     pub(super) fn len(&self) -> usize {
         self.wanted.len()
+    }
+
+    pub(super) const fn active(&self) -> &BTreeSet<RequestId> {
+        &self.active
     }
 
     /// Returns the `Consume` of a subscription.
@@ -47,26 +80,95 @@ impl Subscriptions {
         self.wanted.get(&id).map(|subscription| &subscription.consume)
     }
 
-    /// Returns true if the subscription existed.
+    /// Returns a subscription to this queue that has failed once.
+    pub(super) fn replaceable(&self, queue: &str) -> Option<RequestId> {
+        let (name, id) = self.replaceable.range((Arc::from(queue), RequestId(0))..).next()?;
+        (**name == *queue).then_some(*id)
+    }
+
+    /// Returns any other subscription that has failed once, unless this one has too.
+    pub(super) fn other_replaceable(&self, id: RequestId) -> Option<RequestId> {
+        if self.is_replaceable(id) { None } else { self.replaceable.first().map(|(_, other)| *other) }
+    }
+
+    pub(super) fn is_replaceable(&self, id: RequestId) -> bool {
+        self.wanted.get(&id).is_some_and(|wanted| self.replaceable.contains(&(wanted.queue.clone(), id)))
+    }
+
+    /// Returns true if the subscription was active.
     pub(super) fn remove(&mut self, id: RequestId) -> bool {
-        let existed = self.wanted.remove(&id).is_some();
-        if existed {
-            self.held.subscription_ended(|id| self.wanted.contains_key(&id), self.wanted.len());
-            self.grants.remove(&id);
-            self.exclusive.take_if(|exclusive| *exclusive == id);
+        let Some(subscription) = self.wanted.remove(&id) else { return false };
+        self.replaceable.remove(&(subscription.queue, id));
+        self.suspended.remove(&id);
+        self.held.subscription_ended(|id| self.wanted.contains_key(&id), self.wanted.len());
+        self.exclusive.take_if(|exclusive| *exclusive == id);
+        self.deactivate(id)
+    }
+
+    /// Keeps a subscription only for the next connection. Returns true if it was active.
+    pub(super) fn suspend(&mut self, id: RequestId) -> bool {
+        let Some(subscription) = self.wanted.get(&id) else { return false };
+        self.replaceable.insert((subscription.queue.clone(), id));
+        self.suspended.insert(id);
+        self.exclusive.take_if(|exclusive| *exclusive == id);
+        self.deactivate(id)
+    }
+
+    /// Records that a subscription is cancelled on this connection. Returns true if it was active.
+    pub(super) fn deactivate(&mut self, id: RequestId) -> bool {
+        if let Some(subscription) = self.wanted.get_mut(&id) {
+            subscription.is_cancelled = true;
+            subscription.held = 0;
         }
-        existed
+        self.grants.remove(&id);
+        self.timers.remove(id);
+        self.active.remove(&id)
+    }
+
+    /// Forgets the messages of cancelled subscriptions. The next `Consume` starts with its full credit.
+    pub(super) fn forget_cancelled(&mut self) {
+        self.held.retain(|id| self.active.contains(&id));
+    }
+
+    /// Returns the subscriptions that need a `Consume` on this connection.
+    pub(super) fn inactive(&self) -> Vec<RequestId> {
+        let ids = self.wanted.keys().copied();
+        ids.filter(|id| !self.active.contains(id) && !self.suspended.contains(id)).collect()
+    }
+
+    /// Returns the `Consume` to send.
+    pub(super) fn activate(&mut self, id: RequestId) -> Option<Stored> {
+        let consume = self.request(id)?.clone();
+        self.active.insert(id);
+        Some(consume)
+    }
+
+    pub(super) fn accepted(&mut self, id: RequestId) {
+        if let Some(subscription) = self.wanted.get_mut(&id) {
+            subscription.is_cancelled = false;
+        }
+    }
+
+    /// Returns the time of the last delivery; `None` if the server may be waiting for credit.
+    pub(super) fn idle_since(&self, id: RequestId) -> Option<Duration> {
+        let subscription = self.wanted.get(&id)?;
+        (subscription.held == 0).then_some(subscription.heard)
     }
 
     /// Removes all subscriptions, and returns their ids.
     pub(super) fn clear(&mut self) -> impl Iterator<Item = RequestId> + use<> {
-        core::mem::take(self).wanted.into_keys()
+        mem::take(self).wanted.into_keys()
     }
 
-    /// Forgets the old connection, and returns the requests for a new one.
-    pub(super) fn restart(&mut self) -> Vec<Stored> {
-        *self = Self { wanted: core::mem::take(&mut self.wanted), ..Self::default() };
-        self.wanted.values().map(|subscription| subscription.consume.clone()).collect()
+    /// Forgets the old connection. Only those subscriptions remain active whose first `Consume` still waits.
+    pub(super) fn restart(&mut self, waits: impl Fn(RequestId) -> bool) {
+        let Self { mut wanted, replaceable, mut active, .. } = mem::take(self);
+        for subscription in wanted.values_mut() {
+            subscription.is_cancelled = false;
+            subscription.held = 0;
+        }
+        active.retain(|id| waits(*id));
+        *self = Self { wanted, replaceable, active, ..Self::default() };
     }
 
     /// Counts a delivery, and returns the name of its queue.
@@ -75,21 +177,29 @@ impl Subscriptions {
         id: RequestId,
         message: &DeliveredMessage<'_>,
         has_credit: bool,
+        now: Duration,
     ) -> Arc<str> {
-        let subscription = self.wanted.get(&id);
-        if has_credit && subscription.is_some_and(|subscription| subscription.is_limited) {
+        let Some(subscription) = self.wanted.get_mut(&id) else { return message.queue.as_str().into() };
+        subscription.heard = now;
+        if has_credit && subscription.is_limited && !subscription.is_cancelled {
+            subscription.held = subscription.held.saturating_add(1);
             self.held.add(message.message_id, id);
         }
-        match subscription {
-            Some(Subscription { queue, .. }) if message.queue == **queue => queue.clone(),
-            _ => message.queue.as_str().into(),
+        if message.queue == *subscription.queue {
+            subscription.queue.clone()
+        } else {
+            message.queue.as_str().into()
         }
     }
 
     /// Returns the credit of a message, once for each delivery.
     pub(super) fn settled(&mut self, message: Uuid, id: RequestId) {
-        if self.held.remove(message, id) {
-            self.grant(id, 1);
+        if self.held.remove(message, id)
+            && let Some(subscription) = self.wanted.get_mut(&id)
+            && let Some(held) = subscription.held.checked_sub(1)
+        {
+            subscription.held = held;
+            self.add_grant(id, 1);
         }
     }
 
@@ -104,10 +214,14 @@ impl Subscriptions {
     }
 
     pub(super) fn grant(&mut self, id: RequestId, credit: u32) {
-        if credit > 0 && self.contains(id) {
-            let sum = self.grants.entry(id).or_default();
-            *sum = sum.saturating_add(credit);
+        if credit > 0 && self.is_live(id) {
+            self.add_grant(id, credit);
         }
+    }
+
+    fn add_grant(&mut self, id: RequestId, credit: u32) {
+        let sum = self.grants.entry(id).or_default();
+        *sum = sum.saturating_add(credit);
     }
 
     pub(super) fn next_grant(&mut self) -> Option<(RequestId, u32)> {

@@ -89,3 +89,28 @@ fn a_disconnect_and_a_lost_connection_end_the_session_in_any_order() {
         assert!(client.lose().is_empty() && client.output.has_ended());
     }
 }
+
+#[test]
+fn a_reconnect_keeps_unsent_settlements_until_their_timeout() {
+    let (mut client, [sent, kept, expired]) = consumer();
+    client.output.ack(sent);
+    client.sent();
+    client.input.reconnect(START, &mut client.output);
+    client.output.ack(kept);
+    // The application transmits the handshake, but the connection is refused.
+    client.sent();
+    client.input.reconnect(START, &mut client.output);
+    assert_eq!(client.answer(&[]), [not_settled(1)]);
+    assert_eq!(client.reconnect(&hello(0)), ["1 0x12 Consume", "3 0x17 Ack"]);
+
+    client.input.reconnect(START, &mut client.output);
+    client.answer(&[]);
+    client.output.ack(expired);
+    client.sent();
+    for second in 0..=30 {
+        assert_eq!(client.events(), NOTHING);
+        client.input.reconnect(START + SECOND * second, &mut client.output);
+        client.take().unwrap();
+    }
+    assert_eq!(client.events(), [not_settled(3)]);
+}

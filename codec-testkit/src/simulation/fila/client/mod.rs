@@ -1,6 +1,8 @@
 //! Drives a client with arbitrary calls, answers, damage, times and lost connections, and asserts the laws of a session.
 
+mod cluster;
 mod peer;
+mod worker;
 
 use fila_codec::message::{Consume, Disconnect, Enqueue, Ping};
 use fila_codec::session::Error;
@@ -15,10 +17,15 @@ const MAX_PENDING: usize = 6;
 
 /// Each pair of bytes is a step and its argument.
 pub fn run(bytes: &[u8]) {
-    let Some((first, steps)) = bytes.split_first() else { return };
+    let Some((&first, steps)) = bytes.split_first() else { return };
+    let simulate = if first % 8 < 6 { simulate } else { worker::simulate };
+    super::memory::bounded(steps.len(), || simulate(first, steps));
+}
+
+fn simulate(first: u8, steps: &[u8]) -> (Input, Output) {
     let (input, output) =
         connect(Settings { max_pending: MAX_PENDING, ..Settings::default() }, Duration::ZERO);
-    let peer = Peer { is_deployed: first.is_multiple_of(2) };
+    let peer = Peer { is_deployed: first.is_multiple_of(2), node_id: u64::from(first % 4) };
     let mut world =
         World { input, output, peer, now: Duration::ZERO, app: App::default(), link: Link::default() };
     for step in steps.chunks_exact(2) {
@@ -41,6 +48,7 @@ pub fn run(bytes: &[u8]) {
         world.input.reconnect(world.now, &mut world.output);
     }
     assert!(world.app.calls.is_empty());
+    (world.input, world.output)
 }
 
 struct World {
@@ -61,6 +69,7 @@ struct App {
     subscriptions: BTreeSet<RequestId>,
     unsettled: Vec<Unsettled>,
     transmitted: BTreeSet<RequestId>,
+    transmitted_settlements: BTreeSet<Uuid>,
     last_message: u128,
 }
 
@@ -128,7 +137,7 @@ impl World {
                     choice,
                 );
             }
-            30 | 31 if choice < 24 || self.link.has_ended => self.reconnect(choice.is_multiple_of(2)),
+            30 | 31 if choice < 24 || self.link.has_ended => self.reconnect(choice),
             _ => {}
         }
     }
@@ -159,7 +168,7 @@ impl World {
         for (id, request) in self.peer.read(&self.output.transmit()) {
             assert!(!link.has_sent_disconnect && !link.has_ended, "{request:?} follows the end");
             match request {
-                Request::Heartbeat => {}
+                Request::Ping | Request::Pong => {}
                 Request::Disconnect => link.has_sent_disconnect = true,
                 Request::Cancel => _ = link.used.remove(&id),
                 Request::Credit(credit) => {
@@ -170,6 +179,10 @@ impl World {
                     assert!(app.transmitted.insert(id) || may_repeat, "{id} was sent twice");
                     if matches!(request, Request::Consume) {
                         assert_eq!(link.used.insert(id, 0), None);
+                    }
+                    if let Request::Ack(ids) | Request::Nack(ids) = &request {
+                        assert!(ids.len() == 1 || !self.peer.is_deployed || self.peer.node_id == 0);
+                        assert!(ids.iter().all(|id| app.transmitted_settlements.insert(*id)));
                     }
                     link.requests.push((id, request));
                 }
@@ -227,14 +240,17 @@ impl World {
         assert_eq!(self.link.delivered.contains(&message), self.app.subscriptions.contains(&id));
     }
 
-    fn reconnect(&mut self, is_deployed: bool) {
+    fn reconnect(&mut self, choice: usize) {
+        let mut kept = self.app.settling.clone();
+        kept.retain(|id, _| !self.app.transmitted_settlements.contains(id));
         self.input.reconnect(self.now, &mut self.output);
         self.link = Link { began: self.now, heard: self.now, is_ending: true, ..Link::default() };
         self.events();
-        assert!(self.app.calls.is_empty() && self.app.settling.is_empty());
+        assert!(self.app.calls.is_empty());
+        assert_eq!(self.app.settling, kept, "exactly the unsent settlements wait");
         self.link.is_ending = false;
         self.link.restoring.clone_from(&self.app.subscriptions);
-        self.peer = Peer { is_deployed };
+        self.peer = Peer { is_deployed: choice.is_multiple_of(2), node_id: choice as u64 % 4 };
     }
 
     fn receive(&mut self, bytes: &[u8]) {
@@ -290,6 +306,8 @@ impl World {
                         assert_ne!(output.was_never_sent(id), app.transmitted.contains(&id));
                     }
                     app.subscriptions.remove(&id);
+                    // The simulation of a worker covers subscriptions that are kept.
+                    output.cancel(id);
                 }
                 ClientEvent::NotSettled(id, code) => {
                     let is_late = app.settling.remove(&id).unwrap() + TIMEOUT <= *now;

@@ -15,13 +15,16 @@ pub(super) enum Request {
     Nack(Vec<Uuid>),
     Credit(u32),
     Cancel,
-    Heartbeat,
+    Ping,
+    Pong,
     Disconnect,
 }
 
 #[derive(Clone, Copy)]
 pub(super) struct Peer {
     pub is_deployed: bool,
+    /// 0 without a cluster.
+    pub node_id: u64,
 }
 
 impl Peer {
@@ -39,7 +42,8 @@ impl Peer {
                         Request::Nack(nack.items.iter().map(|item| uuid(item.message_id)).collect())
                     }
                     $layout::CancelConsume(_) => Request::Cancel,
-                    $layout::Ping(_) | $layout::Pong(_) => Request::Heartbeat,
+                    $layout::Ping(_) => Request::Ping,
+                    $layout::Pong(_) => Request::Pong,
                     $layout::Disconnect(_) => Request::Disconnect,
                     other => panic!("{other:?}"),
                 }
@@ -70,9 +74,10 @@ impl Peer {
                     server_capabilities: Capabilities::CREDIT_FLOW_CONTROL,
                     ..Default::default()
                 },
-                deployed::HandshakeOk { negotiated_version: 1, ..Default::default() },
+                deployed::HandshakeOk { negotiated_version: 1, node_id: self.node_id, ..Default::default() },
             ),
             Request::Enqueue => self.frame(id, EnqueueResult::default(), deployed::EnqueueResult::default()),
+            Request::Ping => self.shared(id, Pong {}),
             Request::Consume => self.shared(id, ConsumeOk::default()),
             Request::Ack(ids) | Request::Nack(ids) => {
                 let codes = vec![ErrorCode::Ok; ids.len()];

@@ -1,0 +1,169 @@
+//! Drives a worker through pauses, outages and changes of the leader. It subscribes only until that has succeeded once.
+
+use super::cluster::Cluster;
+use super::peer::Request;
+use fila_codec::message::Consume;
+use fila_codec::session::SessionLimits;
+use fila_codec::session::client::{ClientEvent, Input, Output, Settings, Unsettled, connect};
+use fila_codec::{ErrorCode, Uuid};
+use std::time::Duration;
+
+const IDLE: Duration = Duration::from_secs(5);
+
+pub(super) fn simulate(first: u8, steps: &[u8]) -> (Input, Output) {
+    // Without timeouts, only a lost connection can leave a result unknown.
+    let settings = Settings { timeout: Duration::ZERO, ping_interval: Duration::ZERO, ..Settings::default() };
+    let (input, mut output) = connect(settings, Duration::ZERO);
+    output.set_idle_interval(IDLE);
+    output
+        .set_limits(SessionLimits::new().with_max_frame(100).with_max_requests(1).with_max_subscriptions(1));
+    let mut cluster = Cluster::default();
+    cluster.change_leader();
+    cluster.connect(u64::from(first % 3) + 1);
+    let mut worker = Worker {
+        input,
+        output,
+        cluster,
+        now: Duration::ZERO,
+        is_online: true,
+        is_subscribed: false,
+        is_redirected: false,
+        jobs: Vec::new(),
+        unsent: 0,
+    };
+    for (number, step) in (1..).zip(steps.chunks_exact(2)) {
+        worker.step(step[0], step[1].into(), number);
+        worker.events();
+        worker.check();
+    }
+    worker.finish();
+    (worker.input, worker.output)
+}
+
+struct Worker {
+    input: Input,
+    output: Output,
+    cluster: Cluster,
+    now: Duration,
+    is_online: bool,
+    /// A `Consume` was accepted once.
+    is_subscribed: bool,
+    is_redirected: bool,
+    jobs: Vec<Unsettled>,
+    /// The number of acknowledgements that were not transmitted.
+    unsent: usize,
+}
+
+impl Worker {
+    fn step(&mut self, step: u8, choice: usize, number: u128) {
+        match step % 24 {
+            0..=2 => _ = self.cluster.stored.insert(Uuid::from_u128(number)),
+            3..=5 => self.cluster.select(choice % 8),
+            6..=12 => self.exchange(1 + choice % 3),
+            13 | 14 => self.acknowledge(choice % 4),
+            15 => self.output.pause(),
+            16 => self.output.resume(),
+            17 => self.wait(Duration::from_secs(choice as u64 % 8)),
+            18 if choice < 64 => self.cluster.change_leader(),
+            18 if choice < 80 => self.cluster.expire_leases(),
+            19 if choice < 64 => {
+                self.input.connection_lost(self.now, &mut self.output);
+                self.cluster.connect(0);
+                self.is_online = false;
+            }
+            20 if choice < 64 || !self.is_online => self.reconnect(choice as u64 % 3 + 1),
+            21 if self.is_redirected => self.reconnect(self.cluster.leader),
+            22 if choice < 64 => self.output.pause_reading(),
+            22 | 23 => self.output.resume_reading(),
+            _ => {}
+        }
+    }
+
+    fn acknowledge(&mut self, count: usize) {
+        for message in self.jobs.drain(..count.min(self.jobs.len())) {
+            self.output.ack(message);
+            self.unsent += 1;
+        }
+    }
+
+    fn wait(&mut self, time: Duration) {
+        self.now += time;
+        self.output.timed_out(self.now);
+    }
+
+    fn reconnect(&mut self, node_id: u64) {
+        self.input.reconnect(self.now, &mut self.output);
+        self.cluster.connect(node_id);
+        self.is_online = true;
+        self.is_redirected = false;
+    }
+
+    fn exchange(&mut self, deliveries: usize) {
+        let requests = self.cluster.peer().read(&self.output.transmit());
+        assert!(self.is_online || requests.is_empty());
+        for (_, request) in &requests {
+            if let Request::Ack(ids) = request {
+                self.unsent -= ids.len();
+            }
+        }
+        self.cluster.connection.unread.extend(requests);
+        if !self.output.wants_input() {
+            return;
+        }
+        for chunk in self.cluster.turn(deliveries).chunks(8000) {
+            self.input.space()[..chunk.len()].copy_from_slice(chunk);
+            self.input.received(chunk.len(), self.now, &mut self.output);
+            self.events();
+        }
+    }
+
+    fn events(&mut self) {
+        while let Some(event) = self.input.next(&mut self.output).unwrap() {
+            match event {
+                ClientEvent::Delivered(unsettled, _) => self.jobs.push(unsettled),
+                ClientEvent::Response(_, Ok(_)) => self.is_subscribed = true,
+                ClientEvent::Response(_, Err(error)) => {
+                    assert_eq!(error.error_code, ErrorCode::NotLeader);
+                    self.is_redirected = true;
+                }
+                ClientEvent::NotSettled(_, code) => assert_eq!(code, None),
+                _ => {}
+            }
+        }
+        // The limit on requests makes the session full while a `Consume` waits.
+        if !self.is_subscribed && !self.is_redirected && !self.output.is_full() {
+            self.output.send(&Consume { credit: 1, ..Default::default() }).unwrap();
+        }
+    }
+
+    fn check(&self) {
+        let Self { output, cluster, .. } = self;
+        assert!(cluster.confirmed.is_disjoint(&cluster.stored), "an acknowledged message is still stored");
+        // A redirect has ended the subscription on this connection.
+        assert!(!output.is_drained() || self.is_redirected || cluster.connection.selected.is_empty());
+        assert!(self.is_online || !output.wants_input() && output.deadline().is_none());
+        assert!(!output.has_ended());
+    }
+
+    /// Once the cluster is stable, the worker must find its leader and empty the queue.
+    fn finish(&mut self) {
+        self.output.resume();
+        self.output.resume_reading();
+        for _ in 0..16 {
+            if self.is_redirected || !self.is_online {
+                self.reconnect(self.cluster.leader);
+                self.events();
+            }
+            self.acknowledge(usize::MAX);
+            self.exchange(usize::MAX);
+            if self.cluster.stored.is_empty() && self.unsent == 0 {
+                return;
+            }
+            self.cluster.expire_leases();
+            self.cluster.select(usize::MAX);
+            self.exchange(usize::MAX);
+            self.wait(IDLE);
+        }
+        panic!("{} messages wait, and {} acknowledgements were lost", self.cluster.stored.len(), self.unsent);
+    }
+}

@@ -1,0 +1,154 @@
+//! Clusters: batches, and changes of the leader.
+
+use super::laws::{NOTHING, consume, consumer, error};
+use super::{Client, SECOND, START, delivery, hello};
+use crate::{deployed, specified};
+use fila_codec::message::{self, *};
+use fila_codec::metadata::Advice;
+use fila_codec::session::client::Settings;
+use fila_codec::session::{Error, Refusal};
+use fila_codec::{ErrorCode, RequestId};
+
+fn node(node_id: u64) -> Vec<u8> {
+    deployed(deployed::HandshakeOk { negotiated_version: 1, node_id, max_frame_size: 0 }, 0)
+}
+
+/// A client whose subscription 1 was refused by a follower.
+fn redirected() -> Client {
+    let (mut client, []) = consumer();
+    client.reconnect(&node(1));
+    assert_eq!(client.answer(&error(ErrorCode::NotLeader, 1)), ["1: NotLeader "]);
+    client
+}
+
+#[test]
+fn a_cluster_gets_one_settlement_in_each_request() {
+    let (mut client, [a, b, c, d]) = consumer();
+    client.lose();
+    client.output.ack(a);
+    client.output.ack(b);
+    client.sent();
+    // The deployed `Ack` has the opcode 0x16.
+    assert_eq!(
+        client.reconnect(&node(1)),
+        ["1 0x12 Consume", "3 0x16 CancelConsume", "4 0x16 CancelConsume"]
+    );
+    client.output.nack(c, "");
+    client.output.nack(d, "");
+    assert_eq!(client.sent_opcodes().len(), 2);
+    let results = [ErrorCode::MessageNotFound];
+    let events = client.answer(&deployed(deployed::AckResult { results: results[..].into() }, 4));
+    assert_eq!(events, ["NotSettled(00000000-0000-0000-0000-000000000002, Some(MessageNotFound))"]);
+}
+
+#[test]
+fn only_a_deployed_cluster_refuses_batches() {
+    let messages = [EnqueueMessage::default(); 2];
+    let enqueue = Enqueue { messages: messages[..].into() };
+    for (hello, is_refused) in [(node(1), true), (node(0), false), (hello(0), false)] {
+        let mut client = Client::new(Settings::default());
+        client.output.send(&enqueue).unwrap();
+        let events = client.answer(&hello);
+        assert_eq!(events.iter().any(|event| event.ends_with("send one in each request")), is_refused);
+        let ack = client.output.send(&Ack { items: [AckItem::default(); 2][..].into() });
+        let nack = client.output.send(&Nack { items: [NackItem::default(); 2][..].into() });
+        assert_eq!([ack, nack].map(|result| matches!(result, Err(Error::Encode(_)))), [is_refused; 2]);
+        client.enqueue(1).unwrap();
+    }
+}
+
+#[test]
+fn a_passing_failure_keeps_the_subscription_for_the_next_connection() {
+    for (code, is_kept) in
+        [(ErrorCode::NotLeader, true), (ErrorCode::NodeNotReady, true), (ErrorCode::Forbidden, false)]
+    {
+        for is_restoring in [true, false] {
+            let (mut client, []) = consumer();
+            if is_restoring {
+                client.reconnect(&hello(0));
+            }
+            assert_eq!(client.answer(&[error(code, 1), error(code, 1), delivery(1, &[1])].concat()).len(), 1);
+            assert_eq!(client.sent_opcodes(), ["1 0x16 CancelConsume"]);
+            assert_eq!(client.reconnect(&hello(0)).len(), usize::from(is_kept));
+        }
+    }
+}
+
+#[test]
+fn a_connection_that_dies_after_the_handshake_keeps_the_subscription() {
+    let (mut client, []) = consumer();
+    client.reconnect(&hello(0));
+    while client.take().is_ok() {
+        client.output.timed_out(client.output.deadline().unwrap());
+    }
+    assert_eq!(client.events(), ["Unanswered(RequestId(1))"]);
+    assert_eq!(client.reconnect(&hello(0)), ["1 0x12 Consume"]);
+}
+
+#[test]
+fn a_new_consume_replaces_the_kept_subscription_at_any_time() {
+    for queue in ["orders", "other"] {
+        for step in 0..3 {
+            let mut client = redirected();
+            client.input.reconnect(START, &mut client.output);
+            client.sent();
+            if step > 0 {
+                client.answer(&node(2));
+            }
+            if step > 1 {
+                assert_eq!(client.sent_opcodes(), ["1 0x12 Consume"]);
+            }
+            client.output.send(&Consume { queue: queue.into(), ..consume() }).unwrap();
+            if step == 0 {
+                client.answer(&node(2));
+            }
+            // The deployed `CancelConsume` has the opcode 0x15.
+            let expected = ["1 0x15 Credit", "2 0x12 Consume"];
+            assert_eq!(client.sent_opcodes(), expected[usize::from(step < 2)..]);
+            assert_eq!(client.answer(&[]), NOTHING);
+            client.answer(&deployed(ConsumeOk::default(), 2));
+            assert_eq!(client.reconnect(&hello(0)), ["2 0x12 Consume"]);
+        }
+    }
+}
+
+#[test]
+fn a_kept_subscription_can_be_cancelled() {
+    let mut client = redirected();
+    client.output.cancel(RequestId(1));
+    assert_eq!(client.reconnect(&node(2)), NOTHING);
+}
+
+#[test]
+fn an_idle_subscription_is_renewed_unless_it_may_lack_credit() {
+    let (mut client, [message]) = consumer();
+    client.output.set_idle_interval(SECOND * 5);
+    let wait_until = |client: &mut Client, seconds| {
+        while let Some(due) = client.output.deadline().filter(|due| *due <= START + SECOND * seconds) {
+            client.output.timed_out(due);
+        }
+        client.sent_opcodes()
+    };
+    assert_eq!(wait_until(&mut client, 7), NOTHING);
+    client.receive_at(&delivery(1, &[2]), START + SECOND * 7).unwrap();
+    client.output.ack(message);
+    client.output.ack(client.unsettled.remove(0));
+    assert_eq!(wait_until(&mut client, 11), ["2 0x17 Ack", "1 0x15 Credit"]);
+    assert_eq!(wait_until(&mut client, 12), ["1 0x16 CancelConsume", "1 0x12 Consume"]);
+    client.events();
+    assert_eq!(client.answer(&specified(ConsumeOk::default(), 1)), NOTHING);
+    assert_eq!(wait_until(&mut client, 17).len(), 2);
+    assert_eq!(client.answer(&error(ErrorCode::NotLeader, 1)), ["1: NotLeader "]);
+}
+
+#[test]
+fn a_refusal_keeps_the_advice() {
+    let metadata = [("leader_addr".into(), "node:1".into()), ("retry_after_ms".into(), "5".into())];
+    for (error_code, advice) in [
+        (ErrorCode::NotLeader, Advice::Redirect { leader_addr: Some("node:1".into()) }),
+        (ErrorCode::ChannelFull, Advice::RetryAfter { ms: Some(5) }),
+    ] {
+        let error = message::Error { error_code, message: "".into(), metadata: metadata[..].into() };
+        assert_eq!(Refusal::from(error).advice(), advice);
+    }
+}
