@@ -6,14 +6,15 @@ use std::sync::Arc;
 use bmq_codec::schema::QueueFlags;
 use tokio::sync::watch;
 
-use crate::queue::Queue;
-use crate::shared::{Session, Shared};
-use crate::{Consumer, Error, Fill, Producer, Subscription};
+use crate::queue::{self, Queue};
+use crate::session::Session;
+use crate::shared::Shared;
+use crate::{Consumer, Counters, Error, Fill, Producer, QueueInfo, Subscription};
 
 /// A connection to a broker, which is restored when it is lost. Clones share it.
 ///
 /// It closes in the background after the last client, producer, consumer and message was dropped. Call
-/// [`close`](Self::close) before the runtime ends.
+/// [`drain`](Self::drain) or [`close`](Self::close) before the runtime ends.
 #[derive(Clone)]
 pub struct Client(Arc<Owner>);
 
@@ -30,9 +31,9 @@ impl Drop for Owner {
 #[derive(Clone, Debug)]
 #[non_exhaustive]
 pub enum State {
-    /// The first attempt is running.
+    /// There was no connection yet.
     Connecting,
-    /// The broker has accepted the client.
+    /// The broker has accepted the client. [`Client::is_ready`] says whether its queues are restored.
     Connected,
     /// The connection or the last attempt failed for this reason. Calls wait for the next connection.
     Reconnecting(Error),
@@ -74,6 +75,17 @@ impl Client {
         Queue::open(self, uri, QueueFlags::WRITE, &[]).await.map(Producer)
     }
 
+    /// Returns a producer for a URI, and opens the queue only if no call has opened it for sending yet.
+    ///
+    /// Any number of tasks can call this for each message. A queue that only sends then stays open without
+    /// handles, until you close it or the client. If it has failed, the next call opens it again.
+    ///
+    /// # Errors
+    /// If the URI is invalid or open only for receiving, the broker refuses it, or the client is closed.
+    pub async fn shared_producer(&self, uri: &str) -> Result<Producer, Error> {
+        Queue::share(self, uri).await.map(Producer)
+    }
+
     /// Opens a queue for receiving all its messages. The URI of a fan-out queue ends with `?id=` and an application.
     ///
     /// # Errors
@@ -90,7 +102,29 @@ impl Client {
         Queue::open(self, uri, QueueFlags::READ, subscriptions).await.map(Consumer::new)
     }
 
-    /// Returns the state of the connection, and its changes.
+    /// Returns true if the client is connected, all its queues are restored, and it is not draining or closing.
+    ///
+    /// A queue counts from the moment that it first opens. If it fails, it counts until you drop its handles.
+    #[must_use]
+    pub fn is_ready(&self) -> bool {
+        self.shared().lock().is_ready()
+    }
+
+    /// Returns the queues with their states.
+    #[must_use]
+    pub fn queues(&self) -> Vec<QueueInfo> {
+        let session = self.shared().lock();
+        session.queue_states().map(|(slot, state)| QueueInfo { uri: slot.uri.to_string(), state }).collect()
+    }
+
+    /// Returns the totals of messages and connections at one moment.
+    #[must_use]
+    pub fn counters(&self) -> Counters {
+        self.shared().lock().counters()
+    }
+
+    /// Returns the state of the connection, and its changes. A borrowed value blocks the client: clone it before
+    /// you await anything.
     #[must_use]
     pub fn state(&self) -> watch::Receiver<State> {
         self.shared().state.subscribe()
@@ -102,15 +136,53 @@ impl Client {
         self.shared().lock().output.fill()
     }
 
+    /// Waits until every earlier send has its result and every earlier confirmation is written, also through an
+    /// outage. The receipts say whether the messages were stored.
+    ///
+    /// # Errors
+    /// If the client is closed. [`Error::Unfinished`] if work was given up since the last flush, as for
+    /// [`close`](Self::close).
+    pub async fn flush(&self) -> Result<(), Error> {
+        let mut flush = self.shared().lock().start_flush()?;
+        self.shared().retry(|session| session.continue_flush(&mut flush)).await
+    }
+
+    /// Finishes the work in progress, and closes the client. Call this when your program is asked to stop.
+    ///
+    /// It stops the deliveries, ends the streams, waits until every received [`Message`](crate::Message) is confirmed
+    /// or dropped, flushes, and closes. It waits through an outage. Sending works as long as any message is in work,
+    /// so a job should confirm last. If you drop the future, the drain continues.
+    ///
+    /// All this has the [`close_timeout`](crate::Options::close_timeout). If that passes, the broker gets another
+    /// 0.1 seconds to answer the disconnect.
+    ///
+    /// # Errors
+    /// [`Error::Unfinished`] if anything was given up. Another error if the broker did not answer the disconnect.
+    pub async fn drain(&self) -> Result<(), Error> {
+        let shared = self.shared();
+        for handle in shared.call(|session| session.start_drain(shared.options.close_timeout)) {
+            queue::stop_deliveries(shared, handle);
+        }
+        self.closed().await
+    }
+
     /// Waits for all acknowledgements, and then for the broker's answer to the disconnect. Afterwards every send has
     /// its result, consumers end, and the calls of all clones fail. Without a connection, it returns at once.
     ///
+    /// It does not wait for messages in work, which the broker delivers again. [`drain`](Self::drain) does.
+    ///
     /// # Errors
-    /// If the broker did not answer, so that it may have missed confirmations.
+    /// If the broker did not answer, so that it may have missed confirmations. [`Error::Unfinished`] if this call
+    /// gave up a send, if a queue did so after its receipt was dropped, or if any confirmation was never written.
     pub async fn close(&self) -> Result<(), Error> {
         self.shared().call(Session::disconnect);
+        self.closed().await
+    }
+
+    async fn closed(&self) -> Result<(), Error> {
         match self.wait_for(|state| matches!(state, State::Closed(_))).await {
-            State::Closed(result) => result,
+            // Confirmations may have come after the end.
+            State::Closed(result) => self.shared().lock().conclude(result),
             _ => Err(Error::Closed),
         }
     }

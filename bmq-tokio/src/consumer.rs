@@ -1,42 +1,46 @@
-//! Receiving and confirming messages.
+//! Receiving messages.
 
 use std::future::poll_fn;
-use std::ops::Deref;
+use std::mem;
 use std::pin::Pin;
 use std::sync::Arc;
-use std::task::{Context, Poll};
+use std::task::{Context, Poll, ready};
 
-use bmq_codec::compression::Inflater;
-use bmq_codec::session::client::Unconfirmed;
-use bmq_codec::{PushMessage, limits};
 use futures_core::Stream;
 
-use crate::inbox::Delivery;
+use crate::message::Work;
 use crate::queue::{self, Queue};
-use crate::{Error, MessageGuid, OwnedMessage, Subscription};
+use crate::{Error, Message, MessageGuid, Subscription};
 
 /// A stream of the messages of a queue. Each message goes to one of the clones.
 ///
-/// It continues after [`Error::Lagged`] and [`Error::Unreadable`], and ends after any other error or when it is closed.
+/// It continues after [`Error::Lagged`], [`Error::Unreadable`] and [`Error::Stalled`]. It ends after any other error,
+/// when it is closed, and when the client [drains](crate::Client::drain).
 ///
 /// Dropping the last clone stops the deliveries. The broker takes unconfirmed messages back when the queue closes.
 #[derive(Debug)]
 pub struct Consumer {
     queue: Arc<Queue>,
-    /// The key among the readers of the inbox.
-    id: u64,
-    inflater: Inflater,
+    /// The place among the waiting readers of the inbox.
+    ticket: Option<u64>,
     has_ended: bool,
 }
 
+/// A message in work, and its bytes.
+type Taken = (Work, Box<[u8]>);
+
 impl Consumer {
     pub(crate) fn new(queue: Arc<Queue>) -> Self {
-        let mut id = 0;
         if let Some(slot) = queue.shared().lock().queues.get_mut(&queue.handle) {
-            id = slot.inbox.readers.last_key_value().map_or(0, |(last, _)| last + 1);
-            slot.inbox.readers.insert(id, None);
+            slot.inbox.readers += 1;
         }
-        Self { queue, id, inflater: Inflater::new(), has_ended: false }
+        Self { queue, ticket: None, has_ended: false }
+    }
+
+    /// Returns the URI of the queue, as you have opened it.
+    #[must_use]
+    pub fn uri(&self) -> &str {
+        &self.queue.uri
     }
 
     /// Returns the next message. Dropping the future loses none.
@@ -44,14 +48,16 @@ impl Consumer {
     /// # Errors
     /// Those of the stream, and [`Error::Closed`] at its end.
     pub async fn receive(&mut self) -> Result<Message, Error> {
-        poll_fn(|context| Pin::new(&mut *self).poll_next(context)).await.unwrap_or(Err(Error::Closed))
+        let reading = Reading(self);
+        poll_fn(|context| Pin::new(&mut *reading.0).poll_next(context)).await.unwrap_or(Err(Error::Closed))
     }
 
     /// Replaces the subscriptions. Without any, the broker stops delivering. If you drop the future, the change may
     /// still happen.
     ///
     /// # Errors
-    /// If an expression is invalid, the broker refuses, a later call replaces this one, or the queue is closed.
+    /// If an expression is invalid, the broker refuses, a later call replaces this one, the queue is closed, or the
+    /// client drains.
     pub async fn configure(&self, subscriptions: &[Subscription]) -> Result<(), Error> {
         queue::configure(self.queue.shared(), self.queue.handle, subscriptions).await
     }
@@ -60,49 +66,79 @@ impl Consumer {
     pub fn discard(&self, guid: MessageGuid) {
         self.queue.shared().call(|session| {
             let Some(slot) = session.queues.get_mut(&self.queue.handle) else { return };
-            for message in slot.inbox.unreadable.extract_if(.., |message| message.id() == guid) {
-                session.output.confirm(message);
+            let found: Vec<_> =
+                slot.inbox.unreadable.extract_if(.., |message| message.id() == guid).collect();
+            for message in found {
+                let _ = session.confirm(message);
             }
         });
     }
 
-    /// Closes the queue for all its handles. Confirm your messages first.
+    /// Closes the queue for all its handles. Confirm your messages first, or use
+    /// [`Client::drain`](crate::Client::drain).
     pub async fn close(&self) {
         self.queue.close().await;
     }
 
-    fn poll_delivery(&mut self, context: &Context<'_>) -> Poll<Option<Result<Delivery, Error>>> {
-        let mut session = self.queue.shared().lock();
-        let Some(slot) = session.queues.get_mut(&self.queue.handle).filter(|_| !self.has_ended) else {
+    fn poll_delivery(&mut self, context: &Context<'_>) -> Poll<Option<Result<Taken, Error>>> {
+        if self.has_ended {
             return Poll::Ready(None);
+        }
+        let session = &mut *self.queue.shared().lock();
+        let Some(slot) = session.queues.get_mut(&self.queue.handle) else { return Poll::Ready(None) };
+        let result = loop {
+            match (slot.inbox.pop(), &slot.end) {
+                (Some(Ok((copy, _))), _) if session.output.is_confirmed(&copy) => {}
+                (Some(Ok((unconfirmed, bytes))), _) => {
+                    session.counters.delivered += 1;
+                    session.counters.in_work += 1;
+                    let work = Work {
+                        queue: self.queue.clone(),
+                        unconfirmed: Some(unconfirmed),
+                        connection: session.link.ended,
+                        is_broadcast: slot.inbox.is_broadcast(),
+                        len: bytes.len(),
+                    };
+                    break Some(Ok((work, bytes)));
+                }
+                (Some(Err(error)), _) => break Some(Err(error)),
+                (None, None | Some(Error::Closed)) if slot.inbox.is_stopped() => break None,
+                (None, Some(error)) => {
+                    self.has_ended = true;
+                    break Some(Err(error.clone()));
+                }
+                (None, None) => {
+                    if let Some(dropped) = slot.window.stalled.take() {
+                        break Some(Err(Error::Stalled(dropped)));
+                    }
+                    self.ticket = Some(slot.inbox.wait(self.ticket, context.waker()));
+                    return Poll::Pending;
+                }
+            }
         };
-        Poll::Ready(match (slot.inbox.pop(), &slot.end) {
-            (None, None) => {
-                slot.inbox.readers.insert(self.id, Some(context.waker().clone()));
-                return Poll::Pending;
-            }
-            (None, Some(Error::Closed)) => None,
-            (None, Some(error)) => {
-                self.has_ended = true;
-                Some(Err(error.clone()))
-            }
-            (delivery, _) => delivery,
-        })
+        if let Some(ticket) = self.ticket.take() {
+            slot.inbox.leave(ticket);
+        }
+        Poll::Ready(result)
     }
 
-    fn read(&mut self, (unconfirmed, bytes): Delivery) -> Result<Message, Error> {
-        let message = PushMessage::decode(&bytes)
-            .and_then(|message| OwnedMessage::new(&message, &mut self.inflater, limits::PAYLOAD_SOFT_MAX));
-        match message {
-            Ok(message) => Ok(Message { message, unconfirmed, queue: self.queue.clone() }),
-            Err(error) => {
-                let guid = unconfirmed.id();
-                if let Ok(slot) = self.queue.shared().lock().slot(self.queue.handle) {
-                    slot.inbox.set_aside(unconfirmed);
-                }
-                Err(Error::Unreadable(guid, error))
-            }
+    /// Leaves the line of readers. If a message has woken this one, it wakes the next.
+    fn stop_waiting(&mut self) {
+        if let Some(ticket) = mem::take(&mut self.ticket)
+            && let Some(slot) = self.queue.shared().lock().queues.get_mut(&self.queue.handle)
+            && !slot.inbox.leave(ticket)
+        {
+            slot.inbox.wake_one();
         }
+    }
+}
+
+/// Passes the turn on if a call of `receive` is cancelled.
+struct Reading<'c>(&'c mut Consumer);
+
+impl Drop for Reading<'_> {
+    fn drop(&mut self) {
+        self.0.stop_waiting();
     }
 }
 
@@ -111,10 +147,10 @@ impl Stream for Consumer {
 
     fn poll_next(mut self: Pin<&mut Self>, context: &mut Context<'_>) -> Poll<Option<Self::Item>> {
         // A loop over waiting messages must give the driver its turns.
-        let budget = std::task::ready!(tokio::task::coop::poll_proceed(context));
-        let delivery = std::task::ready!(self.poll_delivery(context));
+        let budget = ready!(tokio::task::coop::poll_proceed(context));
+        let taken = ready!(self.poll_delivery(context));
         budget.made_progress();
-        Poll::Ready(delivery.map(|delivery| self.read(delivery?)))
+        Poll::Ready(taken.map(|taken| taken.and_then(|(work, bytes)| Message::read(work, &bytes))))
     }
 }
 
@@ -126,47 +162,15 @@ impl Clone for Consumer {
 
 impl Drop for Consumer {
     fn drop(&mut self) {
-        let (shared, handle) = (self.queue.shared().clone(), self.queue.handle);
-        let was_last = shared.lock().slot(handle).is_ok_and(|slot| {
-            slot.inbox.readers.remove(&self.id);
-            slot.inbox.readers.is_empty()
-        });
+        self.stop_waiting();
         // A producer or a message keeps the queue open.
-        if was_last && Arc::strong_count(&self.queue) > 1 {
-            self.queue.shared().runtime.spawn(async move { queue::configure(&shared, handle, &[]).await });
+        let is_shared = Arc::strong_count(&self.queue) > 1;
+        let must_stop = self.queue.shared().lock().slot(self.queue.handle).is_ok_and(|slot| {
+            slot.inbox.readers -= 1;
+            slot.inbox.readers == 0 && !slot.inbox.is_stopped() && (is_shared || slot.owners > 1)
+        });
+        if must_stop {
+            queue::stop_deliveries(self.queue.shared(), self.queue.handle);
         }
-    }
-}
-
-/// A delivered message, which any task can confirm. It keeps its queue open.
-///
-/// If you drop it, it counts towards the subscription's limit until the queue or the connection closes. The broker then
-/// delivers it again.
-#[derive(Debug)]
-#[must_use = "the broker delivers an unconfirmed message again"]
-pub struct Message {
-    message: OwnedMessage,
-    unconfirmed: Unconfirmed,
-    queue: Arc<Queue>,
-}
-
-impl Message {
-    /// Returns your id of the matching subscription.
-    #[must_use]
-    pub fn subscription(&self) -> u32 {
-        self.unconfirmed.subscription()
-    }
-
-    /// Tells the broker to delete the message. There is no answer: if the connection is lost, it may be delivered again.
-    pub fn confirm(self) {
-        self.queue.shared().call(|session| session.output.confirm(self.unconfirmed));
-    }
-}
-
-impl Deref for Message {
-    type Target = OwnedMessage;
-
-    fn deref(&self) -> &OwnedMessage {
-        &self.message
     }
 }

@@ -1,18 +1,23 @@
 //! The task that connects, moves the bytes, and tells the session the time.
 
 use std::convert::Infallible;
-use std::future::pending;
+use std::future::{pending, poll_fn};
 use std::io::{self, Cursor, ErrorKind};
+use std::mem;
 use std::pin::{Pin, pin};
 use std::sync::Arc;
+use std::task::Poll;
 use std::time::Duration;
 
+use bmq_codec::schema::StatusCategory;
 use bmq_codec::session::client::{Ack, ClientEvent, Input};
 use tokio::io::{AsyncRead, AsyncReadExt, AsyncWrite, AsyncWriteExt};
+use tokio::task::{coop, yield_now};
 use tokio::time::{Instant, Sleep, sleep, timeout};
 
 use crate::options::FreshCredentials;
-use crate::shared::{Session, Shared};
+use crate::session::Session;
+use crate::shared::Shared;
 use crate::{Error, State, transport};
 
 /// The longest sleep, so that no sum of times overflows.
@@ -21,6 +26,13 @@ const IDLE: Duration = Duration::from_secs(3600);
 /// The age at which a connection counts as working, even without an acknowledgement.
 const STABLE: Duration = Duration::from_secs(1);
 
+/// The most bytes that are read before due timers run. Sockets buffer less.
+const CATCH_UP: usize = 16 << 20;
+
+/// The time without a turn that counts as a stall.
+const STALL: Duration = Duration::from_millis(50);
+
+const UNANSWERED: &str = "the broker did not answer the disconnect";
 const CLOSED_OFFLINE: &str = "the client was closed without a connection";
 
 pub(crate) struct Driver {
@@ -28,11 +40,16 @@ pub(crate) struct Driver {
     shared: Arc<Shared>,
     start: Instant,
     timer: Pin<Box<Sleep>>,
-    /// The failed attempts since the last login; `None` before the first one.
-    failures: Option<u32>,
+    /// The time of the next timeout. The timer may be earlier.
+    due: Instant,
+    /// The transmission that is being written.
+    unwritten: Cursor<Vec<u8>>,
+    has_logged_in: bool,
+    /// The failed attempts since the last login.
+    failures: u32,
     /// The waits since a connection last worked. A broker may accept each login, and then close.
     waits: u32,
-    /// The result of `Client::close` if the task ends now.
+    /// The result of `Client::close` if the task ends now, without the broker's answer.
     result: Result<(), Error>,
 }
 
@@ -44,44 +61,65 @@ impl Driver {
             shared,
             start,
             timer,
-            failures: None,
+            due: start + IDLE,
+            unwritten: Cursor::default(),
+            has_logged_in: false,
+            failures: 0,
             waits: 0,
             result: Err(lost("the task of the client was stopped")),
         }
     }
 
-    pub(crate) async fn run<F, S>(mut self, mut open: impl FnMut() -> F)
+    /// `others` is the number of further addresses that the first connection tries at once.
+    pub(crate) async fn run<F, S>(mut self, mut open: impl FnMut() -> F, mut others: usize)
     where
         F: Future<Output = io::Result<S>>,
         S: AsyncRead + AsyncWrite,
     {
         let shared = self.shared.clone();
+        let client = &*shared.name;
         loop {
             let Err(error) = self.attempt(open()).await;
-            if shared.lock().output.is_disconnect_answered() {
-                self.result = Ok(());
+            if shared.lock().has_ended_cleanly() {
                 return;
             }
             // The broker's text may repeat the credentials.
             match &error {
                 Error::Login(refusal) => {
-                    tracing::warn!(category = ?refusal.category, "the login was refused")
+                    tracing::warn!(client, category = ?refusal.category, "the login was refused")
                 }
-                Error::Credentials(_) => tracing::warn!("cannot get credentials"),
-                _ => tracing::warn!(%error, "no connection"),
+                Error::Credentials(_) => tracing::warn!(client, "cannot get credentials"),
+                _ => tracing::warn!(client, %error, "no connection"),
             }
             self.result = Err(error.clone());
             self.lose_connection(&mut shared.lock());
-            let may_retry = |failures: &u32| shared.options.max_reconnects.is_none_or(|max| *failures < max);
-            let Some(failures) = self.failures.filter(may_retry) else { return };
-            self.failures = Some(failures.saturating_add(1));
-            shared.state.send_replace(State::Reconnecting(error));
+            if !self.has_logged_in && others > 0 {
+                others -= 1;
+                continue;
+            }
+            if !self.may_retry(&error) {
+                return;
+            }
+            self.failures = self.failures.saturating_add(1);
+            if self.has_logged_in {
+                shared.state.send_replace(State::Reconnecting(error));
+            }
             let delay = shared.options.delay(self.waits);
             self.waits = self.waits.saturating_add(1);
             if self.offline(sleep(delay)).await.is_err() {
                 return;
             }
         }
+    }
+
+    fn may_retry(&self, error: &Error) -> bool {
+        let options = &self.shared.options;
+        // Wrong credentials at the start are a mistake that waiting does not correct.
+        let is_refused =
+            matches!(error, Error::Login(refusal) if refusal.category != StatusCategory::E_NOT_READY);
+        (self.has_logged_in || (options.retries_first_connection && !is_refused))
+            && options.max_reconnects.is_none_or(|max| self.failures < max)
+            && self.shared.lock().end.is_none()
     }
 
     /// Opens a connection, and uses it until it ends.
@@ -103,7 +141,7 @@ impl Driver {
         self.reconnect()?;
         let opened = Instant::now();
         let result = self.online(&mut stream).await;
-        if self.failures == Some(0) && opened.elapsed() >= STABLE {
+        if self.has_logged_in && self.failures == 0 && opened.elapsed() >= STABLE {
             self.waits = 0;
         }
         // TLS announces the end. A dead peer must not delay the next attempt.
@@ -114,31 +152,56 @@ impl Driver {
     /// The loop of the session. It reads while it writes, because a broker may stop reading until its answers were read.
     async fn online(&mut self, stream: impl AsyncRead + AsyncWrite) -> Result<Infallible, Error> {
         let (mut reader, mut writer) = tokio::io::split(stream);
-        let (mut unwritten, mut received) = (Cursor::new(Vec::new()), 0);
+        let mut received = 0;
         let (mut renews_at, mut renewal) = (None, self.renewal(None));
         loop {
-            let buffer = Some(unwritten.get_mut()).filter(|buffer| buffer.is_empty());
-            self.turn(std::mem::take(&mut received), buffer)?;
+            let mut now = Instant::now();
+            let mut caught_up = Ok(());
+            if now >= self.due {
+                now = refresh_readiness().await;
+                caught_up = self.catch_up(&mut reader, mem::take(&mut received), now).await;
+            }
+            self.turn(mem::take(&mut received), now, true)?;
+            caught_up?;
             let next = self.shared.lock().output.renews_at();
             if next.is_some() && next != renews_at {
                 (renews_at, renewal) = (next, self.renewal(next));
             }
             tokio::select! {
-                result = transport::write(&mut writer, &mut unwritten), if !unwritten.get_ref().is_empty() => result?,
-                len = reader.read(self.input.space()) => match len? {
-                    0 => return Err(lost("the broker closed the connection")),
-                    len => received = len,
-                },
+                result = transport::write(&mut writer, &mut self.unwritten), if !self.unwritten.get_ref().is_empty() => result?,
+                len = reader.read(self.input.space()) => received = not_at_end(len)?,
                 // Further tasks get their turn first, so that their messages share one write.
-                () = self.shared.called.notified() => tokio::task::yield_now().await,
+                () = self.shared.called.notified() => yield_now().await,
                 () = &mut self.timer => {}
                 fresh = &mut renewal => {
                     renewal = self.renewal(None);
                     match fresh {
                         Ok(credentials) => self.shared.lock().output.set_credentials(credentials),
-                        Err(_) => tracing::warn!("cannot get new credentials"),
+                        Err(_) => tracing::warn!(client = &*self.shared.name, "cannot get new credentials"),
                     }
                 }
+            }
+        }
+    }
+
+    /// Reads all bytes that have arrived. After a stall, they may contain the answers whose timeouts are due.
+    async fn catch_up(
+        &mut self,
+        reader: &mut (impl AsyncRead + Unpin),
+        mut len: usize,
+        now: Instant,
+    ) -> Result<(), Error> {
+        let mut total = 0;
+        loop {
+            self.input.received(len, now - self.start, &mut self.shared.lock().output);
+            total += len;
+            if total >= CATCH_UP {
+                return Ok(());
+            }
+            let mut read = pin!(coop::unconstrained(reader.read(self.input.space())));
+            match poll_fn(|context| Poll::Ready(read.as_mut().poll(context))).await {
+                Poll::Ready(result) => len = not_at_end(result)?,
+                Poll::Pending => return Ok(()),
             }
         }
     }
@@ -147,7 +210,7 @@ impl Driver {
     async fn offline<T>(&mut self, future: impl Future<Output = T>) -> Result<T, Error> {
         let mut future = pin!(future);
         loop {
-            self.turn(0, None).map_err(|_| lost(CLOSED_OFFLINE))?;
+            self.turn(0, Instant::now(), false).map_err(|_| lost(CLOSED_OFFLINE))?;
             tokio::select! {
                 value = &mut future => return Ok(value),
                 () = self.shared.called.notified() => {}
@@ -157,24 +220,33 @@ impl Driver {
     }
 
     /// Passes bytes and time to the session, handles its events, and takes the bytes to send.
-    fn turn(&mut self, received: usize, buffer: Option<&mut Vec<u8>>) -> Result<(), Error> {
-        let (shared, now) = (self.shared.clone(), self.start.elapsed());
+    fn turn(&mut self, received: usize, now: Instant, is_online: bool) -> Result<(), Error> {
+        let shared = self.shared.clone();
         let mut session = shared.lock();
-        self.input.received(received, now, &mut session.output);
-        let has_logged_in = self.handle_events(&mut session)?;
-        let Session { outbox, output, .. } = &mut *session;
-        outbox.proceed(output);
-        if let Some(buffer) = buffer {
-            output.transmit_into(buffer);
+        let may_transmit = is_online && self.unwritten.get_ref().is_empty();
+        if may_transmit {
+            session.link.finished = session.link.taken;
         }
-        let deadline = self.start + session.output.deadline().unwrap_or(Duration::MAX).min(now + IDLE);
+        self.input.received(received, now - self.start, &mut session.output);
+        let has_logged_in = self.handle_events(&mut session)?;
+        let deadline = session.proceed(now).unwrap_or(now + IDLE);
+        if session.is_overdue() {
+            return Err(lost(UNANSWERED));
+        }
+        if may_transmit {
+            session.link.taken = session.last_transmission();
+            session.output.transmit_into(self.unwritten.get_mut());
+        }
+        let timeout = session.output.deadline().unwrap_or(Duration::MAX).min(now - self.start + IDLE);
         drop(session);
+        self.due = deadline.min(self.start + timeout);
         // Waking early is cheaper than moving the timer in each turn.
-        if deadline < self.timer.deadline() || self.timer.is_elapsed() {
-            self.timer.as_mut().reset(deadline);
+        if self.due < self.timer.deadline() || self.timer.is_elapsed() {
+            self.timer.as_mut().reset(self.due);
         }
         if has_logged_in {
-            self.failures = Some(0);
+            self.has_logged_in = true;
+            self.failures = 0;
             shared.state.send_replace(State::Connected);
         }
         shared.changed.notify_waiters();
@@ -187,11 +259,13 @@ impl Driver {
         let error = loop {
             match self.input.next(&mut session.output) {
                 Ok(None) if session.output.has_ended() => {
-                    return Err(lost("the broker did not answer the disconnect"));
+                    return Err(lost(UNANSWERED));
                 }
                 Ok(None) => return Ok(has_logged_in),
                 Ok(Some(ClientEvent::Connected(broker))) => {
-                    tracing::info!(host = ?broker.host_name, "connected");
+                    tracing::info!(client = &*session.name, host = ?broker.host_name, "connected");
+                    session.link.is_connected = true;
+                    session.counters.reconnects += u64::from(self.has_logged_in);
                     has_logged_in = true;
                 }
                 Ok(Some(ClientEvent::Refused(refusal))) => break Error::Login(refusal),
@@ -202,7 +276,7 @@ impl Driver {
                     session.dispatch(event, &self.shared.options);
                 }
                 Err(error) if error.is_fatal() => break error.into(),
-                Err(error) => tracing::warn!(%error, "skipped an event"),
+                Err(error) => tracing::warn!(client = &*session.name, %error, "skipped an event"),
             }
         };
         // A refused session would fail the calls that should wait for the next attempt.
@@ -211,8 +285,12 @@ impl Driver {
     }
 
     fn lose_connection(&mut self, session: &mut Session) {
+        let unwritten = mem::take(&mut self.unwritten);
+        if !session.output.is_disconnect_answered() {
+            session.output.recall_confirmations(unwritten.get_ref());
+        }
         self.input.connection_lost(self.start.elapsed(), &mut session.output);
-        session.queues.values_mut().for_each(|slot| slot.inbox.discard_repeatable());
+        session.connection_lost();
     }
 
     /// Starts the handshake, unless the client was closed since the last turn.
@@ -243,12 +321,34 @@ impl Drop for Driver {
     fn drop(&mut self) {
         let shared = self.shared.clone();
         let mut session = shared.lock();
-        session.finish(self.result.clone().err().unwrap_or(Error::Closed));
+        let result = if session.has_ended_cleanly() { Ok(()) } else { self.result.clone() };
+        session.finish(result.clone().err().unwrap_or(Error::Closed));
         self.lose_connection(&mut session);
         let _ = self.handle_events(&mut session);
+        let result = session.conclude(result);
         drop(session);
         shared.changed.notify_waiters();
-        shared.state.send_replace(State::Closed(self.result.clone()));
+        shared.state.send_replace(State::Closed(result));
+    }
+}
+
+/// Lets the runtime learn which sockets are readable. Returns a time at which that knowledge is fresh.
+async fn refresh_readiness() -> Instant {
+    // Another task can stall the thread again, but timers must run in the end.
+    for _ in 0..3 {
+        let before = Instant::now();
+        yield_now().await;
+        if before.elapsed() < STALL {
+            break;
+        }
+    }
+    Instant::now()
+}
+
+fn not_at_end(read: io::Result<usize>) -> Result<usize, Error> {
+    match read? {
+        0 => Err(lost("the broker closed the connection")),
+        len => Ok(len),
     }
 }
 

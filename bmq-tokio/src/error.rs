@@ -30,7 +30,9 @@ pub enum Error {
     #[error(transparent)]
     Session(#[from] session::Error),
     /// A client can open each URI only once.
-    #[error("the queue is already open; clone its handle, or use `Client::open` to send and receive")]
+    #[error(
+        "the queue is already open; clone its handle, or use `Client::shared_producer` or `Client::open`"
+    )]
     AlreadyOpen,
     /// A message was not stored, or its result is unknown.
     #[error(transparent)]
@@ -42,6 +44,24 @@ pub enum Error {
     /// A slow consumer of a broadcast queue has lost this many messages. It continues with later ones.
     #[error("the consumer was too slow, and lost {0} broadcast messages")]
     Lagged(u64),
+    /// This many messages were dropped without a confirmation, and fill the limit of their subscription. The
+    /// consumer continues, but the broker stops delivering until the limit is raised or the queue opens again.
+    #[error("{0} messages were dropped without a confirmation, and fill the limit of their subscription")]
+    Stalled(u64),
+    /// [`try_post`](crate::Producer::try_post) would have to wait for room. Nothing was sent.
+    #[error("too many messages wait for their acknowledgement")]
+    Full,
+    /// Work was given up.
+    #[error("gave up {sends} sends, {confirmations} confirmations and {in_work} messages in work")]
+    #[non_exhaustive]
+    Unfinished {
+        /// The number of messages that were never sent, or never acknowledged.
+        sends: u64,
+        /// The number of confirmations that were never written. The broker delivers their messages again.
+        confirmations: u64,
+        /// The number of received messages for which [`drain`](crate::Client::drain) could not wait.
+        in_work: u64,
+    },
     /// The queue or the client is closed.
     #[error("the queue or the client is closed")]
     Closed,

@@ -1,12 +1,19 @@
-//! The messages that wait for the consumer of a queue.
+//! The messages that wait for the consumer of a queue, and the clones of the consumer that wait for them.
 
 use std::collections::{BTreeMap, VecDeque};
 use std::mem;
 use std::task::Waker;
+use std::time::Duration;
 
+use bmq_codec::session::Handle;
 use bmq_codec::session::client::Unconfirmed;
+use tokio::time::Instant;
 
 use crate::Error;
+use crate::slot::Slot;
+
+/// The time after which a message that its reader has not taken is offered to all others.
+const PATIENCE: Duration = Duration::from_millis(20);
 
 /// A message as it arrived. The consumer inflates it, so that this costs the driver neither time nor memory.
 pub(crate) type Delivery = (Unconfirmed, Box<[u8]>);
@@ -15,13 +22,21 @@ pub(crate) type Delivery = (Unconfirmed, Box<[u8]>);
 pub(crate) struct Inbox {
     deliveries: VecDeque<Delivery>,
     bytes: usize,
+    /// The number of messages that were ever added.
+    pushed: u64,
     is_broadcast: bool,
+    is_stopped: bool,
+    /// True while the inbox is in the list of [`Unclaimed`].
+    is_watched: bool,
     /// The number of dropped messages that the consumer does not know of.
     lost: u64,
     /// Messages that the application can only discard.
     pub(crate) unreadable: Vec<Unconfirmed>,
-    /// The clones of the consumer.
-    pub(crate) readers: BTreeMap<u64, Option<Waker>>,
+    /// The number of clones of the consumer.
+    pub(crate) readers: usize,
+    /// The readers that wait, by their tickets. Each message wakes the first one.
+    waiting: BTreeMap<u64, Waker>,
+    last_ticket: u64,
 }
 
 fn size((_, bytes): &Delivery) -> usize {
@@ -31,15 +46,14 @@ fn size((_, bytes): &Delivery) -> usize {
 impl Inbox {
     /// Adds a message. Only a broadcast queue needs a limit: in others, the broker keeps that of the subscription.
     pub(crate) fn push(&mut self, delivery: Delivery, limit: Option<usize>) {
-        if self.deliveries.is_empty() {
-            self.wake();
-        }
         self.is_broadcast = limit.is_some();
         self.bytes += size(&delivery);
         while limit.is_some_and(|limit| self.bytes > limit) && self.remove().is_some() {
             self.lost += 1;
         }
         self.deliveries.push_back(delivery);
+        self.pushed += 1;
+        self.wake_one();
     }
 
     pub(crate) fn pop(&mut self) -> Option<Result<Delivery, Error>> {
@@ -49,26 +63,100 @@ impl Inbox {
         }
     }
 
-    /// Drops the messages that the broker delivers again after the end of their connection or queue.
+    pub(crate) const fn is_broadcast(&self) -> bool {
+        self.is_broadcast
+    }
+
+    /// Returns true if no further message is added.
+    pub(crate) const fn is_stopped(&self) -> bool {
+        self.is_stopped
+    }
+
+    pub(crate) fn stop(&mut self) {
+        self.is_stopped = true;
+        self.discard_deliveries();
+        self.wake_all();
+    }
+
+    /// Drops the messages that the broker delivers again after the end of their connection.
     pub(crate) fn discard_repeatable(&mut self) {
+        self.discard_deliveries();
+        self.unreadable.clear();
+    }
+
+    fn discard_deliveries(&mut self) {
         if !self.is_broadcast {
             self.deliveries.clear();
-            self.unreadable.clear();
             self.bytes = 0;
         }
     }
 
-    pub(crate) fn set_aside(&mut self, message: Unconfirmed) {
-        if !self.is_broadcast {
-            self.unreadable.push(message);
+    /// Adds a reader to the line, or replaces its waker. Returns its ticket.
+    pub(crate) fn wait(&mut self, ticket: Option<u64>, waker: &Waker) -> u64 {
+        let ticket = ticket.filter(|ticket| self.waiting.contains_key(ticket)).unwrap_or_else(|| {
+            self.last_ticket += 1;
+            self.last_ticket
+        });
+        self.waiting.insert(ticket, waker.clone());
+        ticket
+    }
+
+    /// Removes a reader from the line. Returns false if it was woken.
+    pub(crate) fn leave(&mut self, ticket: u64) -> bool {
+        self.waiting.remove(&ticket).is_some()
+    }
+
+    pub(crate) fn wake_one(&mut self) {
+        if !self.deliveries.is_empty()
+            && let Some((_, waker)) = self.waiting.pop_first()
+        {
+            waker.wake();
         }
     }
 
-    pub(crate) fn wake(&mut self) {
-        self.readers.values_mut().filter_map(Option::take).for_each(Waker::wake);
+    pub(crate) fn wake_all(&mut self) {
+        mem::take(&mut self.waiting).into_values().for_each(Waker::wake);
     }
 
     fn remove(&mut self) -> Option<Delivery> {
         self.deliveries.pop_front().inspect(|delivery| self.bytes -= size(delivery))
+    }
+}
+
+/// The inboxes that have both messages and readers that were not woken.
+///
+/// A woken reader may never be polled again, and a `Stream` does not learn of that.
+#[derive(Default)]
+pub(crate) struct Unclaimed {
+    /// Each queue with the number of the message that must be taken by the next check.
+    inboxes: Vec<(Handle, u64)>,
+    due: Option<Instant>,
+}
+
+impl Unclaimed {
+    pub(crate) fn watch(&mut self, handle: Handle, inbox: &mut Inbox) {
+        if !inbox.is_watched && !inbox.waiting.is_empty() && !inbox.deliveries.is_empty() {
+            inbox.is_watched = true;
+            // A check that is under way may come at any moment, and only starts the wait.
+            self.inboxes.push((handle, if self.due.is_some() { 0 } else { inbox.pushed }));
+        }
+    }
+
+    /// Wakes all readers of the messages that have waited too long. Returns the time of the next check.
+    pub(crate) fn check(&mut self, queues: &mut BTreeMap<Handle, Slot>, now: Instant) -> Option<Instant> {
+        if self.due.take_if(|due| *due <= now).is_some() {
+            for (handle, number) in mem::take(&mut self.inboxes) {
+                let Some(Slot { inbox, .. }) = queues.get_mut(&handle) else { continue };
+                inbox.is_watched = false;
+                if inbox.pushed - (inbox.deliveries.len() as u64) < number {
+                    inbox.wake_all();
+                }
+                self.watch(handle, inbox);
+            }
+        }
+        if self.due.is_none() && !self.inboxes.is_empty() {
+            self.due = Some(now + PATIENCE);
+        }
+        self.due
     }
 }

@@ -2,38 +2,50 @@
 //!
 //! | to | use |
 //! |---|---|
-//! | connect | [`connect`], or [`Options`] for credentials, timeouts and limits |
+//! | connect | [`connect`], or [`Options`] for several addresses, credentials, timeouts and limits |
 //! | use TLS or another transport | [`Options::connect_with`] |
 //! | open a queue | [`Client::producer`], [`Client::consumer`], or [`Client::open`] for both |
+//! | send from request handlers | [`Client::shared_producer`] |
 //! | send | [`Producer::send`], or [`Producer::post`] for properties and many messages at a time |
 //! | receive | [`Consumer::receive`], then [`Message::confirm`] |
 //! | select messages by their properties | [`Client::consumer_with`] and a [`Subscription`] |
-//! | watch the connection | [`Client::state`] |
-//! | end without losing a result | [`Client::close`] |
+//! | watch the client | [`Client::is_ready`], [`Client::state`], [`Client::queues`], [`Client::counters`] |
+//! | wait for everything so far | [`Client::flush`] |
+//! | finish the work in progress, and end | [`Client::drain`] |
+//! | end now | [`Client::close`] |
 //!
 #![doc = include_str!("../README.md")]
 
+mod address;
 mod client;
 mod consumer;
 mod driver;
+mod ending;
 mod error;
 mod inbox;
+mod message;
 mod options;
 mod outbox;
 mod producer;
 mod queue;
+mod session;
 mod shared;
+mod slot;
+mod status;
 mod transport;
+mod window;
 
 pub use bmq_codec::session::client::{PutError, Refusal};
 pub use bmq_codec::session::{Credentials, Fill, Identity, Subscription};
 pub use bmq_codec::{self, MessageGuid, NewProperty, OwnedMessage, PropertyValue};
 pub use bytes::Bytes;
 pub use client::{Client, State};
-pub use consumer::{Consumer, Message};
+pub use consumer::Consumer;
 pub use error::Error;
+pub use message::Message;
 pub use options::Options;
 pub use producer::{Producer, Receipt};
+pub use status::{Counters, QueueInfo, QueueState};
 
 /// Connects to `host:port` or `tcp://host:port` with the default [`Options`].
 ///

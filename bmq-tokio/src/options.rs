@@ -5,12 +5,14 @@ use std::sync::Arc;
 use std::time::Duration;
 use std::{fmt, io};
 
+use bmq_codec::limits;
 use bmq_codec::session::client::{self, Settings, Timeout};
 use tokio::io::{AsyncRead, AsyncWrite};
 
+use crate::address::Host;
 use crate::driver::Driver;
 use crate::shared::Shared;
-use crate::{Client, Credentials, Error, Identity, State, transport};
+use crate::{Client, Credentials, Error, Identity, State};
 
 pub(crate) type FreshCredentials = Pin<Box<dyn Future<Output = Result<Credentials, Error>> + Send>>;
 
@@ -21,7 +23,10 @@ pub struct Options {
     settings: Settings,
     pub(crate) credentials: Option<Arc<dyn Fn() -> FreshCredentials + Send + Sync>>,
     pub(crate) connect_timeout: Duration,
-    close_timeout: Duration,
+    pub(crate) close_timeout: Duration,
+    pub(crate) send_timeout: Duration,
+    pub(crate) retries_first_connection: bool,
+    pub(crate) max_inflated_bytes: usize,
     backoff: (Duration, Duration),
     pub(crate) max_reconnects: Option<u32>,
     pub(crate) max_broadcast_bytes: usize,
@@ -41,6 +46,9 @@ impl Default for Options {
             credentials: None,
             connect_timeout: Duration::from_secs(10),
             close_timeout: Duration::from_secs(30),
+            send_timeout: Duration::ZERO,
+            retries_first_connection: false,
+            max_inflated_bytes: limits::INFLATED_SOFT_MAX,
             backoff: (Duration::from_millis(100), Duration::from_secs(10)),
             max_reconnects: None,
             max_broadcast_bytes: 32 << 20,
@@ -84,13 +92,24 @@ impl Options {
         Self { connect_timeout: time, ..self }
     }
 
-    /// Limits the wait for the answer to opening or configuring a queue. The default is 5 minutes.
+    /// Limits the wait for the answer to opening or configuring a queue, and the time for which the client tries
+    /// to open a refused queue again after a reconnect. The default is 5 minutes.
     pub fn request_timeout(mut self, time: Duration) -> Self {
         self.settings.timeout = time;
         self
     }
 
-    /// Limits the time to close a queue, and each of the two waits of [`Client::close`]. The default is 30 seconds.
+    /// Limits the time from the start of a send to its result, with the waits for room and for a connection. By
+    /// default, a message that was not sent waits through any outage.
+    ///
+    /// After this time, the result is [`PutError::NeverSent`](crate::PutError::NeverSent), and the message is never
+    /// sent later, or [`PutError::Unknown`](crate::PutError::Unknown).
+    pub fn send_timeout(self, time: Duration) -> Self {
+        Self { send_timeout: time, ..self }
+    }
+
+    /// Limits [`Client::drain`], the time to close a queue, and each of the two waits of [`Client::close`]. The
+    /// default is 30 seconds.
     pub fn close_timeout(self, time: Duration) -> Self {
         Self { close_timeout: time, ..self }
     }
@@ -106,7 +125,16 @@ impl Options {
         Self { max_reconnects: Some(attempts), ..self }
     }
 
+    /// Treats a failed first connection like a lost one, so that `connect` waits until a broker is up. A broker
+    /// that refuses the login still fails it, unless it is only not ready. Off by default.
+    pub fn retry_first_connection(self, retry: bool) -> Self {
+        Self { retries_first_connection: retry, ..self }
+    }
+
     /// Sets the size of all unacknowledged messages at which sending waits. The default is 64 MiB.
+    ///
+    /// A queue without such a message can still send one, so that no queue stops the others. These messages have
+    /// a second limit of the same size, and of at least 64 KiB.
     pub fn max_unacknowledged_bytes(mut self, bytes: usize) -> Self {
         self.settings.max_unacknowledged_bytes = bytes;
         self
@@ -117,13 +145,43 @@ impl Options {
         Self { max_broadcast_bytes: bytes, ..self }
     }
 
-    /// Connects to `host:port` or `tcp://host:port`. This first attempt is not repeated.
+    /// Limits the size of a received message after inflation. A longer one is [`Error::Unreadable`]. The default is
+    /// 512 MiB, the most that a producer can send.
+    pub fn max_inflated_bytes(self, bytes: usize) -> Self {
+        Self { max_inflated_bytes: bytes, ..self }
+    }
+
+    /// Connects to `host:port` or `tcp://host:port`. By default, this first attempt is not repeated.
+    ///
+    /// If the host has several addresses, each attempt takes the next one.
     ///
     /// # Errors
     /// If the address is invalid, or the broker cannot be reached or refuses the client.
     pub async fn connect(self, address: impl ToString) -> Result<Client, Error> {
-        let address = transport::parse(&address.to_string())?.to_owned();
-        self.connect_with(move || transport::tcp(address.clone())).await
+        self.connect_any([address]).await
+    }
+
+    /// Connects to one of the nodes of a cluster. Each attempt takes the next address, also after a lost
+    /// connection. By default, the first connection tries each of them once.
+    ///
+    /// # Errors
+    /// If the list is empty or an address is invalid. Otherwise the error of the last attempt.
+    pub async fn connect_any(
+        self,
+        addresses: impl IntoIterator<Item = impl ToString>,
+    ) -> Result<Client, Error> {
+        let hosts: Vec<_> = addresses
+            .into_iter()
+            .map(|address| Host::parse(&address.to_string()))
+            .collect::<Result<_, _>>()?;
+        let others = hosts.len().checked_sub(1).ok_or(Error::Address("the list is empty"))?;
+        let mut next = 0;
+        let open = move || {
+            let host = hosts[next].clone();
+            next = (next + 1) % hosts.len();
+            host.connect()
+        };
+        self.start(open, others).await
     }
 
     /// Connects through your own transport, such as TLS. `open` is called for each attempt.
@@ -135,9 +193,24 @@ impl Options {
         F: Future<Output = io::Result<S>> + Send + 'static,
         S: AsyncRead + AsyncWrite + Send + 'static,
     {
+        self.start(open, 0).await
+    }
+
+    /// `others` is the number of further addresses that the first connection tries at once.
+    async fn start<F, S>(
+        self,
+        open: impl FnMut() -> F + Send + 'static,
+        others: usize,
+    ) -> Result<Client, Error>
+    where
+        F: Future<Output = io::Result<S>> + Send + 'static,
+        S: AsyncRead + AsyncWrite + Send + 'static,
+    {
         // The broker drops a message if it knows its GUID, so no other client may have this id.
         let mut id = [0; 6];
         getrandom::fill(&mut id).map_err(io::Error::from)?;
+        let hex: String = id.iter().map(|byte| format!("{byte:02X}")).collect();
+        let name = format!("{}/{hex}", self.settings.identity.process_name);
         let settings = Settings { guid_client_id: Some(id), ..self.settings.clone() };
         let (mut input, mut output) = client::connect(settings, Duration::ZERO);
         input.connection_lost(Duration::ZERO, &mut output);
@@ -145,9 +218,9 @@ impl Options {
         output.set_timeout(Timeout::Close, self.close_timeout);
         output.set_timeout(Timeout::Disconnect, self.close_timeout);
 
-        let shared = Arc::new(Shared::new(output, self));
+        let shared = Arc::new(Shared::new(output, self, name.into()));
         let client = Client::new(shared.clone());
-        tokio::spawn(Driver::new(input, shared).run(open));
+        tokio::spawn(Driver::new(input, shared).run(open, others));
         match client.wait_for(|state| !matches!(state, State::Connecting)).await {
             State::Closed(Err(error)) => Err(error),
             _ => Ok(client),

@@ -6,7 +6,9 @@ use bmq_codec::schema::{QueueFlags, StatusCategory};
 use bmq_codec::session::Handle;
 use tokio::sync::oneshot;
 
-use crate::shared::{Session, Shared, Slot};
+use crate::session::Session;
+use crate::shared::Shared;
+use crate::slot::Slot;
 use crate::{Client, Error, Refusal, Subscription};
 
 /// Keeps a queue and its client open. Producers, consumers and messages share it.
@@ -14,6 +16,7 @@ use crate::{Client, Error, Refusal, Subscription};
 pub(crate) struct Queue {
     client: Client,
     pub(crate) handle: Handle,
+    pub(crate) uri: Arc<str>,
 }
 
 impl Queue {
@@ -23,21 +26,49 @@ impl Queue {
         flags: QueueFlags,
         subscriptions: &[Subscription],
     ) -> Result<Arc<Self>, Error> {
+        Self::join(client, |session| session.open(uri, flags, subscriptions)).await
+    }
+
+    /// Returns the queue of any producer with this URI, or opens one.
+    pub(crate) async fn share(client: &Client, uri: &str) -> Result<Arc<Self>, Error> {
+        let find = |session: &mut Session| {
+            let writes = |slot: &Slot| slot.end.is_none() && slot.flags.contains(QueueFlags::WRITE);
+            let handle =
+                match session.uris.get(uri).filter(|handle| session.queues.get(handle).is_some_and(writes)) {
+                    Some(handle) => Some(*handle),
+                    None => session.open(uri, QueueFlags::WRITE, &[])?,
+                };
+            if let Some(slot) = handle.and_then(|handle| session.queues.get_mut(&handle)) {
+                // A consumer's queue must close in the end, to give its messages back.
+                slot.is_kept = slot.flags == QueueFlags::WRITE;
+            }
+            Ok(handle)
+        };
+        Self::join(client, find).await
+    }
+
+    /// Becomes an owner of the queue that `find` returns, and waits until that has opened.
+    async fn join(
+        client: &Client,
+        mut find: impl FnMut(&mut Session) -> Result<Option<Handle>, Error>,
+    ) -> Result<Arc<Self>, Error> {
         let request = client.shared().retry(|session| {
-            session.end.clone().map_or(Ok(()), Err)?;
-            let handle = match session.output.open(uri, flags, subscriptions) {
-                Err(error) if error.is_busy() => return Ok(None),
-                Err(error) if error.is_already_open() => return Err(Error::AlreadyOpen),
-                result => result?,
-            };
-            let (sender, answer) = oneshot::channel();
-            session.queues.insert(handle, Slot { uri: uri.into(), opened: Some(sender), ..Slot::default() });
-            Ok(Some((handle, answer)))
+            let Some(handle) = find(session)? else { return Ok(None) };
+            let slot = session.slot(handle)?;
+            slot.owners += 1;
+            let answer = (!slot.was_open).then(|| {
+                let (sender, answer) = oneshot::channel();
+                slot.opened.push(sender);
+                answer
+            });
+            Ok(Some((handle, slot.uri.clone(), answer)))
         });
-        let (handle, answer) = request.await?;
+        let (handle, uri, answer) = request.await?;
         // From here on, dropping the future closes the queue.
-        let queue = Self { client: client.clone(), handle };
-        answer.await.map_err(|_| Error::Closed)?.map_err(Error::Queue)?;
+        let queue = Self { client: client.clone(), handle, uri };
+        if let Some(answer) = answer {
+            answer.await.map_err(|_| Error::Closed)?.map_err(Error::Queue)?;
+        }
         Ok(Arc::new(queue))
     }
 
@@ -46,25 +77,12 @@ impl Queue {
     }
 
     pub(crate) async fn close(&self) {
-        self.shared().call(|session| {
-            session.outbox.waiting.retain(|_, send| send.handle != self.handle);
-            self.start_closing(session);
-        });
-        let is_closed =
-            |session: &mut Session| Ok((!session.closing.contains_key(&self.handle)).then_some(()));
+        self.shared().call(|session| session.close_queue(self.handle));
+        let is_closed = |session: &mut Session| Ok((!session.closing.contains(&self.handle)).then_some(()));
         let _ = self.shared().retry(is_closed).await;
         // A client that is closing takes no further calls, and waits for the acknowledgements itself.
         if self.shared().lock().end.is_some() {
             let _ = self.client.close().await;
-        }
-    }
-
-    fn start_closing(&self, session: &mut Session) {
-        let Some(slot) = session.queues.get_mut(&self.handle) else { return };
-        slot.finish(Error::Closed);
-        // This fails only if the queue or the session has ended already.
-        if session.output.close(self.handle).is_ok() {
-            session.closing.insert(self.handle, slot.uri.clone());
         }
     }
 }
@@ -72,10 +90,44 @@ impl Queue {
 impl Drop for Queue {
     fn drop(&mut self) {
         self.shared().call(|session| {
-            self.start_closing(session);
-            session.queues.remove(&self.handle)
+            if let Some(slot) = session.queues.get_mut(&self.handle) {
+                slot.owners -= 1;
+            }
+            session.release(self.handle);
         });
     }
+}
+
+impl Session {
+    /// Adds a slot. Returns `None` while an earlier queue with this URI closes.
+    fn open(
+        &mut self,
+        uri: &str,
+        flags: QueueFlags,
+        subscriptions: &[Subscription],
+    ) -> Result<Option<Handle>, Error> {
+        self.end.clone().map_or(Ok(()), Err)?;
+        if self.drain.is_some() && flags.contains(QueueFlags::READ) {
+            return Err(Error::Closed);
+        }
+        let is_wanted =
+            self.uris.get(uri).and_then(|handle| self.queues.get(handle)).is_some_and(Slot::is_wanted);
+        let handle = match self.output.open(uri, flags, subscriptions) {
+            Err(error) if error.is_already_open() && is_wanted => return Err(Error::AlreadyOpen),
+            Err(error) if error.is_already_open() || error.is_busy() => return Ok(None),
+            result => result?,
+        };
+        let uri = Arc::<str>::from(uri);
+        self.uris.insert(uri.clone(), handle);
+        self.queues.insert(handle, Slot { uri, flags, ..Slot::default() });
+        Ok(Some(handle))
+    }
+}
+
+/// Removes the subscriptions of a queue in the background.
+pub(crate) fn stop_deliveries(shared: &Arc<Shared>, handle: Handle) {
+    let task = shared.clone();
+    shared.runtime.spawn(async move { configure(&task, handle, &[]).await });
 }
 
 pub(crate) async fn configure(
@@ -83,9 +135,14 @@ pub(crate) async fn configure(
     handle: Handle,
     subscriptions: &[Subscription],
 ) -> Result<(), Error> {
-    let number = shared.lock().slot(handle).map(|slot| {
+    // A call that fails here must not replace an earlier one.
+    subscriptions.iter().try_for_each(Subscription::check)?;
+    let number = shared.lock().slot(handle).and_then(|slot| {
+        if slot.inbox.is_stopped() && !subscriptions.is_empty() {
+            return Err(Error::Closed);
+        }
         slot.configurations += 1;
-        slot.configurations
+        Ok(slot.configurations)
     })?;
     loop {
         let request = shared.retry(|session| {

@@ -1,18 +1,17 @@
-//! The session, and the calls that wait for its events. Handles call it directly, and then wake the driver.
+//! The lock around the session. Handles call the session directly, and then wake the driver.
 
-use std::collections::{BTreeMap, VecDeque};
-use std::sync::{Mutex, MutexGuard, PoisonError};
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
-use bmq_codec::session::Handle;
-use bmq_codec::session::client::{ClientEvent, Output};
-use tokio::sync::{Notify, oneshot, watch};
+use bmq_codec::session::client::Output;
+use tokio::sync::{Notify, watch};
 
-use crate::inbox::Inbox;
-use crate::outbox::Outbox;
-use crate::{Error, Options, Refusal, State};
+use crate::session::Session;
+use crate::{Error, Options, State};
 
 pub(crate) struct Shared {
     session: Mutex<Session>,
+    /// The name of the client in log lines.
+    pub(crate) name: Arc<str>,
     pub(crate) options: Options,
     pub(crate) state: watch::Sender<State>,
     /// Wakes the driver after a call.
@@ -23,34 +22,11 @@ pub(crate) struct Shared {
     pub(crate) runtime: tokio::runtime::Handle,
 }
 
-pub(crate) struct Session {
-    pub(crate) output: Output,
-    pub(crate) outbox: Outbox,
-    /// The queues that have handles.
-    pub(crate) queues: BTreeMap<Handle, Slot>,
-    /// The URIs that cannot be opened again yet.
-    pub(crate) closing: BTreeMap<Handle, String>,
-    /// The error for all further calls.
-    pub(crate) end: Option<Error>,
-}
-
-#[derive(Default)]
-pub(crate) struct Slot {
-    pub(crate) uri: String,
-    pub(crate) opened: Option<oneshot::Sender<Result<(), Refusal>>>,
-    pub(crate) configured: VecDeque<oneshot::Sender<Result<(), Refusal>>>,
-    /// The number of calls of `configure`.
-    pub(crate) configurations: u64,
-    pub(crate) inbox: Inbox,
-    /// The error for all further calls.
-    pub(crate) end: Option<Error>,
-}
-
 impl Shared {
-    pub(crate) fn new(output: Output, options: Options) -> Self {
-        let (outbox, queues, closing, end) = Default::default();
+    pub(crate) fn new(output: Output, options: Options, name: Arc<str>) -> Self {
         Self {
-            session: Mutex::new(Session { output, outbox, queues, closing, end }),
+            session: Mutex::new(Session::new(output, name.clone())),
+            name,
             options,
             state: watch::Sender::new(State::Connecting),
             called: Notify::new(),
@@ -85,64 +61,5 @@ impl Shared {
             }
             changed.await;
         }
-    }
-}
-
-impl Session {
-    pub(crate) fn slot(&mut self, handle: Handle) -> Result<&mut Slot, Error> {
-        let slot = self.queues.get_mut(&handle).ok_or(Error::Closed)?;
-        match &slot.end {
-            Some(error) => Err(error.clone()),
-            None => Ok(slot),
-        }
-    }
-
-    pub(crate) fn disconnect(&mut self) {
-        self.finish(Error::Closed);
-    }
-
-    /// Ends all consumers at once, because their further messages could not be confirmed.
-    pub(crate) fn finish(&mut self, error: Error) {
-        let error = self.end.get_or_insert(error);
-        self.queues.values_mut().for_each(|slot| slot.finish(error.clone()));
-        self.outbox.waiting.clear();
-        self.output.disconnect();
-    }
-
-    /// Passes an event to the call or the consumer that waits for it, unless that was dropped.
-    pub(crate) fn dispatch(&mut self, event: ClientEvent<'_>, options: &Options) -> Option<()> {
-        match event {
-            ClientEvent::Ack(ack) => self.outbox.acknowledge(&ack, &self.output),
-            ClientEvent::Delivered(unconfirmed, message) => {
-                let handle = unconfirmed.queue();
-                let limit = self.output.is_broadcast(handle).then_some(options.max_broadcast_bytes);
-                self.slot(handle).ok()?.inbox.push((unconfirmed, message.bytes().into()), limit);
-                Some(())
-            }
-            ClientEvent::Opened(handle, result) => {
-                let slot = self.queues.get_mut(&handle)?;
-                match &result {
-                    Ok(()) => tracing::debug!(uri = slot.uri, "opened a queue"),
-                    Err(refusal) => {
-                        tracing::warn!(uri = slot.uri, %refusal, "cannot open a queue");
-                        slot.finish(Error::Queue(refusal.clone()));
-                    }
-                }
-                slot.opened.take()?.send(result).ok()
-            }
-            ClientEvent::Configured(handle, result) => {
-                self.queues.get_mut(&handle)?.configured.pop_front()?.send(result).ok()
-            }
-            ClientEvent::Closed(handle) => self.closing.remove(&handle).map(drop),
-            ClientEvent::Connected(_) | ClientEvent::Refused(_) | ClientEvent::Disconnected => None,
-        }
-    }
-}
-
-impl Slot {
-    pub(crate) fn finish(&mut self, error: Error) {
-        self.end.get_or_insert(error);
-        self.inbox.discard_repeatable();
-        self.inbox.wake();
     }
 }

@@ -55,7 +55,7 @@ pub struct Inflater {
     /// The bytes that all streams together may still have, and their number when the budget was set.
     left: usize,
     budget: usize,
-    engine: engine::Inflate,
+    engine: Option<engine::Inflate>,
 }
 
 impl fmt::Debug for Inflater {
@@ -74,7 +74,7 @@ impl Inflater {
     /// Creates an inflater. It allocates memory when it is used.
     #[must_use]
     pub fn new() -> Self {
-        Self { out: Vec::new(), len: 0, left: usize::MAX, budget: usize::MAX, engine: engine::Inflate::new() }
+        Self { out: Vec::new(), len: 0, left: usize::MAX, budget: usize::MAX, engine: None }
     }
 
     /// Limits the inflated bytes of all following streams together. There is no such limit by default.
@@ -135,7 +135,8 @@ impl Inflater {
     }
 
     fn run(&mut self, deflated: &[u8], limit: usize) -> Result<usize, Fault> {
-        self.engine.reset();
+        let engine = self.engine.get_or_insert_with(engine::Inflate::new);
+        engine.reset();
         // One more byte than the limit shows that the output is too long.
         let most = limit.saturating_add(1);
         let (mut read, mut written) = (0usize, 0usize);
@@ -148,7 +149,7 @@ impl Inflater {
             let input = certain(deflated.get(read..));
             let end = self.out.len().min(most);
             let output = certain(self.out.get_mut(..end));
-            let step = self.engine.step(input, output, written)?;
+            let step = engine.step(input, output, written)?;
             read = read.saturating_add(step.read);
             written = written.saturating_add(step.written);
             self.left = self.left.saturating_sub(step.written);

@@ -1,7 +1,14 @@
 //! The client with mini-broker, or with the broker in `BMQ_BROKER`.
 
+mod ending;
+mod isolation;
 mod load;
+#[cfg(unix)]
+mod pool;
 mod queues;
+mod scripted;
+mod service;
+mod simulation;
 mod timers;
 
 use std::sync::{Arc, Mutex};
@@ -71,6 +78,11 @@ impl Broker {
 /// Turns a hang into a failure.
 async fn soon<T>(future: impl Future<Output = T>) -> T {
     tokio::time::timeout(Duration::from_secs(120), future).await.unwrap()
+}
+
+/// Polls a future once.
+async fn now<T>(future: impl Future<Output = T>) -> Option<T> {
+    tokio::select! { biased; value = future => Some(value), () = async {} => None }
 }
 
 /// Receives and confirms a message.

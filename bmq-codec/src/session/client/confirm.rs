@@ -14,7 +14,7 @@ use core::mem;
 #[derive(Debug, Default)]
 pub(super) struct Confirmations {
     /// Those that wait until the queue is open again.
-    held: BTreeSet<MessageGuid>,
+    pub(super) held: BTreeSet<MessageGuid>,
     /// Those that were sent for messages of an earlier connection. The broker may already have sent a copy.
     pub(super) late: BTreeSet<MessageGuid>,
 }

@@ -23,6 +23,9 @@ use core::time::Duration;
 /// The shortest time between renewals, even if the broker announces a shorter lifetime.
 const MIN_RENEWAL: Duration = Duration::from_millis(10);
 
+/// The longest wait for the answer to a disconnect that the session sends by itself. All queues wait meanwhile.
+const FAREWELL: Duration = Duration::from_secs(5);
+
 /// The state of the connection.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Link {
@@ -31,10 +34,12 @@ pub(super) enum Link {
     Authenticating,
     Negotiating,
     Open,
-    /// `disconnect` waits for acknowledgements, which the broker would drop.
+    /// `disconnect` waits for acknowledgements, which the broker would drop, and for closing queues.
     Draining,
     /// The request with this id was sent. The broker ignores later requests and messages.
     Disconnecting(i32),
+    /// The session has sent that request by itself, and then fails for this reason. Calls are kept.
+    Abandoning(i32, &'static str),
     Disconnected,
     Refused,
     /// The connection is unusable. Calls are kept for the next one.
@@ -76,9 +81,12 @@ impl Link {
 
     pub(super) const fn check_call(&self) -> Result<(), Error> {
         match self {
-            Self::Offline | Self::Authenticating | Self::Negotiating | Self::Open | Self::Failed { .. } => {
-                Ok(())
-            }
+            Self::Offline
+            | Self::Authenticating
+            | Self::Negotiating
+            | Self::Open
+            | Self::Abandoning(..)
+            | Self::Failed { .. } => Ok(()),
             Self::Refused => Err(REFUSED),
             _ => Err(DISCONNECTED),
         }
@@ -112,13 +120,16 @@ impl Output {
     /// Ends the session. Continue the loop until [`ClientEvent::Disconnected`], which follows the results of all
     /// earlier calls. Later calls fail.
     ///
-    /// With a connection, the session first waits for all acknowledgements, up to the timeout. Without one, it
-    /// ends at once: call this to get the remaining results if you do not reconnect.
+    /// With a connection, the session first waits for all acknowledgements, held confirmations and closing queues,
+    /// up to the timeout. Without one, it ends at once: call this to get the remaining results if you do not
+    /// reconnect.
     pub fn disconnect(&mut self) {
         if self.link == Link::Open {
             self.link = Link::Draining;
             self.timers.insert(Timer::Disconnect, (), self.timeouts.disconnect);
             self.leave_if_drained();
+        } else if let Link::Abandoning(id, _) = self.link {
+            self.link = Link::Disconnecting(id);
         } else if !self.link.is_leaving() && self.link != Link::Disconnected {
             self.finish();
         }
@@ -140,6 +151,7 @@ impl Output {
         if matches!(self.link, Link::Draining)
             && self.unacknowledged.messages.is_empty()
             && self.held_confirmations == 0
+            && !self.queues.is_any_closing()
         {
             self.leave();
         }
@@ -147,16 +159,29 @@ impl Output {
 
     /// Takes the next step of disconnecting.
     pub(super) fn leave(&mut self) {
-        if self.link != Link::Draining {
-            return self.finish();
+        match self.link {
+            Link::Draining => self.link = Link::Disconnecting(self.send_disconnect(self.timeouts.disconnect)),
+            Link::Abandoning(_, reason) => self.fail(Error::Ended(reason)),
+            _ => self.finish(),
         }
+    }
+
+    /// Ends a working connection. Without the request, the broker would count a crash against every unconfirmed
+    /// message, and finally purge it as poison.
+    pub(super) fn abandon(&mut self, reason: &'static str) {
+        if self.link == Link::Open {
+            self.link = Link::Abandoning(self.send_disconnect(FAREWELL), reason);
+        }
+    }
+
+    fn send_disconnect(&mut self, timeout: Duration) -> i32 {
         let id = self.next_request_id();
         let request = ControlMessage::new(id, Disconnect {});
         let result = control_event(self.outgoing.events(), self.settings.encoding, &request);
         debug_assert!(result.is_ok(), "the negotiation was written in this encoding");
-        self.link = Link::Disconnecting(id);
         self.renews_at = None;
-        self.timers.insert(Timer::Disconnect, (), self.timeouts.disconnect);
+        self.timers.insert(Timer::Disconnect, (), timeout);
+        id
     }
 
     /// Gives each open call its result. Queues that were open remain for a reconnect.
@@ -269,7 +294,8 @@ impl Output {
             AuthenticationMessage::AuthenticationResponse(response) if response.status.is_success() => {
                 // The Java SDK authenticates again after the same part of the time.
                 let wait = response.lifetime_ms.map(|ms| Duration::from_millis(ms.saturating_sub(ms / 5)));
-                let wait = wait.filter(|_| !matches!(self.link, Link::Disconnecting(_)));
+                let wait =
+                    wait.filter(|_| !matches!(self.link, Link::Disconnecting(_) | Link::Abandoning(..)));
                 self.renews_at = wait.map(|wait| self.guard.now().saturating_add(wait.max(MIN_RENEWAL)));
                 if self.link == Link::Authenticating {
                     self.negotiate();
@@ -304,6 +330,7 @@ impl Output {
                 self.broker.has_answered_disconnect = true;
                 self.finish();
             }
+            Some(id) if matches!(self.link, Link::Abandoning(sent, _) if sent == id) => self.leave(),
             Some(id) => self.response(id, &message.choice),
             None => {}
         }

@@ -5,6 +5,7 @@ use super::Output;
 use crate::schema::{Status, StatusCategory};
 use crate::session::{Handle, Identity};
 use crate::{AckStatus, MessageGuid, PushMessage};
+use alloc::format;
 use alloc::string::{String, ToString};
 use thiserror::Error;
 
@@ -37,7 +38,7 @@ pub enum ClientEvent<'i> {
 pub struct Refusal {
     /// The category; `E_TIMEOUT` if the broker did not answer.
     pub category: StatusCategory,
-    /// The broker's explanation.
+    /// The broker's explanation, followed by its code if that says more than the category.
     pub message: String,
 }
 
@@ -47,7 +48,13 @@ impl Refusal {
     }
 
     pub(super) fn decode(status: &Status<'_>) -> Self {
-        Self { category: status.category, message: status.message.to_string() }
+        let Status { category, code, message } = status;
+        let message = if [0, -1, category.0].contains(code) {
+            message.to_string()
+        } else {
+            format!("{message} (code {code})")
+        };
+        Self { category: *category, message }
     }
 
     pub(super) fn cancelled(message: &str) -> Self {
@@ -69,7 +76,7 @@ pub enum PutError {
     /// The message did not leave the session. Sending it again cannot cause a duplicate.
     #[error("the message was never sent")]
     NeverSent,
-    /// The message was not acknowledged, but the broker may have stored it.
+    /// The message got no acknowledgement, or one with the status `UNKNOWN`. The broker may have stored it.
     #[error("the message was not acknowledged; the broker may have stored it")]
     Unknown,
 }

@@ -2,6 +2,7 @@
 
 use super::output::CONGESTED;
 use super::{Output, Timeout};
+use crate::session::Handle;
 use codec_common::session::{Fill, IdMap, Pending, SessionLimits};
 use core::hash::Hash;
 use core::time::Duration;
@@ -31,7 +32,30 @@ impl Output {
         !self.has_room(self.refused_len.max(1))
     }
 
+    /// Returns true if a queue can take a message of `len` bytes now, with its headers and after compression.
+    /// A queue without a stored message often can although the session [is full](Self::is_full).
+    #[must_use]
+    pub fn fits(&self, handle: Handle, len: usize) -> bool {
+        self.has_room(len)
+            || (self.takes_messages()
+                && self.queues.get(handle).is_some_and(|queue| queue.backlog.is_empty())
+                && self.unacknowledged.has_extra_room(len, self.settings.max_unacknowledged_bytes))
+    }
+
+    /// Returns the length of the last message for [`fits`](Self::fits) if that message did not fit, otherwise 0.
+    #[must_use]
+    pub const fn refused_len(&self) -> usize {
+        self.refused_len
+    }
+
+    #[inline]
     pub(super) fn has_room(&self, len: usize) -> bool {
+        self.takes_messages() && self.unacknowledged.has_room(len, self.settings.max_unacknowledged_bytes)
+    }
+
+    /// Checks the limits that concern the whole connection.
+    #[inline]
+    fn takes_messages(&self) -> bool {
         let max_bytes = self.settings.max_unacknowledged_bytes;
         let limits = &self.guard.limits;
         // The size limit admits far more small messages than the default number of requests.
@@ -39,7 +63,6 @@ impl Output {
         // Messages without an acknowledgement occupy only the send buffer.
         self.outgoing.len() <= max_bytes.saturating_add(CONGESTED).min(limits.max_unsent())
             && (is_default || self.unacknowledged.messages.len() < limits.max_requests())
-            && self.unacknowledged.has_room(len, max_bytes)
     }
 
     /// Gives back the memory of a burst. Call this when all events are taken.

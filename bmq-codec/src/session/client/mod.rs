@@ -44,8 +44,14 @@
 //! # After a lost connection
 //!
 //! Call [`Input::connection_lost`], keep running the timers, and call [`Input::reconnect`] when you have a new
-//! connection. All calls work in the meantime. The session opens the queues again, and gives one up only if the
-//! broker refuses it with a category other than `E_NOT_READY`.
+//! connection. All calls work in the meantime. The session opens the queues again, each by itself:
+//!
+//! | the broker | the session |
+//! |---|---|
+//! | does not answer | keeps waiting |
+//! | answers `E_NOT_READY` | asks again every second |
+//! | answers `E_NOT_SUPPORTED` or `E_INVALID_ARGUMENT` | gives the queue up |
+//! | refuses in another way | asks again after 0.1 to 5 seconds, and gives up after [`Timeout::Open`] |
 //!
 //! A message without an acknowledgement is sent again if the broker will recognise its GUID: within the queue's
 //! deduplication time, and not in a broadcast queue. Otherwise its result is [`PutError::Unknown`].
@@ -74,6 +80,8 @@ mod output;
 
 mod reconcile;
 
+mod restore;
+
 mod produce;
 
 mod consume;
@@ -87,7 +95,7 @@ mod connection;
 pub use events::{Ack, ClientEvent, PutError, Refusal, Unconfirmed};
 pub use options::{PutOptions, Timeout};
 pub use output::Output;
-pub use queue::QueueState;
+pub use queue::{QueueState, QueueStatus};
 
 use super::incoming::Incoming;
 use super::{Credentials, Error, Identity};
@@ -117,6 +125,9 @@ pub struct Settings {
     pub timeout: Duration,
     /// The maximum total size of messages that wait for their acknowledgement, in bytes, with headers and
     /// properties. An empty session accepts one message of any size.
+    ///
+    /// So that one queue cannot stop the others, a queue without a stored message can still send one. Such
+    /// messages have a second limit of the same size, and of at least 64 KiB.
     pub max_unacknowledged_bytes: usize,
 }
 

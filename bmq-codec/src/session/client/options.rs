@@ -8,13 +8,14 @@ use core::time::Duration;
 pub enum Timeout {
     /// Authentication and negotiation together.
     Connect,
-    /// Each request that opens a queue: one for a producer, two for a consumer.
+    /// Each request that opens a queue: one for a producer, two for a consumer. After a reconnect, the time
+    /// for which a refused queue is tried again.
     Open,
     /// A change of subscriptions.
     Configure,
     /// Closing a queue, including the wait for its acknowledgements.
     Close,
-    /// The wait for acknowledgements before disconnecting, and then the wait for the broker's answer.
+    /// The wait for acknowledgements and closing queues before disconnecting, and then the wait for the broker's answer.
     Disconnect,
 }
 
@@ -39,6 +40,7 @@ impl Timeouts {
 pub struct PutOptions {
     pub(super) is_without_ack: bool,
     pub(super) compresses: Option<bool>,
+    pub(super) timeout: Duration,
 }
 
 impl PutOptions {
@@ -48,6 +50,14 @@ impl PutOptions {
     /// not open, or if the broker refuses one of the last 65,536 such messages.
     pub const fn without_ack(self) -> Self {
         Self { is_without_ack: true, ..self }
+    }
+
+    /// Gives up on the message after this time, also without a connection. 0, the default, sets no such limit.
+    ///
+    /// The result is then [`NeverSent`](super::PutError::NeverSent), and the message is never sent later, or
+    /// [`Unknown`](super::PutError::Unknown).
+    pub const fn timeout(self, timeout: Duration) -> Self {
+        Self { timeout, ..self }
     }
 
     /// Overrides [`Settings::compresses`](super::Settings::compresses).

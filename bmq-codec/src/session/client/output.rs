@@ -41,6 +41,7 @@ pub struct Output {
     pub(super) has_deflated_much: bool,
     pub(super) held_confirmations: usize,
     pub(super) lost_confirmations: u64,
+    pub(super) failed_reopens: u64,
     /// False until a message of an earlier connection is confirmed. This saves a lookup for each message.
     pub(super) has_late_confirmations: bool,
     /// The number of the connection.
@@ -66,7 +67,7 @@ pub struct Output {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub(super) enum Timer {
     Request(Handle),
-    /// The pause after the broker was not ready.
+    /// The pause after a refusal.
     Retry(Handle),
     /// All steps of `close` together.
     Close(Handle),
@@ -91,6 +92,7 @@ impl Output {
             has_deflated_much: false,
             held_confirmations: 0,
             lost_confirmations: 0,
+            failed_reopens: 0,
             has_late_confirmations: false,
             connection: 0,
             last_request: 0,
@@ -142,6 +144,7 @@ impl Output {
         let deadlines = [
             self.timers.deadline(now),
             self.unacknowledged.messages.deadline(now),
+            self.unacknowledged.time_limits.deadline(now),
             self.heartbeat.deadline(),
             self.renews_at,
             self.guard.input_deadline(),
@@ -174,6 +177,7 @@ impl Output {
     fn set_time(&mut self, now: Duration) {
         let now = self.guard.set_time(now);
         self.timers.start(now);
+        self.unacknowledged.time_limits.start(now);
         // A loop that missed a heartbeat was stalled. Its last messages must not count as newer than they are.
         self.unacknowledged.messages.start(self.heartbeat.deadline().map_or(now, |due| due.min(now)));
         if self.events.is_empty() {

@@ -68,7 +68,8 @@ impl Output {
             event.push(&put)?;
         }
         let event = Secret(event.into_buffer());
-        if !self.has_room(event.0.len()) {
+        let is_extra = !self.has_room(event.0.len());
+        if is_extra && !self.fits(handle, event.0.len()) {
             self.refused_len = event.0.len();
             self.unacknowledged.recycle(event.0);
             return Err(Error::Full);
@@ -76,7 +77,11 @@ impl Output {
         self.refused_len = 0;
         let number = self.unacknowledged.take_number();
         self.queues.wanted(handle)?.backlog.push(id, number, &self.unacknowledged);
-        let message = Message { handle, number, event, wants_ack, has_new_properties, transmission: None };
+        let message =
+            Message { handle, number, event, wants_ack, is_extra, has_new_properties, transmission: None };
+        if !options.timeout.is_zero() {
+            self.unacknowledged.time_limits.insert(id, (), options.timeout);
+        }
         if is_ready {
             self.send_first_time(id, message, deduplication);
         } else {
@@ -95,6 +100,8 @@ impl Output {
     pub fn outcome(&self, ack: &Ack) -> Result<MessageGuid, PutError> {
         match ack.status {
             Some(AckStatus::SUCCESS) => Ok(ack.guid),
+            // A replica answers `UNKNOWN` for every message that expires, even if it has forwarded it.
+            Some(status) if status == AckStatus::UNKNOWN || status.name().is_none() => Err(PutError::Unknown),
             Some(status) => Err(PutError::Refused(status)),
             None if self.never_sent.contains(&ack.number) => Err(PutError::NeverSent),
             None => Err(PutError::Unknown),
@@ -153,7 +160,7 @@ impl Output {
         let id = ack.correlation_id.map_or(ack.guid, Into::into);
         let (guid, status) = (ack.guid, Some(ack.status));
         // A late or repeated acknowledgement finds no message.
-        if let Some(message) = self.unacknowledged.remove(id) {
+        if let Some(message) = self.unacknowledged.finish(id) {
             if let Some(closing) = self.report(message, guid, status) {
                 self.advance(closing);
             }
@@ -176,7 +183,7 @@ impl Output {
     pub(super) fn fail_messages(&mut self, handle: Handle, selects: fn(&Message) -> bool) {
         for id in self.backlog(handle) {
             if self.unacknowledged.messages.get(id).is_some_and(selects)
-                && let Some(message) = self.unacknowledged.remove(id)
+                && let Some(message) = self.unacknowledged.finish(id)
             {
                 self.give_up(id, message);
             }

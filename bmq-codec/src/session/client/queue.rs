@@ -1,5 +1,6 @@
 //! One queue: what the application wants, what the broker has confirmed, and the step between the two.
 
+use super::Refusal;
 use super::confirm::Confirmations;
 use super::unacknowledged::Backlog;
 use crate::schema::QueueFlags;
@@ -20,6 +21,22 @@ pub enum QueueState {
     Configuring,
     /// A call of `close` waits for its result.
     Closing,
+}
+
+/// Details of a queue, from [`Output::queue_status`](super::Output::queue_status).
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct QueueStatus<'o> {
+    /// The state.
+    pub state: QueueState,
+    /// The reason why the queue has not opened again on this connection; `E_TIMEOUT` if an answer is overdue.
+    pub refusal: Option<&'o Refusal>,
+    /// The subscriptions of `open`, or of the last successful `configure`.
+    pub subscriptions: &'o [Subscription],
+    /// The number of messages that wait for their result.
+    pub pending_messages: usize,
+    /// The number of confirmations that wait until the queue is open again.
+    pub held_confirmations: usize,
 }
 
 #[derive(Debug, Default)]
@@ -60,8 +77,12 @@ pub(super) struct Remote {
     pub(super) stream: Stream,
     /// The request whose answer counts, with its id.
     pub(super) request: Option<(i32, Request)>,
-    /// True while the queue waits to ask a broker again that was not ready.
+    /// True while the queue waits to ask again after a refusal.
     pub(super) is_paused: bool,
+    /// The last reason why the queue is not restored.
+    pub(super) refusal: Option<Refusal>,
+    /// The time of the first refusal that can end the queue.
+    pub(super) refused_since: Option<Duration>,
 }
 
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -113,7 +134,7 @@ pub(super) enum Step {
 impl Queue {
     /// Returns the step that brings the broker closer to the goal; `None` to wait.
     pub(super) fn next_step(&self) -> Option<Step> {
-        let Remote { stage, stream, request, is_paused } = self.remote;
+        let Remote { stage, stream, request, is_paused, .. } = self.remote;
         let stays = self.goal == Goal::Open;
         let may_send = match request {
             None => !(stays && is_paused),
@@ -148,6 +169,16 @@ impl Queue {
     /// Returns true if the broker was asked to change the subscriptions of the open queue.
     pub(super) const fn is_changing(&self) -> bool {
         matches!(self.remote, Remote { stage: Stage::Ready, request: Some((_, Request::Change)), .. })
+    }
+
+    /// Returns true while the broker owes an answer to a step of closing.
+    pub(super) const fn is_closing(&self) -> bool {
+        matches!(self.remote.request, Some((_, Request::Stop | Request::Close)))
+    }
+
+    /// Returns true if the application has had the queue, and waits until it is open again.
+    pub(super) fn is_restoring(&self) -> bool {
+        self.was_open && self.goal == Goal::Open && self.remote.stage != Stage::Ready
     }
 
     /// Returns the URI without the application.

@@ -42,6 +42,10 @@ impl Queues {
         queue.ok_or(NOT_OPEN)
     }
 
+    pub(super) fn is_any_closing(&self) -> bool {
+        self.queues.values().any(Queue::is_closing)
+    }
+
     /// Returns all handles in order.
     pub(super) fn handles(&self) -> Vec<Handle> {
         let mut handles: Vec<_> = self.queues.keys().copied().collect();

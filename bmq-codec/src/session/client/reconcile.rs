@@ -14,9 +14,6 @@ use crate::session::{Error, Handle, Subscription};
 use core::mem;
 use core::time::Duration;
 
-/// The wait before a broker that was not ready is asked again.
-const RETRY: Duration = Duration::from_secs(1);
-
 /// The number of queues that may wait for a late answer after the application has lost them.
 const MAX_FORGOTTEN: usize = 16_384;
 
@@ -111,7 +108,7 @@ impl Output {
     }
 
     fn check_request(&self, handle: Option<Handle>, subscriptions: &[Subscription]) -> Result<(), Error> {
-        check(subscriptions)?;
+        subscriptions.iter().try_for_each(Subscription::check)?;
         let limits = &self.guard.limits;
         self.queues.check_room(handle, subscriptions.len(), limits.max_subscriptions())?;
         if self.requests.len() >= limits.max_requests() { Err(Error::Full) } else { Ok(()) }
@@ -133,6 +130,7 @@ impl Output {
         let queue = self.queues.get_mut(handle).filter(|queue| queue.remote.stage == Stage::Accepted);
         let Some(queue) = queue else { return };
         queue.remote.stage = Stage::Ready;
+        queue.remote.refusal = None;
         queue.was_open = true;
         self.events.push_back(ClientEvent::Opened(handle, Ok(())));
         self.send_backlog(handle);
@@ -204,18 +202,22 @@ impl Output {
         match request {
             Request::Stop => queue.remote.stream = Stream::Unstopped,
             Request::Close if queue.remote.stream == Stream::Unstopped => {
-                self.fail(Error::Ended("the broker did not stop delivering for a closed queue"));
+                self.abandon("the broker did not stop delivering for a closed queue");
             }
             Request::Close | Request::Obsolete => {}
-            _ if queue.was_open && !is_ready && refusal.category == StatusCategory::E_NOT_READY => {
-                queue.remote.is_paused = true;
-                self.timers.insert(Timer::Retry(handle), (), RETRY);
+            Request::Change => {
+                if refusal.category != StatusCategory::E_NOT_READY || !self.retry_later(handle, &refusal) {
+                    self.fail_change(handle, &refusal);
+                }
             }
-            Request::Change => self.fail_change(handle, &refusal),
             Request::Subscribe if is_ready => {
-                self.fail(Error::Ended("the broker refused to restore the subscriptions of a queue"));
+                self.abandon("the broker refused to restore the subscriptions of a queue");
             }
-            Request::Open | Request::Subscribe => self.forget(handle, &refusal),
+            Request::Open | Request::Subscribe => {
+                if !self.retry_later(handle, &refusal) {
+                    self.forget(handle, &refusal);
+                }
+            }
         }
     }
 
@@ -226,15 +228,16 @@ impl Output {
         match request {
             Request::Stop | Request::Close => self.refused(handle, Refusal::timeout()),
             _ if !queue.was_open || queue.goal != Goal::Open => self.forget(handle, &Refusal::timeout()),
+            _ if queue.is_restoring() => self.keep_waiting(handle),
             _ if queue.is_changing() && queue.remote.stream != Stream::Stale => {
                 self.fail_change(handle, &Refusal::timeout());
                 self.timers.insert(Timer::Request(handle), (), self.timeouts.configure);
             }
             // The queue and its messages survive, and the next connection starts from a known state.
-            _ => self.fail(Error::Ended("the broker did not restore a queue in time")),
+            _ => self.abandon("the broker did not restore the subscriptions of a queue in time"),
         }
         if self.forgotten > MAX_FORGOTTEN {
-            self.fail(Error::Ended("the broker has left too many requests unanswered"));
+            self.abandon("the broker has left too many requests unanswered");
         }
     }
 
@@ -299,10 +302,16 @@ impl Output {
 
 const CLOSED: &str = "the queue was closed";
 
-/// The broker accepts an invalid expression, and lets it match all messages.
-fn check(subscriptions: &[Subscription]) -> Result<(), Error> {
-    for subscription in subscriptions.iter().filter(|subscription| !subscription.expression.is_empty()) {
-        Expression::parse(&subscription.expression).map_err(|error| Error::Usage(error.reason()))?;
+impl Subscription {
+    /// Checks the expression, as `open` and `configure` do. The broker would accept an invalid one, and let it
+    /// match all messages.
+    ///
+    /// # Errors
+    /// [`Error::Usage`] if it is invalid. [`Expression::parse`] gives the position of the mistake.
+    pub fn check(&self) -> Result<(), Error> {
+        if !self.expression.is_empty() {
+            Expression::parse(&self.expression).map_err(|error| Error::Usage(error.reason()))?;
+        }
+        Ok(())
     }
-    Ok(())
 }

@@ -15,6 +15,9 @@ const MAX_MESSAGES: usize = 1 << 22;
 /// The number of messages without an acknowledgement whose refusal can still be reported.
 const MAX_UNTRACKED: usize = 1 << 16;
 
+/// The smallest limit for messages beyond the limit.
+const MIN_EXTRA_BYTES: usize = 64 * 1024;
+
 /// The capacity of all buffers that are kept for later messages.
 const MAX_SPARE_BYTES: usize = 256 * 1024;
 
@@ -22,7 +25,11 @@ const MAX_SPARE_BYTES: usize = 256 * 1024;
 #[derive(Debug, Default)]
 pub(super) struct Unacknowledged {
     pub(super) messages: Pending<MessageGuid, Message>,
+    /// The messages that have a timeout of their own.
+    pub(super) time_limits: Pending<MessageGuid, ()>,
     bytes: usize,
+    /// The part of `bytes` that was accepted beyond the limit.
+    extra_bytes: usize,
     /// True if `messages` has grown beyond what an idle session keeps.
     is_large: bool,
     next_number: u64,
@@ -43,6 +50,8 @@ pub(super) struct Message {
     /// A complete event, which can be sent again.
     pub(super) event: Secret<Vec<u8>>,
     pub(super) wants_ack: bool,
+    /// True if the message was accepted beyond the limit, as the only one of its queue.
+    pub(super) is_extra: bool,
     pub(super) has_new_properties: bool,
     /// The number of the transmission that first contained the message.
     pub(super) transmission: Option<u64>,
@@ -71,6 +80,13 @@ impl Unacknowledged {
     #[inline]
     pub(super) fn has_room(&self, len: usize, max_bytes: usize) -> bool {
         self.messages.len() < MAX_MESSAGES && (self.bytes == 0 || self.bytes.saturating_add(len) <= max_bytes)
+    }
+
+    /// Returns true if an event of `len` bytes fits beyond the limit. The first one always fits.
+    pub(super) fn has_extra_room(&self, len: usize, max_bytes: usize) -> bool {
+        self.messages.len() < MAX_MESSAGES
+            && (self.extra_bytes == 0
+                || self.extra_bytes.saturating_add(len) <= max_bytes.max(MIN_EXTRA_BYTES))
     }
 
     /// Returns the id of the next message.
@@ -106,6 +122,9 @@ impl Unacknowledged {
         // A small message must not occupy the buffer of a large one, which the limit would not count.
         message.event.0.shrink_to(len.saturating_mul(4));
         self.bytes = self.bytes.saturating_add(len);
+        if message.is_extra {
+            self.extra_bytes = self.extra_bytes.saturating_add(len);
+        }
         self.messages.insert(id, message, timeout);
         self.is_large |= self.messages.len() > KEPT;
     }
@@ -114,6 +133,7 @@ impl Unacknowledged {
     pub(super) fn release_memory(&mut self) {
         if self.is_large && self.messages.is_empty() {
             self.messages = Pending::default();
+            self.time_limits = Pending::default();
             self.is_large = false;
         }
     }
@@ -130,11 +150,35 @@ impl Unacknowledged {
     }
 
     pub(super) fn expire(&mut self, now: Duration) -> Option<(MessageGuid, Message)> {
-        self.messages.expire(now).inspect(|(_, message)| self.subtract(message))
+        if let Some((id, ())) = self.time_limits.expire(now) {
+            return Some((id, self.remove(id)?));
+        }
+        let (id, message) = self.messages.expire(now)?;
+        self.subtract(&message);
+        self.stop_time_limit(id);
+        Some((id, message))
+    }
+
+    /// Removes a message for good.
+    #[inline]
+    pub(super) fn finish(&mut self, id: MessageGuid) -> Option<Message> {
+        self.stop_time_limit(id);
+        self.remove(id)
+    }
+
+    #[inline]
+    fn stop_time_limit(&mut self, id: MessageGuid) {
+        if !self.time_limits.is_empty() {
+            self.time_limits.remove(id);
+        }
     }
 
     const fn subtract(&mut self, message: &Message) {
-        self.bytes = self.bytes.saturating_sub(message.event.0.len());
+        let len = message.event.0.len();
+        self.bytes = self.bytes.saturating_sub(len);
+        if message.is_extra {
+            self.extra_bytes = self.extra_bytes.saturating_sub(len);
+        }
     }
 
     /// Keeps only the identity of a message, because the broker reports a refusal without being asked.
@@ -144,6 +188,7 @@ impl Unacknowledged {
         {
             self.untracked.remove(&oldest);
         }
+        self.stop_time_limit(id);
         self.untracked_order.push_back(id);
         self.untracked.insert(id, (message.handle, message.number));
         self.recycle(message.event.0);
@@ -181,6 +226,10 @@ pub(super) struct Backlog {
 }
 
 impl Backlog {
+    pub(super) const fn len(&self) -> usize {
+        self.len
+    }
+
     pub(super) const fn is_empty(&self) -> bool {
         self.len == 0
     }
@@ -224,7 +273,15 @@ mod tests {
 
     fn message(number: u64) -> Message {
         let (handle, event) = (Handle::default(), Secret([0; 9].into()));
-        Message { handle, number, event, wants_ack: true, has_new_properties: false, transmission: None }
+        Message {
+            handle,
+            number,
+            event,
+            wants_ack: true,
+            is_extra: false,
+            has_new_properties: false,
+            transmission: None,
+        }
     }
 
     fn add(store: &mut Unacknowledged) -> (MessageGuid, u64) {

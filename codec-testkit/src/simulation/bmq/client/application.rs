@@ -195,7 +195,8 @@ impl Application {
         assert!(self.expected.is_empty() || !peer.connection.wire.is_empty(), "dropped: {:?}", self.expected);
         let waiting = self.puts.values().filter(|put| put.2 || !peer.seen.contains_key(&put.1[..]));
         assert_eq!(output.fill().pending, waiting.count());
-        assert!(output.fill().stored_bytes <= MAX_BYTES);
+        // Each queue can have one message beyond the limit.
+        assert!(output.fill().stored_bytes <= MAX_BYTES + 60 * QUEUES.len());
     }
 
     fn assert_all_results(&self) {

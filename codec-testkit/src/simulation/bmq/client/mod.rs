@@ -218,7 +218,8 @@ impl World {
     fn recover(&mut self) {
         self.peer.refusals.clear();
         self.answer_all();
-        self.wait(Duration::from_secs(1), false);
+        // The longest wait after a refusal.
+        self.wait(Duration::from_secs(5), false);
         self.answer_all();
         if self.application.is_leaving || self.application.trouble.has_failed {
             self.reconnect();

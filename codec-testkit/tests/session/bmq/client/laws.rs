@@ -80,7 +80,8 @@ fn the_connection_ends_if_both_sides_cannot_agree() {
     const REFUSED: Option<StatusCategory> = Some(StatusCategory::E_REFUSED);
     let (mut rig, queue) = Rig::with("bmq://d/q");
     rig.output.configure(queue, &subscription(2)).unwrap();
-    assert!(!rig.wait(10).has_ended() && rig.wait(10).has_ended());
+    assert!(!rig.wait(10).wait(10).has_ended() && rig.answer().has_ended());
+    rig.expect("configure disconnect", "Configured:E_TIMEOUT");
     rig.reconnect(0).answer().output.configure(queue, &subscription(2)).unwrap();
     rig.wait(10).peer.refusals.push_back(REFUSED);
     assert!(rig.answer().has_ended());
@@ -89,7 +90,8 @@ fn the_connection_ends_if_both_sides_cannot_agree() {
     assert!(rig.answer().has_ended());
     let (mut rig, queue) = Rig::with("bmq://d/q");
     rig.output.close(queue).unwrap();
-    assert!(!rig.wait(10).has_ended() && rig.wait(10).has_ended());
+    assert!(!rig.wait(10).wait(10).has_ended() && rig.wait(5).has_ended());
+    rig.expect("stop final disconnect", "Closed");
 }
 
 #[test]
@@ -156,21 +158,26 @@ fn a_slow_reopen_keeps_the_queue_and_its_messages() {
         let (mut rig, queue) = Rig::with("bmq://d/q");
         rig.reconnect(0).put(queue, "x");
         (0..answers).for_each(|_| rig.turn().peer.release(0));
-        assert!(rig.wait(10).has_ended());
-        rig.peer.log.clear();
-        rig.reconnect(0).answer().expect("open configure put", "Connected Connected Opened Ack");
+        assert!(!rig.wait(10).wait(10).wait(10).has_ended());
+        let refusal = rig.output.queue_status(queue).unwrap().refusal.unwrap();
+        assert_eq!(refusal.category, StatusCategory::E_TIMEOUT);
+        rig.answer().expect("open configure put", "Connected Opened Ack");
+        assert_eq!(rig.output.queue_status(queue).unwrap().refusal, None);
     }
 }
 
 #[test]
-fn asks_again_only_if_the_broker_is_not_ready() {
+fn asks_again_after_a_refusal_until_the_timeout() {
     let (mut rig, queue) = Rig::with("bmq://d/q");
     rig.peer.refusals.push_back(Some(StatusCategory::E_NOT_READY));
     rig.reconnect(0).put(queue, "a").answer().expect("refused", "Connected");
     rig.wait(1).answer().expect("open configure put", "Opened Ack");
-    rig.put(queue, "b").turn().peer.refusals.push_back(Some(StatusCategory::E_REFUSED));
-    rig.reconnect(0).put(queue, "c").answer();
-    rig.expect("put refused", "Connected Opened:E_REFUSED Unknown NeverSent");
+    rig.put(queue, "b").turn().peer.refusals.extend([Some(StatusCategory::E_REFUSED); 99]);
+    rig.reconnect(0).put(queue, "c").answer().expect("put refused", "Connected");
+    (0..9).for_each(|_| _ = rig.wait(1).answer());
+    // After 1, 2, 4 and 8 seconds.
+    rig.expect("refused refused refused refused", "");
+    rig.wait(1).answer().expect("refused", "Opened:E_REFUSED Unknown NeverSent");
 }
 
 #[test]
@@ -204,6 +211,56 @@ fn closing_and_disconnecting_wait_for_acknowledgements() {
     assert!(!rig.output.is_disconnect_answered());
     rig.answer().expect("open configure put disconnect", "Opened Ack Disconnected");
     assert!(rig.output.is_disconnect_answered());
+}
+
+#[test]
+fn the_disconnect_does_not_overtake_a_closing_queue() {
+    let (mut rig, queue) = Rig::with("bmq://d/q");
+    rig.output.close(queue).unwrap();
+    rig.output.disconnect();
+    rig.turn().peer.release(0);
+    rig.expect("stop final", "");
+    rig.answer().expect("disconnect", "Closed Disconnected");
+}
+
+#[test]
+fn a_message_with_a_timeout_is_not_sent_after_it() {
+    let (mut rig, queue) = Rig::with("bmq://d/q");
+    let options = PutOptions::default().timeout(SECOND * 2);
+    rig.output.put_with(queue, &[], b"sent", options).unwrap();
+    rig.wait(1).lose().output.put_with(queue, &[], b"unsent", options).unwrap();
+    rig.put(queue, "patient").wait(1).expect("put", "Unknown");
+    rig.wait(1).expect("", "NeverSent");
+    rig.reconnect(0).answer().expect("open configure put", "Connected Opened Ack");
+}
+
+#[test]
+fn a_full_queue_leaves_room_for_others_within_a_second_limit() {
+    let mut rig = Rig::new();
+    let queues: Vec<_> = (0..100).map(|number| rig.open(&format!("bmq://d/{number}"))).collect();
+    let mut put = |queue: &_| rig.output.put(*queue, &[], &[7; 4000]).is_ok();
+    assert!(put(&queues[0]) && !put(&queues[0]) && put(&queues[1]) && !put(&queues[1]));
+    assert_eq!(queues[2..].iter().filter(|queue| put(queue)).count(), 15);
+}
+
+#[test]
+fn the_status_unknown_is_no_refusal() {
+    let (rig, handle) = Rig::with("bmq://d/q");
+    let outcome = |status| {
+        let status = Some(bmq_codec::AckStatus(status));
+        rig.output.outcome(&Ack { handle, number: 0, guid: MessageGuid::UNSET, status })
+    };
+    assert_eq!([outcome(5), outcome(15)], [Err(PutError::Unknown); 2]);
+    assert!(matches!(outcome(1), Err(PutError::Refused(_))));
+}
+
+#[test]
+fn a_refusal_keeps_a_specific_code() {
+    let (mut input, mut output, _) = authenticating();
+    let status = Status { category: StatusCategory::E_REFUSED, code: -11, message: "stopping".into() };
+    receive(&mut input, &mut output, &authenticated(status, None));
+    let Ok(Some(ClientEvent::Refused(refusal))) = input.next(&mut output) else { panic!() };
+    assert_eq!(refusal.message, "stopping (code -11)");
 }
 
 #[test]
@@ -298,9 +355,9 @@ fn too_many_unanswered_opens_end_the_connection() {
     let (mut rig, _) = Rig::with("bmq://d/q");
     (0..16_384).for_each(|number| _ = rig.open(&format!("bmq://d/{number}")));
     let _lost = rig.output.transmit();
-    assert!(!rig.wait(10).has_ended());
+    assert!(!rig.wait(10).wait(5).has_ended());
     rig.open("bmq://d/last");
-    assert!(rig.wait(10).has_ended());
+    assert!(rig.wait(10).wait(5).has_ended());
 }
 
 #[test]

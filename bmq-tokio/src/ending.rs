@@ -1,0 +1,192 @@
+//! Flushing, draining and closing the client, and the work that is lost on the way.
+
+use std::time::Duration;
+
+use bmq_codec::schema::QueueFlags;
+use bmq_codec::session::Handle;
+use bmq_codec::session::client::Timeout;
+use tokio::time::Instant;
+
+use crate::Error;
+use crate::session::Session;
+
+/// The time for the disconnect after a drain has run out of time. Without it, the broker would count a crash.
+const GRACE: Duration = Duration::from_millis(100);
+
+pub(crate) struct Drain {
+    phase: Phase,
+    deadline: Option<Instant>,
+    /// The messages that were still in work at the end.
+    abandoned: u64,
+}
+
+#[derive(Clone, Copy, PartialEq)]
+enum Phase {
+    /// Messages are in work, and their jobs can send.
+    Working,
+    Flushing,
+    /// All work is done, and there is no broker to tell.
+    DoneOffline,
+    /// The time is up, and the disconnect has its grace.
+    Expired,
+    Overdue,
+}
+
+/// Totals of the work that was given up.
+#[derive(Clone, Copy, Default)]
+pub(crate) struct Losses {
+    sends: u64,
+    confirmations: u64,
+}
+
+/// The progress of a call of `flush`.
+pub(crate) struct Flush {
+    epoch: u64,
+    reported: Losses,
+    /// The number of ended connections, and the transmission that contains the last confirmation.
+    target: Option<(u64, u64)>,
+    is_written: bool,
+}
+
+impl Session {
+    /// Returns the number of the transmission that contains the last bytes so far.
+    pub(crate) fn last_transmission(&self) -> u64 {
+        self.link.taken + u64::from(self.output.fill().unsent_bytes > 0)
+    }
+
+    pub(crate) fn start_flush(&mut self) -> Result<Flush, Error> {
+        self.end.clone().map_or(Ok(()), Err)?;
+        Ok(Flush { epoch: self.outbox.end_epoch(), reported: self.reported, target: None, is_written: false })
+    }
+
+    /// Returns `None` while the flush must wait.
+    pub(crate) fn continue_flush(&mut self, flush: &mut Flush) -> Result<Option<()>, Error> {
+        if !flush.is_written {
+            // A lost connection gives its unwritten confirmations back.
+            flush.target.take_if(|(ended, _)| *ended != self.link.ended);
+            if flush.target.is_none() && self.output.held_confirmations() == 0 {
+                flush.target = Some((self.link.ended, self.last_transmission()));
+            }
+            flush.is_written =
+                flush.target.is_some_and(|(_, transmission)| self.link.finished >= transmission);
+        }
+        if !flush.is_written || !self.outbox.has_finished(flush.epoch) {
+            return Ok(None);
+        }
+        self.reported = self.losses();
+        self.check_losses(flush.reported, 0).map(Some)
+    }
+
+    /// Ends the streams. Returns the queues whose deliveries must be stopped.
+    pub(crate) fn start_drain(&mut self, timeout: Duration) -> Vec<Handle> {
+        if self.drain.is_some() || self.end.is_some() {
+            return Vec::new();
+        }
+        let phase = if self.counters.in_work == 0 { Phase::Flushing } else { Phase::Working };
+        self.drain = Some(Drain { phase, deadline: deadline(timeout), abandoned: 0 });
+        let consumers = self.queues.iter_mut().filter(|(_, slot)| slot.flags.contains(QueueFlags::READ));
+        consumers
+            .map(|(handle, slot)| {
+                slot.inbox.stop();
+                *handle
+            })
+            .collect()
+    }
+
+    /// Returns false once a drain has no job left to wait for. Other senders could keep it waiting forever.
+    pub(crate) fn takes_sends(&self) -> bool {
+        self.drain.as_ref().is_none_or(|drain| drain.phase == Phase::Working)
+    }
+
+    /// Takes the next step of a drain, and returns its deadline.
+    pub(crate) fn continue_drain(&mut self, now: Instant) -> Option<Instant> {
+        let Drain { mut phase, mut deadline, .. } = *self.drain.as_ref()?;
+        if phase == Phase::Working && self.counters.in_work == 0 {
+            phase = Phase::Flushing;
+        }
+        if phase == Phase::Flushing && self.end.is_none() && self.is_flushed() {
+            if !self.link.is_connected {
+                phase = Phase::DoneOffline;
+            }
+            self.disconnect();
+        }
+        if phase != Phase::DoneOffline && deadline.is_some_and(|deadline| deadline <= now) {
+            phase = if phase == Phase::Expired { Phase::Overdue } else { Phase::Expired };
+            deadline = Some(now + GRACE);
+            // Half of it is for the last acknowledgements.
+            self.output.set_timeout(Timeout::Disconnect, GRACE / 2);
+            self.disconnect();
+        }
+        let drain = self.drain.as_mut()?;
+        drain.phase = phase;
+        drain.deadline = deadline;
+        deadline
+    }
+
+    fn is_flushed(&self) -> bool {
+        self.outbox.has_finished(u64::MAX)
+            && self.output.held_confirmations() == 0
+            && self.link.finished >= self.last_transmission()
+    }
+
+    /// Returns true if the driver must end without waiting for the broker any longer.
+    pub(crate) fn is_overdue(&self) -> bool {
+        self.drain.as_ref().is_some_and(|drain| drain.phase == Phase::Overdue)
+    }
+
+    /// Returns true if the client has ended in order, although it may have lost work before.
+    pub(crate) fn has_ended_cleanly(&self) -> bool {
+        self.output.is_disconnect_answered()
+            || self.drain.as_ref().is_some_and(|drain| drain.phase == Phase::DoneOffline)
+    }
+
+    pub(crate) fn disconnect(&mut self) {
+        self.finish(Error::Closed);
+    }
+
+    /// Ends all consumers at once, because their further messages could not be confirmed.
+    pub(crate) fn finish(&mut self, error: Error) {
+        if self.end.is_some() {
+            return;
+        }
+        self.end = Some(error.clone());
+        let in_work = self.counters.in_work;
+        if let Some(drain) = &mut self.drain {
+            drain.abandoned = in_work;
+        }
+        if in_work > 0 {
+            tracing::warn!(client = &*self.name, in_work, "closing while messages are in work");
+        }
+        for handle in self.queues.keys().copied().collect::<Vec<_>>() {
+            self.end_queue(handle, &error);
+        }
+        self.output.disconnect();
+    }
+
+    /// Adds the lost work to the result of the connection.
+    pub(crate) fn conclude(&self, connection: Result<(), Error>) -> Result<(), Error> {
+        match &self.drain {
+            Some(drain) => self.check_losses(Losses::default(), drain.abandoned).and(connection),
+            None => connection.and(self.check_losses(Losses::default(), 0)),
+        }
+    }
+
+    fn losses(&self) -> Losses {
+        Losses { sends: self.lost_sends, confirmations: self.output.lost_confirmations() }
+    }
+
+    fn check_losses(&self, known: Losses, in_work: u64) -> Result<(), Error> {
+        let losses = self.losses();
+        let sends = losses.sends - known.sends;
+        let confirmations = losses.confirmations - known.confirmations;
+        if sends + confirmations + in_work == 0 {
+            return Ok(());
+        }
+        Err(Error::Unfinished { sends, confirmations, in_work })
+    }
+}
+
+/// Returns the end of a timeout that starts now; `None` for never.
+pub(crate) fn deadline(timeout: Duration) -> Option<Instant> {
+    if timeout.is_zero() { None } else { Instant::now().checked_add(timeout) }
+}

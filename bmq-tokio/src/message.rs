@@ -1,0 +1,186 @@
+//! A received message, and the count of those in work.
+
+use std::cell::RefCell;
+use std::ops::Deref;
+use std::sync::Arc;
+
+use bmq_codec::compression::Inflater;
+use bmq_codec::session::client::Unconfirmed;
+use bmq_codec::{DecodeError, PushMessage};
+
+use crate::queue::Queue;
+use crate::session::Session;
+use crate::{Error, OwnedMessage};
+
+/// The longest inflated message whose buffer is kept for the next one.
+const KEPT: usize = 256 * 1024;
+
+thread_local! {
+    // There are far fewer threads than consumers.
+    static INFLATER: RefCell<Inflater> = RefCell::default();
+}
+
+/// A delivered message, which any task can confirm. It keeps its queue open, and
+/// [`Client::drain`](crate::Client::drain) waits for it.
+///
+/// If you drop it, it counts towards the subscription's limit until the queue or the connection closes. The broker then
+/// delivers it again. See [`Error::Stalled`].
+#[derive(Debug)]
+#[must_use = "the broker delivers an unconfirmed message again"]
+pub struct Message {
+    message: OwnedMessage,
+    subscription: u32,
+    work: Work,
+}
+
+/// Counts a message as in work until it is settled or dropped.
+#[derive(Debug)]
+pub(crate) struct Work {
+    pub(crate) queue: Arc<Queue>,
+    /// `None` after it is settled.
+    pub(crate) unconfirmed: Option<Unconfirmed>,
+    /// The number of connections that had ended before the delivery.
+    pub(crate) connection: u64,
+    pub(crate) is_broadcast: bool,
+    pub(crate) len: usize,
+}
+
+impl Message {
+    /// Decodes a delivery. If that fails, it is set aside for [`discard`](crate::Consumer::discard).
+    pub(crate) fn read(mut work: Work, bytes: &[u8]) -> Result<Self, Error> {
+        let unconfirmed = work.unconfirmed.as_ref().ok_or(Error::Closed)?;
+        let guid = unconfirmed.id();
+        let subscription = unconfirmed.subscription();
+        match decode(bytes, work.queue.shared().options.max_inflated_bytes) {
+            Ok(message) => Ok(Self { message, subscription, work }),
+            Err(error) => {
+                work.settle(|session, unconfirmed| {
+                    if let Some(slot) = session.queues.get_mut(&unconfirmed.queue()) {
+                        slot.inbox.unreadable.push(unconfirmed);
+                    }
+                });
+                Err(Error::Unreadable(guid, error))
+            }
+        }
+    }
+
+    /// Returns the URI of the queue, as you have opened it.
+    #[must_use]
+    pub fn uri(&self) -> &str {
+        &self.work.queue.uri
+    }
+
+    /// Returns your id of the matching subscription.
+    #[must_use]
+    pub fn subscription(&self) -> u32 {
+        self.subscription
+    }
+
+    /// Tells the broker to delete the message. During an outage, the confirmation waits for the next connection.
+    ///
+    /// There is no answer: if the connection is lost just then, the message may be delivered again. If the queue is
+    /// closed, the confirmation is lost, and [`Client::close`](crate::Client::close) fails.
+    pub fn confirm(self) {
+        let _ = self.try_confirm();
+    }
+
+    /// Like [`confirm`](Self::confirm), but reports if it is too late. [`Client::flush`](crate::Client::flush) waits
+    /// until an accepted confirmation is written.
+    ///
+    /// # Errors
+    /// If the queue or the client is closed, or the queue was not restored. The broker delivers the message again.
+    pub fn try_confirm(mut self) -> Result<(), Error> {
+        self.work.settle(Session::confirm).unwrap_or(Ok(()))
+    }
+}
+
+fn decode(bytes: &[u8], limit: usize) -> Result<OwnedMessage, DecodeError> {
+    let message = PushMessage::decode(bytes)?;
+    INFLATER.with_borrow_mut(|inflater| {
+        let result = OwnedMessage::new(&message, inflater, limit);
+        if result.is_err() || inflater.inflated().len() > KEPT {
+            *inflater = Inflater::new();
+        }
+        result
+    })
+}
+
+impl Deref for Message {
+    type Target = OwnedMessage;
+
+    fn deref(&self) -> &OwnedMessage {
+        &self.message
+    }
+}
+
+impl Work {
+    /// Ends the work. A broadcast message needs no further step.
+    fn settle<T>(&mut self, step: impl FnOnce(&mut Session, Unconfirmed) -> T) -> Option<T> {
+        let unconfirmed = self.unconfirmed.take()?;
+        let shared = self.queue.shared();
+        let mut session = shared.lock();
+        session.counters.in_work -= 1;
+        let result = (!self.is_broadcast).then(|| step(&mut session, unconfirmed));
+        let wakes_driver = result.is_some() || session.drain.is_some();
+        drop(session);
+        if wakes_driver {
+            shared.called.notify_one();
+        }
+        result
+    }
+}
+
+impl Drop for Work {
+    fn drop(&mut self) {
+        let Self { connection, len, .. } = *self;
+        self.settle(|session, unconfirmed| session.dropped(&unconfirmed, connection, len));
+    }
+}
+
+impl Session {
+    fn dropped(&mut self, message: &Unconfirmed, connection: u64, len: usize) {
+        self.counters.dropped += 1;
+        let handle = message.queue();
+        let Some(slot) = self.queues.get_mut(&handle).filter(|slot| slot.end.is_none()) else { return };
+        slot.dropped += 1;
+        let client = &*self.name;
+        if slot.dropped.is_power_of_two() {
+            tracing::warn!(
+                client,
+                uri = &*slot.uri,
+                total = slot.dropped,
+                "a message was dropped without a confirmation"
+            );
+        }
+        let subscriptions = self.output.queue_status(handle).map_or(&[][..], |status| status.subscriptions);
+        if connection == self.link.ended
+            && let Some(subscription) = subscriptions.iter().find(|found| found.id == message.subscription())
+            && slot.window.dropped(subscription, len)
+        {
+            tracing::warn!(client, uri = &*slot.uri, "dropped messages fill the limit of their subscription");
+            slot.inbox.wake_all();
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use bmq_codec::compression::Deflater;
+    use bmq_codec::{NewPush, PushBuilder};
+    use codec_testkit::alloc_count;
+
+    use super::*;
+
+    codec_testkit::count_allocations!();
+
+    #[test]
+    fn a_long_message_leaves_neither_a_buffer_nor_an_engine() {
+        let mut event = PushBuilder::new(Vec::new());
+        let push = NewPush { payload: &[0; 1 << 20], ..NewPush::default() };
+        event.push_compressed(&push, &mut Deflater::default()).unwrap();
+        let bytes = event.into_buffer();
+        assert!(bytes.len() < 1 << 16);
+        assert_eq!(decode(&bytes[8..], usize::MAX).unwrap().payload().len(), 1 << 20);
+        assert_eq!(alloc_count::owned_by(INFLATER.take()), 0);
+    }
+}

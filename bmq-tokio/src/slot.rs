@@ -1,0 +1,130 @@
+//! The state of a queue behind its handles, and its end.
+
+use std::collections::VecDeque;
+use std::mem;
+use std::sync::Arc;
+
+use bmq_codec::schema::{QueueFlags, StatusCategory};
+use bmq_codec::session::Handle;
+use bmq_codec::session::client::Unconfirmed;
+use tokio::sync::oneshot;
+
+use crate::inbox::Inbox;
+use crate::session::Session;
+use crate::window::Window;
+use crate::{Error, Refusal};
+
+#[derive(Default)]
+pub(crate) struct Slot {
+    pub(crate) uri: Arc<str>,
+    pub(crate) flags: QueueFlags,
+    /// The number of values of the type `Queue`.
+    pub(crate) owners: usize,
+    /// True for the queue of a shared producer, which stays open without handles.
+    pub(crate) is_kept: bool,
+    pub(crate) was_open: bool,
+    pub(crate) has_logged_refusal: bool,
+    pub(crate) has_logged_loss: bool,
+    pub(crate) opened: Vec<oneshot::Sender<Result<(), Refusal>>>,
+    pub(crate) configured: VecDeque<oneshot::Sender<Result<(), Refusal>>>,
+    /// The number of calls of `configure`.
+    pub(crate) configurations: u64,
+    pub(crate) inbox: Inbox,
+    pub(crate) window: Window,
+    /// The number of messages that the application has dropped.
+    pub(crate) dropped: u64,
+    /// The number of the transmission that contains the last confirmation.
+    pub(crate) confirmed_in: u64,
+    /// The error for all further calls.
+    pub(crate) end: Option<Error>,
+}
+
+impl Slot {
+    /// Returns true if the application uses the queue, or can get it again.
+    pub(crate) fn is_wanted(&self) -> bool {
+        self.owners > 0 || (self.is_kept && self.end.is_none())
+    }
+}
+
+impl Session {
+    pub(crate) fn confirm(&mut self, message: Unconfirmed) -> Result<(), Error> {
+        let handle = message.queue();
+        let result = self.output.try_confirm(message);
+        let transmission = self.last_transmission();
+        let Some(slot) = self.queues.get_mut(&handle) else { return Err(Error::Closed) };
+        slot.confirmed_in = transmission;
+        if result.is_ok() {
+            self.counters.confirmed += 1;
+            return Ok(());
+        }
+        if !mem::replace(&mut slot.has_logged_loss, true) {
+            tracing::warn!(
+                client = &*self.name,
+                uri = &*slot.uri,
+                "a confirmation came after the end of its queue"
+            );
+        }
+        Err(slot.end.clone().unwrap_or(Error::Closed))
+    }
+
+    /// Ends the consumer and the waiting sends of a queue, and fails its further calls.
+    pub(crate) fn end_queue(&mut self, handle: Handle, error: &Error) {
+        let Some(slot) = self.queues.get_mut(&handle) else { return };
+        slot.end.get_or_insert_with(|| error.clone());
+        slot.inbox.stop();
+        let failed = self.outbox.fail_waiting(handle, error);
+        self.counters.never_sent += failed;
+        if self.end.is_some() || self.drain.is_some() {
+            self.lost_sends += failed;
+        }
+    }
+
+    pub(crate) fn close_queue(&mut self, handle: Handle) {
+        self.end_queue(handle, &Error::Closed);
+        // This fails only if the queue or the session has ended already.
+        if self.output.close(handle).is_ok() {
+            self.closing.insert(handle);
+        }
+    }
+
+    /// Closes a queue if nobody wants it any more, now or after its remaining work.
+    pub(crate) fn release(&mut self, handle: Handle) {
+        if self.queues.get(&handle).is_none_or(Slot::is_wanted) {
+            return;
+        }
+        if self.must_linger(handle) {
+            self.lingering.insert(handle);
+            return;
+        }
+        self.close_queue(handle);
+        if let Some(slot) = self.queues.remove(&handle)
+            && self.uris.get(&slot.uri) == Some(&handle)
+        {
+            self.uris.remove(&slot.uri);
+        }
+    }
+
+    pub(crate) fn close_lingering(&mut self) {
+        for handle in mem::take(&mut self.lingering) {
+            self.release(handle);
+        }
+    }
+
+    /// Returns true if closing could lose work. Confirming the last message often drops the last handle.
+    fn must_linger(&self, handle: Handle) -> bool {
+        // A confirmation that is not written comes back if the connection is lost.
+        if self
+            .queues
+            .get(&handle)
+            .is_some_and(|slot| slot.end.is_none() && slot.confirmed_in > self.link.finished)
+        {
+            return true;
+        }
+        self.output.queue_status(handle).is_some_and(|status| {
+            let is_ignored =
+                status.refusal.is_some_and(|refusal| refusal.category == StatusCategory::E_TIMEOUT);
+            let has_confirmations = status.held_confirmations > 0 && !is_ignored;
+            has_confirmations || (self.drain.is_some() && status.pending_messages > 0)
+        })
+    }
+}

@@ -1,0 +1,127 @@
+//! `flush`, `drain` and `close`, and the confirmations that they wait for.
+
+use bmq_tokio::*;
+use tokio::time::{Instant, sleep, timeout};
+
+use crate::scripted::{A, B, Fault, SECOND, with_messages};
+use crate::{soon, text};
+
+#[tokio::test(start_paused = true)]
+async fn drain_lets_jobs_send_and_confirm_through_an_outage() {
+    let (broker, client, producer, mut consumer) = with_messages(Options::new(), 3).await;
+    drop(producer);
+    let job = consumer.receive().await.unwrap();
+    let work = async {
+        assert!(matches!(consumer.receive().await, Err(Error::Closed)) && !client.is_ready());
+        assert!(matches!(client.consumer("bmq://d/c").await, Err(Error::Closed)));
+        let results = client.producer(B).await.unwrap();
+        broker.go_down().await;
+        drop(results.post(&[], "result").await.unwrap());
+        drop((consumer, results));
+        job.try_confirm().unwrap();
+        sleep(SECOND * 10).await;
+        broker.come_up().await;
+    };
+    tokio::join!(biased; client.drain(), work).0.unwrap();
+    let mut state = broker.state();
+    assert_eq!((state.queue(A).confirmed.len(), state.queue(B).payloads()), (1, vec!["result".into()]));
+}
+
+#[tokio::test(start_paused = true)]
+async fn drain_ends_in_time_and_says_what_it_gave_up() {
+    for is_frozen in [false, true] {
+        let (broker, client, producer, mut consumer) = with_messages(Options::new(), 1).await;
+        let job = consumer.receive().await.unwrap();
+        broker.fail(A, Fault::Swallows);
+        broker.change(|state| state.is_frozen = is_frozen);
+        let _receipt = producer.post(&[], "a").await.unwrap();
+        let start = Instant::now();
+        let result = client.drain().await;
+        assert!(matches!(result, Err(Error::Unfinished { sends: 1, in_work: 1, .. })), "{result:?}");
+        assert!(start.elapsed() >= SECOND * 30 && start.elapsed() < SECOND * 30 + SECOND / 5);
+        assert!(matches!(job.try_confirm(), Err(Error::Closed)));
+    }
+}
+
+#[tokio::test(start_paused = true)]
+async fn an_idle_client_drains_at_once_without_a_connection() {
+    let (broker, client, producer, _) = with_messages(Options::new(), 1).await;
+    broker.go_down().await;
+    let start = Instant::now();
+    client.flush().await.unwrap();
+    client.drain().await.unwrap();
+    assert!(start.elapsed() < SECOND && matches!(producer.send("late").await, Err(Error::Closed)));
+    assert!(matches!(client.flush().await, Err(Error::Closed)));
+}
+
+#[tokio::test(start_paused = true)]
+async fn flush_waits_through_an_outage_but_not_for_later_sends() {
+    let (broker, client, producer, mut consumer) =
+        with_messages(Options::new().max_unacknowledged_bytes(1), 1).await;
+    let stuck = client.producer(B).await.unwrap();
+    let job = consumer.receive().await.unwrap();
+    broker.fail(B, Fault::Swallows);
+    broker.go_down().await;
+    job.confirm();
+    let later = async {
+        let _receipt = stuck.post(&[], "later").await.unwrap();
+        sleep(SECOND * 60).await;
+        broker.come_up().await;
+    };
+    let flush = async {
+        soon(client.flush()).await.unwrap();
+        let mut state = broker.state();
+        assert_eq!((state.queue(A).stored.len(), state.queue(A).confirmed.len()), (3, 1));
+    };
+    let sent = tokio::join!(biased; producer.send("stored"), producer.send("waits for room"), flush, later);
+    assert!(sent.0.is_ok() && sent.1.is_ok());
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_confirmation_in_a_blocked_write_is_repeated() {
+    let (broker, client, producer, mut consumer) = with_messages(Options::new(), 1).await;
+    let job = consumer.receive().await.unwrap();
+    broker.change(|state| state.is_frozen = true);
+    drop(producer.post(&[], "long".repeat(1000)).await.unwrap());
+    job.confirm();
+    assert!(timeout(SECOND, client.flush()).await.is_err());
+    broker.go_down().await;
+    broker.change(|state| state.is_frozen = false);
+    broker.come_up().await;
+    client.close().await.unwrap();
+    assert_eq!(broker.state().queue(A).confirmed.len(), 1);
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_message_that_is_confirmed_after_a_reconnect_is_not_handed_out_again() {
+    let (broker, _client, _, mut consumer) = with_messages(Options::new(), 2).await;
+    let job = consumer.receive().await.unwrap();
+    broker.go_down().await;
+    broker.come_up().await;
+    job.confirm();
+    assert_eq!(text(&mut consumer).await, "1");
+}
+
+#[tokio::test(start_paused = true)]
+async fn close_fails_if_a_confirmation_was_never_written() {
+    let (_broker, client, _, mut consumer) = with_messages(Options::new(), 1).await;
+    let job = consumer.receive().await.unwrap();
+    consumer.close().await;
+    job.confirm();
+    assert!(client.flush().await.is_err() && client.flush().await.is_ok());
+    assert!(matches!(client.close().await, Err(Error::Unfinished { confirmations: 1, .. })));
+}
+
+#[tokio::test(start_paused = true)]
+async fn close_fails_if_a_message_was_given_up() {
+    let (broker, client, producer, _) = with_messages(Options::new(), 0).await;
+    broker.fail(A, Fault::Swallows);
+    let _receipt = producer.post(&[], "unacknowledged").await.unwrap();
+    assert!(matches!(client.close().await, Err(Error::Unfinished { sends: 1, .. })));
+
+    let (broker, client, producer, _) = with_messages(Options::new(), 0).await;
+    broker.go_down().await;
+    drop((producer.post(&[], "dropped with its queue").await.unwrap(), producer));
+    broker.come_up().await;
+    assert!(matches!(client.close().await, Err(Error::Unfinished { sends: 1, .. })));
+}

@@ -1,0 +1,163 @@
+//! Trouble of one queue, call or clone stays there.
+
+use std::future::poll_fn;
+use std::pin::{Pin, pin};
+use std::sync::Arc;
+use std::sync::atomic::{AtomicUsize, Ordering};
+
+use bmq_tokio::*;
+use futures_core::Stream;
+use tokio::time::{Instant, advance, sleep, timeout};
+
+use crate::scripted::{A, B, Fault, SECOND, Scripted, with_messages};
+use crate::{now, soon, text};
+
+#[tokio::test(start_paused = true)]
+async fn a_queue_that_does_not_reopen_waits_alone() {
+    for (fault, seconds) in [(Fault::IgnoresOpen, 1000), (Fault::RefusesOpen, 200)] {
+        let (broker, client, producer, mut consumer) = with_messages(Options::new(), 0).await;
+        let other = client.producer(B).await.unwrap();
+        broker.fail(B, fault);
+        broker.go_down().await;
+        broker.come_up().await;
+        let receipt = other.post(&[], "waits").await.unwrap();
+        sleep(SECOND * seconds).await;
+        producer.send("a").await.unwrap();
+        assert_eq!(text(&mut consumer).await, "a");
+        let states: Vec<_> = client.queues().into_iter().map(|queue| (queue.uri, queue.state)).collect();
+        assert!(
+            matches!(&states[..], [(_, QueueState::Open), (uri, QueueState::Restoring(Some(_)))] if uri == B)
+        );
+        assert!(!client.is_ready() && broker.state().queue(B).opens < 60);
+        broker.fail(B, Fault::None);
+        soon(receipt).await.unwrap();
+        assert!(client.is_ready() && broker.state().connections == 2);
+    }
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_queue_without_acknowledgements_stops_no_other() {
+    let (broker, client, producer, _) = with_messages(Options::new().max_unacknowledged_bytes(1000), 0).await;
+    let stuck = client.producer(B).await.unwrap();
+    broker.fail(B, Fault::Swallows);
+    while stuck.try_post(&[], "stuck").is_ok() {}
+    let mut waiting = pin!(stuck.send("waits"));
+    assert!(now(&mut waiting).await.is_none() && matches!(stuck.try_post(&[], "a"), Err(Error::Full)));
+    for _ in 0..100 {
+        timeout(SECOND, producer.send("healthy".repeat(100))).await.unwrap().unwrap();
+    }
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_withdrawn_send_makes_way_for_a_smaller_one() {
+    let (broker, _client, producer, _) =
+        with_messages(Options::new().max_unacknowledged_bytes(10_000), 0).await;
+    broker.fail(A, Fault::Swallows);
+    drop(producer.post(&[], vec![7; 1000]).await.unwrap());
+    let large = timeout(SECOND, producer.post(&[], vec![7; 9500]));
+    let (large, small) = tokio::join!(biased; large, timeout(SECOND * 2, producer.post(&[], "small")));
+    assert!(large.is_err() && small.unwrap().is_ok());
+}
+
+#[tokio::test(start_paused = true)]
+async fn an_accepted_post_is_never_pending() {
+    let (broker, client, producer, _) = with_messages(Options::new(), 0).await;
+    let payloads: Vec<_> = (0..1000).map(|number| number.to_string()).collect();
+    for payload in payloads.clone() {
+        assert!(now(producer.post(&[], payload)).await.unwrap().is_ok());
+    }
+    client.flush().await.unwrap();
+    assert_eq!(broker.state().queue(A).payloads(), payloads);
+}
+
+#[tokio::test(start_paused = true)]
+async fn an_invalid_configuration_replaces_no_valid_one() {
+    let (_broker, _client, _, consumer) = with_messages(Options::new(), 0).await;
+    let [a, b, c] = ["n > 1", "n > 2", "n >"]
+        .map(|text| [Subscription { expression: text.into(), ..Default::default() }]);
+    let results =
+        tokio::join!(biased; consumer.configure(&a), consumer.configure(&b), consumer.configure(&c));
+    assert!(matches!(results, (Ok(()), Ok(()), Err(Error::Session(_)))), "{results:?}");
+}
+
+#[tokio::test(start_paused = true)]
+async fn an_answer_that_arrives_during_a_stall_counts() {
+    for _ in 0..40 {
+        let (broker, client, ..) = with_messages(Options::new().request_timeout(SECOND * 5), 0).await;
+        broker.fail(B, Fault::IgnoresOpen);
+        let stall = async {
+            sleep(SECOND).await;
+            broker.fail(B, Fault::None);
+            advance(SECOND * 6).await;
+        };
+        tokio::join!(client.producer(B), stall).0.unwrap();
+    }
+}
+
+#[tokio::test(start_paused = true)]
+async fn dropped_messages_that_stop_the_broker_are_reported_once() {
+    let broker = Scripted::default();
+    let client = broker.connect(Options::new()).await.unwrap();
+    let window = |max_unconfirmed_messages| [Subscription { max_unconfirmed_messages, ..Default::default() }];
+    let (producer, mut consumer) = client.open_with(A, &window(100)).await.unwrap();
+    for number in 0..300 {
+        producer.send(number.to_string()).await.unwrap();
+    }
+    let mut confirms = false;
+    let error = loop {
+        confirms = !confirms;
+        match soon(consumer.receive()).await {
+            Ok(job) if confirms => job.confirm(),
+            Ok(job) => drop(job),
+            Err(error) => break error,
+        }
+    };
+    assert!(
+        matches!(error, Error::Stalled(count @ 81..=100) if count == client.counters().dropped),
+        "{error}"
+    );
+    while let Ok(job) = timeout(SECOND, consumer.receive()).await {
+        drop(job.unwrap());
+    }
+    consumer.configure(&window(1000)).await.unwrap();
+    text(&mut consumer).await;
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_message_wakes_one_of_many_clones() {
+    let (_broker, _client, producer, consumer) = with_messages(Options::new(), 0).await;
+    let polls = Arc::new(AtomicUsize::new(0));
+    for (mut consumer, polls) in vec![(consumer, polls.clone()); 1000] {
+        tokio::spawn(poll_fn(move |context| {
+            polls.fetch_add(1, Ordering::Relaxed);
+            while let std::task::Poll::Ready(Some(job)) = Pin::new(&mut consumer).poll_next(context) {
+                job.unwrap().confirm();
+            }
+            std::task::Poll::<()>::Pending
+        }));
+    }
+    for _ in 0..100 {
+        sleep(SECOND / 100).await;
+        producer.send("a").await.unwrap();
+    }
+    sleep(SECOND).await;
+    assert_eq!(polls.load(Ordering::Relaxed), 1100);
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_clone_that_is_woken_but_not_polled_strands_no_message() {
+    for is_cancelled in [true, false] {
+        let (_broker, _client, producer, mut first) = with_messages(Options::new(), 0).await;
+        let mut second = first.clone();
+        let mut parked = Box::pin(first.receive());
+        assert!(now(&mut parked).await.is_none());
+        let waiting = tokio::spawn(async move { text(&mut second).await });
+        sleep(SECOND).await;
+        producer.send("a").await.unwrap();
+        sleep(SECOND / 1000).await;
+        let start = Instant::now();
+        let _parked = (!is_cancelled).then_some(parked);
+        assert_eq!(waiting.await.unwrap(), "a");
+        assert!(start.elapsed() <= if is_cancelled { SECOND / 1000 } else { SECOND / 10 });
+    }
+}

@@ -1,0 +1,67 @@
+//! The worker pool of the README, as a process that gets SIGTERM.
+
+#[path = "../../examples/workers.rs"]
+mod workers;
+
+use std::collections::BTreeSet;
+use std::io::{BufRead, BufReader};
+use std::process::{Command, Stdio};
+
+use crate::{Broker, PRIORITY, text, uri};
+
+const TEST: &str = "pool::no_job_is_lost_or_repeated_in_100_stops_under_load";
+
+/// Runs the pool until it has done `count` jobs, stops it, and returns all that it did.
+fn run_pool(address: &str, uri: &str, count: usize) -> Vec<String> {
+    let mut command = Command::new(std::env::current_exe().unwrap());
+    command.args(["--exact", TEST, "--nocapture"]).stdout(Stdio::piped());
+    let mut pool =
+        command.env("IS_POOL", "1").env("BMQ_BROKER", address).env("BMQ_QUEUE", uri).spawn().unwrap();
+    let lines = BufReader::new(pool.stdout.take().unwrap()).lines().map(Result::unwrap);
+    let mut jobs = lines.filter_map(|line| Some(line.split_once("done b")?.1.trim_matches('"').to_owned()));
+    let mut done: Vec<_> = jobs.by_ref().take(count).collect();
+    assert!(
+        Command::new("sh").args(["-c", &format!("kill -TERM {}", pool.id())]).status().unwrap().success()
+    );
+    done.extend(jobs);
+    assert!(pool.wait().unwrap().success());
+    done
+}
+
+#[test]
+fn no_job_is_lost_or_repeated_in_100_stops_under_load() {
+    if std::env::var_os("IS_POOL").is_some() {
+        // Like a real program, this ends its runtime and all tasks when `main` returns.
+        return workers::main().unwrap();
+    }
+    let broker = Broker::new();
+    let uri = uri(PRIORITY);
+    let runtime = tokio::runtime::Runtime::new().unwrap();
+    let client = runtime.block_on(broker.client());
+    let producer = runtime.block_on(client.producer(&uri)).unwrap();
+    let mut waiting = BTreeSet::new();
+    let mut jobs = (0_u32..).map(|number| number.to_string());
+    for round in 0..100 {
+        for job in jobs.by_ref().take(200 - waiting.len()) {
+            drop(producer.try_post(&[], job.clone()).unwrap());
+            waiting.insert(job);
+        }
+        runtime.block_on(client.flush()).unwrap();
+        for job in run_pool(&broker.address, &uri, 1 + round % 24) {
+            assert!(waiting.remove(&job), "job {job} ran twice");
+        }
+    }
+    runtime.block_on(async {
+        let mut consumer = broker.client().await.consumer(&uri).await.unwrap();
+        while !waiting.is_empty() {
+            assert!(waiting.remove(&text(&mut consumer).await), "a finished job is still in the queue");
+        }
+    });
+}
+
+#[test]
+fn the_readme_shows_this_pool() {
+    let (_, code) = include_str!("../../examples/workers.rs").split_once("\n\n").unwrap();
+    assert!(include_str!("../../README.md").contains(&code.replace("pub(crate) ", "")));
+    assert!(code.lines().count() < 30);
+}

@@ -1,0 +1,111 @@
+//! Addresses, timeouts of sends, shared producers, and what an operator sees.
+
+use bmq_tokio::*;
+use tokio::task::JoinSet;
+use tokio::time::{Instant, sleep};
+
+use crate::scripted::{A, B, Fault, SECOND, Scripted, with_messages};
+use crate::{Broker, PRIORITY, soon, uri};
+
+#[tokio::test]
+async fn a_list_of_addresses_gets_past_a_silent_node_and_a_lost_one() {
+    let silent = std::net::TcpListener::bind("127.0.0.1:0").unwrap();
+    let first = mini_broker::MiniBroker::start().unwrap();
+    let second = Broker::new();
+    let addresses =
+        [silent.local_addr().unwrap().to_string(), first.bmq_address().to_string(), second.address.clone()];
+    let client = Options::new().connect_timeout(SECOND * 2).connect_any(addresses).await.unwrap();
+    let producer = client.producer(&uri(PRIORITY)).await.unwrap();
+    let mut state = client.state();
+    state.mark_unchanged();
+    drop(first);
+    soon(state.changed()).await.unwrap();
+    soon(producer.send("a")).await.unwrap();
+    assert_eq!(client.counters().reconnects, 1);
+    assert!(matches!(Options::new().connect_any([""; 0]).await, Err(Error::Address(_))));
+}
+
+#[tokio::test(start_paused = true)]
+async fn the_first_connection_is_repeated_on_request() {
+    let broker = Scripted::default();
+    broker.go_down().await;
+    let patient = Options::new().retry_first_connection(true);
+    assert!(broker.connect(Options::new()).await.is_err());
+    assert!(broker.connect(patient.clone().max_reconnects(3)).await.is_err());
+    let start = async {
+        sleep(SECOND * 600).await;
+        broker.come_up().await;
+    };
+    let client = tokio::join!(broker.connect(patient), start).0.unwrap();
+    assert!(client.is_ready() && client.counters().reconnects == 0);
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_message_that_times_out_unsent_is_never_sent() {
+    let options = Options::new().send_timeout(SECOND * 5).max_unacknowledged_bytes(1);
+    let (broker, client, producer, _) = with_messages(options, 0).await;
+    broker.go_down().await;
+    let start = Instant::now();
+    let second = async {
+        sleep(SECOND).await;
+        tokio::join!(producer.send("gets room later"), producer.send("waits for room"))
+    };
+    let (first, (second, third)) = tokio::join!(producer.send("stored"), second);
+    for result in [first, second, third] {
+        assert!(matches!(result, Err(Error::Put(PutError::NeverSent))), "{result:?}");
+    }
+    assert_eq!(start.elapsed().as_secs(), 6);
+    broker.fail(A, Fault::Swallows);
+    broker.come_up().await;
+    assert!(matches!(producer.send("sent").await, Err(Error::Put(PutError::Unknown))));
+    assert_eq!(broker.state().queue(A).payloads(), ["sent"]);
+    assert_eq!((client.counters().never_sent, client.counters().unknown), (3, 1));
+}
+
+#[tokio::test(start_paused = true)]
+async fn handlers_share_one_producer_and_get_a_new_one_after_a_failure() {
+    let (broker, client, _producer, _) = with_messages(Options::new().request_timeout(SECOND), 0).await;
+    let handle = |client: Client| async move { client.shared_producer(B).await?.send("a").await };
+    let handlers: JoinSet<_> = (0..200).map(|_| handle(client.clone())).collect();
+    assert!(handlers.join_all().await.iter().all(Result::is_ok));
+    sleep(SECOND).await;
+    let failing = client.shared_producer(B).await.unwrap();
+    assert_eq!(client.shared_producer(A).await.unwrap().uri(), A);
+    assert_eq!(broker.state().queue(B).opens, 1);
+
+    broker.fail(B, Fault::RefusesOpen);
+    broker.go_down().await;
+    broker.come_up().await;
+    assert!(matches!(failing.send("a").await, Err(Error::Queue(_))) && !client.is_ready());
+    assert!(matches!(client.queues()[1].state, QueueState::Failed(Error::Queue(_))));
+    drop(failing);
+    assert!(client.is_ready() && handle(client.clone()).await.is_err());
+    broker.fail(B, Fault::None);
+    handle(client.clone()).await.unwrap();
+
+    let _consumer = client.consumer("bmq://d/c").await.unwrap();
+    assert!(matches!(client.shared_producer("bmq://d/c").await, Err(Error::AlreadyOpen)));
+}
+
+#[tokio::test(start_paused = true)]
+async fn counters_follow_each_message() {
+    let (_broker, client, _, mut consumer) = with_messages(Options::new(), 4).await;
+    consumer.receive().await.unwrap().confirm();
+    drop(consumer.receive().await.unwrap());
+    let job = consumer.receive().await.unwrap();
+    let Counters { sent, acknowledged, delivered, confirmed, dropped, in_work, .. } = client.counters();
+    assert_eq!([sent, acknowledged, delivered, confirmed, dropped, in_work], [4, 4, 3, 1, 1, 1]);
+    assert_eq!([job.uri(), consumer.uri()], [A, A]);
+}
+
+#[tokio::test]
+async fn a_consumer_reads_what_a_producer_may_send() {
+    let (_broker, _client, producer, mut consumer) = with_messages(Options::new().compress(true), 0).await;
+    producer.send(vec![0; 65 << 20]).await.unwrap();
+    assert_eq!(consumer.receive().await.unwrap().payload().len(), 65 << 20);
+
+    let options = Options::new().compress(true).max_inflated_bytes(2000);
+    let (_broker, _client, producer, mut consumer) = with_messages(options, 0).await;
+    producer.send(vec![0; 2001]).await.unwrap();
+    assert!(matches!(consumer.receive().await, Err(Error::Unreadable(..))));
+}
