@@ -16,7 +16,7 @@
 //! |---|---|---|
 //! | AWS SQS | [`sqs_to_envelope`] | [`envelope_to_sqs`] |
 //! | MQTT 5 and 3.1.1 | [`mqtt_to_envelope`] | [`envelope_to_mqtt`] |
-//! | AMQP 1.0 | [`amqp_to_envelope`] | [`envelope_to_amqp`] |
+//! | AMQP 1.0 | [`amqp_to_envelope`] | [`envelope_to_amqp_at`]; without a clock [`envelope_to_amqp`] |
 //! | AMQP 0.9.1 (RabbitMQ) | [`amqp091_to_envelope`] | [`envelope_to_amqp091`] |
 //! | Azure Service Bus | [`asb_to_envelope`] | [`envelope_to_asb`] |
 //! | Fila | [`fila_to_envelope`] | [`envelope_to_fila`]; for the deployed layout [`envelope_to_deployed_fila`] |
@@ -82,6 +82,13 @@
 //! - **A message at its expiry** lives for 1 millisecond on AMQP 0.9.1 and Service Bus, and not forever.
 //! - **An AMQP `absolute-expiry-time` of 0** means no expiry, as in Qpid Proton.
 //! - **Lists and maps** are not sent as application properties of AMQP 1.0 and Service Bus, which do not allow them.
+//! - **Bytes** are not sent as application properties of Service Bus, which would refuse the message.
+//! - **A received `CC` or `BCC`** of RabbitMQ is left out. It would route the copy too, possibly back to its source.
+//! - **RabbitMQ's `x-delivery-count`** is a [retry count](RetryCount), which routes read and remove.
+//! - **An AMQP 1.0 expiry** is also sent as `ttl`, because RabbitMQ ignores `absolute-expiry-time`.
+//! - **AMQP 1.0 ids** keep their type on the way to AMQP 1.0, so that a reply still matches its request.
+//! - **Attributes of SNS notifications** become headers.
+//! - **KMS errors of SQS** are also recognised by their long names, such as `KMS.DisabledException`.
 //! - **Numbers** are sent with 64 bits to Service Bus, and inside lists and tables of AMQP 0.9.1.
 //! - **An empty `amqp10.message-id`** gives way to the identity.
 //! - **AMQP conditions** are also recognised without `amqp:`.
@@ -157,7 +164,7 @@ pub use amqp::{AmqpAnnotations, AmqpSections};
 #[cfg(feature = "alloc")]
 pub use amqp::{
     AmqpArray, AmqpBody, AmqpHeader, AmqpId, AmqpMessage, AmqpProperties, AmqpReceiver, AmqpSender,
-    AmqpValue, Unclassified, amqp_to_envelope, envelope_to_amqp,
+    AmqpValue, Unclassified, amqp_to_envelope, envelope_to_amqp, envelope_to_amqp_at,
 };
 pub use amqp::{AmqpOutcome, RejectedRule};
 #[cfg(feature = "alloc")]

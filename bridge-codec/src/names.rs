@@ -44,6 +44,9 @@ pub const FILA_ATTEMPT_COUNT: &str = "fila.attempt-count";
 /// MessageX side.
 pub const MX_DELIVERY_COUNT: &str = "mx.delivery-count";
 
+/// How often a quorum queue of RabbitMQ delivered the message before. It is read after [`RETRY_COUNTS`].
+pub const RABBITMQ_DELIVERY_COUNT: &str = "x-delivery-count";
+
 /// Private bookkeeping. These headers are never sent under their own names, and a route removes them on arrival, also on
 /// trusted routes; only [`GENERATED_ID`] stays.
 pub const INTERNAL_ONLY: [&str; 6] =
@@ -66,6 +69,12 @@ pub const BRIDGE_TO_BRIDGE: [&str; 10] = [
 /// The headers that count deliveries, in the order in which they are read.
 pub const RETRY_COUNTS: [&str; 5] =
     [SQS_RECEIVE_COUNT, ASB_DELIVERY_COUNT, AMQP_DELIVERY_COUNT, FILA_ATTEMPT_COUNT, MX_DELIVERY_COUNT];
+
+/// Returns all headers that count deliveries. The length of [`RETRY_COUNTS`] is part of its public type.
+#[cfg(feature = "alloc")]
+pub(crate) fn retry_counts() -> impl Iterator<Item = &'static str> {
+    RETRY_COUNTS.into_iter().chain([RABBITMQ_DELIVERY_COUNT])
+}
 
 /// The keys that receivers find in a message for the route.
 pub const LIFTED: [&str; 3] = [IDEMPOTENCY_KEY, DEDUP_ID, ORDERING_KEY];

@@ -4,6 +4,8 @@
 mod header;
 #[cfg(feature = "alloc")]
 mod message;
+#[cfg(feature = "alloc")]
+mod original;
 mod outcome;
 #[cfg(feature = "alloc")]
 mod print;
@@ -22,6 +24,8 @@ mod value;
 pub(crate) use header::{nested, set_header, simple};
 #[cfg(feature = "alloc")]
 pub use message::{AmqpBody, AmqpHeader, AmqpMessage, AmqpProperties};
+#[cfg(feature = "alloc")]
+pub(crate) use original::Original;
 pub use outcome::{AmqpOutcome, RejectedRule};
 #[cfg(feature = "alloc")]
 pub(crate) use print::{hex, uuid};
@@ -30,7 +34,7 @@ pub use receive::{AmqpReceiver, amqp_to_envelope};
 #[cfg(feature = "amqp")]
 pub use sections::{AmqpAnnotations, AmqpSections};
 #[cfg(feature = "alloc")]
-pub use send::{AmqpSender, Unclassified, envelope_to_amqp};
+pub use send::{AmqpSender, Unclassified, envelope_to_amqp, envelope_to_amqp_at};
 #[cfg(feature = "alloc")]
 pub use value::{AmqpArray, AmqpId, AmqpValue};
 

@@ -2,7 +2,9 @@
 
 use alloc::{string::String, vec::Vec};
 
-use super::{AmqpBody, AmqpMessage, AmqpProperties, AmqpValue, PREFIX, header::printed, print, set_header};
+use super::{
+    AmqpBody, AmqpMessage, AmqpProperties, AmqpValue, Original, PREFIX, header::printed, print, set_header,
+};
 use crate::names::{AMQP_DELIVERY_COUNT, GENERATED_ID, LIFTED, is_reserved, take_reserved};
 use crate::{
     Counter, Envelope, Headers, Identity, Mapped, Payload, Poison, PoisonClass, Report, Settle, Timestamp,
@@ -26,10 +28,10 @@ pub struct AmqpReceiver {
 /// | `message-id` | identity as text, and header `amqp10.message-id`. If it is missing, `new_id`, with `x-bridge.generated-id` |
 /// | body | payload: all data sections, or a value that is text, binary or null |
 /// | `subject` | subject, and header `amqp10.subject` |
-/// | other properties except `user-id` | headers `amqp10.<name>` |
+/// | other properties except `user-id` | headers `amqp10.<name>`. Ids are text; only [`envelope_to_amqp`](crate::envelope_to_amqp) restores their type |
 /// | `creation-time` | creation time |
 /// | `absolute-expiry-time`, else the receive time plus `ttl` | expiry. For both, 0 counts as missing |
-/// | `user-id`, a `priority` other than the default | left out |
+/// | `user-id`, a `priority` other than the default, an empty `correlation-id` | left out |
 /// | `delivery-count` | header `amqp10.delivery-count`, if there is a header section |
 /// | application properties | headers of the same name. Binary becomes hexadecimal text; UUIDs, symbols, lists and maps become text. Names that start with `x-bridge.` or `amqp10.` are left out |
 /// | application properties `x-bridge.idempotency-key`, `.dedup-id`, `.ordering-key` | headers of those names, if they are text |
@@ -57,17 +59,20 @@ pub fn amqp_to_envelope(
     let mut envelope = Envelope::new(id, payload, properties.creation_time.unwrap_or(now));
     envelope.set_subject(properties.subject.as_deref().unwrap_or_default());
     envelope.expires_at = properties.absolute_expiry_time;
+    let ttl = message.header.and_then(|header| header.ttl).filter(|ttl| *ttl > 0);
+    envelope.expires_at = envelope.expires_at.or(ttl.map(|ttl| now.plus_millis(ttl.into())));
+    envelope.original = Original::new(&properties, ttl.zip(envelope.expires_at));
     if let Some(header) = message.header {
         headers.insert(AMQP_DELIVERY_COUNT, u64::from(header.delivery_count.unwrap_or(0)));
         if header.priority.is_some_and(|priority| priority != DEFAULT_PRIORITY) {
             report.leave_out("priority", Why::TransportName);
         }
-        if let Some(ttl @ 1..) = header.ttl {
-            envelope.expires_at = envelope.expires_at.or(Some(now.plus_millis(ttl.into())));
-        }
     }
     if properties.user_id.is_some() {
         report.leave_out("user-id", Why::TransportName);
+    }
+    if properties.correlation_id.as_ref().is_some_and(|id| print::id(id).is_empty()) {
+        report.leave_out("correlation-id", Why::Empty);
     }
     AmqpProperties::into_headers(properties, &mut headers);
     envelope.headers = headers;

@@ -42,7 +42,7 @@ pub enum Unclassified {
 ///
 /// | envelope | AMQP 1.0 message |
 /// |---|---|
-/// | header `amqp10.message-id`, else identity | `message-id` |
+/// | header `amqp10.message-id`, else identity | `message-id`. Both ids have the type with which they arrived, unless they were changed or [stored](Envelope::stored) |
 /// | payload | one data section |
 /// | subject | `subject`. The header `amqp10.subject` is not used |
 /// | header `amqp10.correlation-id` | `correlation-id`, if it is text, bytes or a number without a sign |
@@ -50,8 +50,11 @@ pub enum Unclassified {
 /// | header `amqp10.group-sequence` | `group-sequence`, if it is a whole number of 32 bits |
 /// | header `amqp10.creation-time`, if it is a time, else creation time | `creation-time` |
 /// | expiry, else header `amqp10.absolute-expiry-time` | `absolute-expiry-time` |
-/// | [`AmqpSender::durable`] | header section |
+/// | the `ttl` of a message from AMQP 1.0, unless the expiry was changed | `ttl` |
+/// | [`AmqpSender::durable`] | `durable` |
 /// | other headers | application properties of the same name, except lists, maps, `amqp10.*` and reserved headers that are not between bridges. Numbers from AMQP keep their type |
+///
+/// RabbitMQ expires messages only by their `ttl`. If you know the time, use [`envelope_to_amqp_at`].
 ///
 /// # Errors
 /// [`Code::InvalidTopic`](crate::Code::InvalidTopic): the address is not that of the link.
@@ -60,12 +63,35 @@ pub fn envelope_to_amqp(envelope: &Envelope, options: &AmqpSender) -> Result<Map
     let mut report = Report::default();
     let application = application_properties(envelope, options.unclassified, &mut report);
     let value = AmqpMessage {
-        header: options.durable.then(|| AmqpHeader { durable: Some(true), ..AmqpHeader::default() }),
+        header: header(options, envelope.received_ttl()),
         properties: Some(properties(envelope, &mut report)),
         application_properties: Some(application).filter(|properties| !properties.is_empty()),
         body: Some(AmqpBody::Data(vec![envelope.payload.clone()])),
     };
     Ok(Mapped { value, report })
+}
+
+/// Converts an envelope like [`envelope_to_amqp`], and sets `ttl` to the time that is left, at least 1 millisecond.
+///
+/// A `ttl` has at most 49 days. A later expiry is sent only as `absolute-expiry-time`.
+///
+/// # Errors
+/// Those of [`envelope_to_amqp`].
+pub fn envelope_to_amqp_at(
+    envelope: &Envelope,
+    options: &AmqpSender,
+    now: Timestamp,
+) -> Result<Mapped<AmqpMessage>, MapError> {
+    let mut sent = envelope_to_amqp(envelope, options)?;
+    let expiry = sent.value.properties.as_ref().and_then(|properties| properties.absolute_expiry_time);
+    let ttl = expiry.and_then(|expiry| u32::try_from(expiry.millis_since(now).max(1)).ok());
+    sent.value.header = header(options, ttl);
+    Ok(sent)
+}
+
+fn header(options: &AmqpSender, ttl: Option<u32>) -> Option<AmqpHeader> {
+    let durable = options.durable.then_some(true);
+    (options.durable || ttl.is_some()).then(|| AmqpHeader { durable, ttl, ..AmqpHeader::default() })
 }
 
 fn properties(envelope: &Envelope, report: &mut Report) -> AmqpProperties {
@@ -81,6 +107,11 @@ fn properties(envelope: &Envelope, report: &mut Report) -> AmqpProperties {
         absolute_expiry_time: own.read_unless(envelope.expires_at, "absolute-expiry-time", time),
         ..AmqpProperties::default()
     };
+    for (name, id) in envelope.typed_ids() {
+        let place =
+            if *name == "amqp10.message-id" { &mut made.message_id } else { &mut made.correlation_id };
+        *place = Some(id.clone());
+    }
     for name in TEXTS {
         if let Some(place) = made.text_mut(name) {
             *place = own.read(name, if SYMBOLS.contains(&name) { symbol } else { text });

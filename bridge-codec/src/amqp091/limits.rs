@@ -11,7 +11,7 @@ pub const MAX_SHORT: usize = 255;
 pub(super) const MAX_EXPIRATION: u64 = 315_360_000_000;
 
 /// The headers that RabbitMQ reads as further routing keys. It refuses any type but a list.
-pub(super) const ROUTING_HEADERS: [&str; 2] = ["CC", "BCC"];
+pub(crate) const ROUTING_HEADERS: [&str; 2] = ["CC", "BCC"];
 
 /// The `reply-to` that RabbitMQ refuses unless the publisher's channel consumes from it.
 pub(super) const DIRECT_REPLY: &str = "amq.rabbitmq.reply-to";

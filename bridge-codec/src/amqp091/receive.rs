@@ -2,7 +2,7 @@
 
 use alloc::{format, string::String};
 
-use super::{Amqp091Message, PREFIX};
+use super::{Amqp091Message, PREFIX, ROUTING_HEADERS};
 use crate::amqp::{nested, set_header};
 use crate::names::{GENERATED_ID, is_reserved};
 use crate::own::SUBJECT;
@@ -19,6 +19,7 @@ use crate::{AmqpValue, Envelope, HeaderValue, Headers, Identity, Mapped, Report,
 /// | receive time plus `expiration` | expiry |
 /// | properties except `user-id` and `headers`; `exchange`, `routing-key`, `consumer-tag` | headers `amqp091.<name>`, unless they are empty or 0 |
 /// | `delivery-tag`, `redelivered` | headers `amqp091.delivery-tag`, `amqp091.redelivered` |
+/// | entries `CC` and `BCC` | left out: RabbitMQ would route the copy by them |
 /// | other entries of the table `headers` | headers of the same name and type, also lists and tables. Names that start with `x-bridge.` or `amqp091.` are left out |
 #[must_use]
 pub fn amqp091_to_envelope(
@@ -38,6 +39,8 @@ pub fn amqp091_to_envelope(
             }
             (SUBJECT, _) => report.leave_out(name, Why::NotText),
             _ if is_reserved(&name) => report.leave_out(name, Why::Reserved),
+            // The broker has routed the message by them, and would do so again for each copy.
+            _ if ROUTING_HEADERS.contains(&name.as_str()) => report.leave_out(name, Why::TransportName),
             _ if name.starts_with(PREFIX) => report.leave_out(name, Why::TransportName),
             (_, value) => set_header(&mut headers, name, value, nested, &mut report),
         }

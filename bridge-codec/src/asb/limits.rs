@@ -37,7 +37,6 @@ pub(super) fn application_room(message: &AsbMessage) -> Option<usize> {
 pub(super) fn property_len(name: &str, value: &AmqpValue) -> usize {
     let value = match value {
         AmqpValue::String(text) => text.len().saturating_add(5),
-        AmqpValue::Binary(bytes) => bytes.len().saturating_add(5),
         _ => 9,
     };
     total([5, name.len(), value])

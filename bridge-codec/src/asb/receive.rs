@@ -4,6 +4,7 @@ use alloc::{format, string::String};
 
 use super::{AsbMessage, PREFIX};
 use crate::amqp::{nested, set_header};
+use crate::amqp091::ROUTING_HEADERS;
 use crate::names::{ASB_DELIVERY_COUNT, GENERATED_ID, is_reserved};
 use crate::{AmqpValue, Envelope, HeaderValue, Headers, Identity, Mapped, Report, Timestamp, Why};
 
@@ -33,7 +34,7 @@ pub struct AsbReceiver {
 /// | `MessageId`, `CorrelationId`, `SessionId`, `PartitionKey`, `ContentType`, `To`, `ReplyTo` | headers `asb.message-id`, `.correlation-id`, `.session-id`, `.partition-key`, `.content-type`, `.to`, `.reply-to` |
 /// | `TimeToLive`, `EnqueuedTime`, `SequenceNumber` | headers `asb.ttl` (nanoseconds), `asb.enqueued-time`, `asb.sequence-number` |
 /// | `DeliveryCount` plus application property `x-bridge.retry-attempt` | header `asb.delivery-count`, used to count retries |
-/// | other application properties | headers of the same name and type, also lists and maps. UUIDs become text. Names that start with `x-bridge.` are left out |
+/// | other application properties | headers of the same name and type, also lists and maps. UUIDs become text. Names that start with `x-bridge.` are left out, as are lists named `CC` or `BCC`, by which RabbitMQ would route |
 #[must_use]
 pub fn asb_to_envelope(
     message: AsbMessage,
@@ -81,6 +82,9 @@ pub fn asb_to_envelope(
             (ORIGINAL_ID, AmqpValue::String(text)) if id == *text => {}
             (EARLIER_DELIVERIES, _) if earlier.is_some() => {}
             _ if is_reserved(&name) => report.leave_out(name, Why::Reserved),
+            (key, AmqpValue::List(_)) if ROUTING_HEADERS.contains(&key) => {
+                report.leave_out(name, Why::TransportName)
+            }
             (_, value) => set_header(&mut headers, name, value, nested, &mut report),
         }
     }

@@ -39,7 +39,7 @@ pub struct AsbSender {
 /// | header `asb.session-id`, else [`AsbSender::session_id`] | `SessionId` |
 /// | headers `asb.correlation-id`, `.partition-key`, `.content-type`, `.to`, `.reply-to` | properties of those names, if they are text |
 /// | expiry | `TimeToLive`: the time that is left, at least 1 millisecond |
-/// | other headers | application properties of the same name, except lists, maps, `asb.*` and private headers |
+/// | other headers | application properties of the same name, except bytes, lists, maps, `asb.*` and private headers |
 ///
 /// Values that Service Bus would refuse are left out: properties over 32 KiB, headers that do not fit into 64 KiB with the
 /// other properties, and a partition key that is over 128 characters or differs from the session.
@@ -122,6 +122,8 @@ fn application_properties(envelope: &Envelope, report: &mut Report) -> Vec<(Stri
             Some(_) => report.leave_out(name, Why::TransportName),
             None if is_private(name) => report.leave_out(name, Why::Private),
             None => match simple(value, None) {
+                // AMQP allows it, but Service Bus refuses the whole message.
+                Ok(AmqpValue::Binary(_)) => report.leave_out(name, Why::UnsupportedType),
                 Ok(value) if property_len(name, &value) > MAX_PROPERTY => {
                     report.leave_out(name, Why::TooLong)
                 }

@@ -16,6 +16,7 @@ use alloc::string::String;
 use core::fmt;
 
 use crate::Timestamp;
+use crate::amqp::Original;
 
 /// A message on its way between two brokers.
 #[derive(Clone, Debug, PartialEq)]
@@ -30,6 +31,7 @@ pub struct Envelope {
     pub created_at: Timestamp,
     /// When the message expires. This time may have passed already.
     pub expires_at: Option<Timestamp>,
+    pub(crate) original: Original,
 }
 
 impl Envelope {
@@ -37,7 +39,15 @@ impl Envelope {
     #[must_use]
     pub fn new(id: Identity, payload: impl Into<Payload>, created_at: Timestamp) -> Self {
         let payload = payload.into();
-        Self { id, subject: None, payload, headers: Headers::new(), created_at, expires_at: None }
+        Self {
+            id,
+            subject: None,
+            payload,
+            headers: Headers::new(),
+            created_at,
+            expires_at: None,
+            original: Original::default(),
+        }
     }
 
     /// Returns the identity, which is used to remove duplicates and to count retries.

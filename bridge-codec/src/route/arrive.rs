@@ -4,8 +4,8 @@ use alloc::string::String;
 
 use super::{Lifted, Route, retry};
 use crate::names::{
-    CORRELATION_ID, GENERATED_ID, LIFTED, RETRY_COUNTS, ROUTE_ID, ROUTE_OVERRIDE, SOURCE_ID,
-    is_internal_only, is_reserved,
+    CORRELATION_ID, GENERATED_ID, LIFTED, ROUTE_ID, ROUTE_OVERRIDE, SOURCE_ID, is_internal_only, is_reserved,
+    retry_counts,
 };
 use crate::{Envelope, HeaderValue, Identity, Report, Why};
 
@@ -25,7 +25,8 @@ impl Route {
                 Some(Why::Reserved)
             } else {
                 // All counts stay if the source has no name.
-                let others = own.is_some_and(|own| RETRY_COUNTS.contains(&name) && own != Some(name));
+                let others =
+                    own.is_some_and(|own| retry_counts().any(|count| count == name) && own != Some(name));
                 others.then_some(Why::RetryCount)
             };
             if let Some(why) = why {

@@ -1,7 +1,7 @@
 //! The rules on sending.
 
 use super::{DeliveryMode, RetryHeaders, Route, TraceContext};
-use crate::names::{RETRY_COUNTS, ROUTE_OVERRIDE, TRACEPARENT, TRACESTATE, is_reserved};
+use crate::names::{ROUTE_OVERRIDE, TRACEPARENT, TRACESTATE, is_reserved, retry_counts};
 use crate::{Code, Envelope, Headers, MapError, Report, Timestamp, Why};
 
 impl Route {
@@ -22,7 +22,7 @@ impl Route {
             report.leave_out(ROUTE_OVERRIDE, Why::Private);
         }
         if self.retry_headers == RetryHeaders::Strip {
-            for name in RETRY_COUNTS {
+            for name in retry_counts() {
                 if envelope.headers.remove(name).is_some() {
                     report.leave_out(name, Why::RetryCount);
                 }
@@ -36,6 +36,9 @@ impl Route {
             }
             DeliveryMode::SharedOutbox => {
                 replace_trace(&mut envelope.headers, self.tracing.as_ref(), report);
+                for (name, _) in envelope.typed_ids() {
+                    report.leave_out(*name, Why::UnsupportedType);
+                }
                 let mut envelope = envelope.stored()?;
                 let mut binding = self.binding_headers.clone();
                 binding.store()?;

@@ -1,8 +1,8 @@
 //! How often a source delivered a message.
 
 use crate::names::{
-    AMQP_DELIVERY_COUNT, ASB_DELIVERY_COUNT, FILA_ATTEMPT_COUNT, MX_DELIVERY_COUNT, RETRY_COUNTS,
-    SQS_RECEIVE_COUNT,
+    AMQP_DELIVERY_COUNT, ASB_DELIVERY_COUNT, FILA_ATTEMPT_COUNT, MX_DELIVERY_COUNT, RABBITMQ_DELIVERY_COUNT,
+    SQS_RECEIVE_COUNT, retry_counts,
 };
 use crate::{HeaderValue, Headers};
 
@@ -16,8 +16,9 @@ pub struct RetryCount {
 }
 
 impl RetryCount {
-    /// Reads the count from the first of [`RETRY_COUNTS`] that has a number, whole or not, or decimal text. The count of
-    /// AMQP 1.0 starts at 0, so 1 is added to it.
+    /// Reads the count from the first of [`RETRY_COUNTS`](crate::names::RETRY_COUNTS) and
+    /// [`RABBITMQ_DELIVERY_COUNT`] that has a number, whole or not, or decimal text. The counts of AMQP 1.0 and
+    /// RabbitMQ start at 0, so 1 is added to them.
     ///
     /// ```
     /// use bridge_codec::{Headers, RetryCount};
@@ -27,10 +28,10 @@ impl RetryCount {
     #[must_use]
     pub fn read(headers: &Headers) -> Self {
         let mut unreadable = false;
-        for name in RETRY_COUNTS {
+        for name in retry_counts() {
             let Some(value) = headers.get(name) else { continue };
             if let Some(count) = number(value) {
-                let before = i64::from(name == AMQP_DELIVERY_COUNT);
+                let before = i64::from(name == AMQP_DELIVERY_COUNT || name == RABBITMQ_DELIVERY_COUNT);
                 return Self { count: count.saturating_add(before), unreadable: false };
             }
             unreadable = true;
@@ -53,7 +54,7 @@ fn number(value: &HeaderValue) -> Option<i64> {
 
 /// Returns the retry count header for a kind of source.
 pub(super) fn count_of_source(source: &str) -> Option<&'static str> {
-    const KINDS: [(&str, &str); 10] = [
+    const KINDS: [(&str, &str); 14] = [
         ("sqs", SQS_RECEIVE_COUNT),
         ("aws.sqs", SQS_RECEIVE_COUNT),
         ("asb", ASB_DELIVERY_COUNT),
@@ -62,6 +63,10 @@ pub(super) fn count_of_source(source: &str) -> Option<&'static str> {
         ("amqp10", AMQP_DELIVERY_COUNT),
         ("amqp1.0", AMQP_DELIVERY_COUNT),
         ("amqp.amqp10", AMQP_DELIVERY_COUNT),
+        ("amqp091", RABBITMQ_DELIVERY_COUNT),
+        ("amqp0.9.1", RABBITMQ_DELIVERY_COUNT),
+        ("amqp.amqp091", RABBITMQ_DELIVERY_COUNT),
+        ("rabbitmq", RABBITMQ_DELIVERY_COUNT),
         ("fila", FILA_ATTEMPT_COUNT),
         ("mx", MX_DELIVERY_COUNT),
     ];

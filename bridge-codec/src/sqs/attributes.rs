@@ -6,6 +6,7 @@ use alloc::{
 };
 
 use super::limits::{MAX_ATTRIBUTES, MAX_MESSAGE_BYTES, is_attribute_name, is_number, is_text};
+use super::message::size;
 use super::{SqsAttribute, SqsMessage, number};
 use crate::names::{DEDUP_ID, ORDERING_KEY, is_private};
 use crate::room::rank;
@@ -54,11 +55,6 @@ fn is_native(name: &str, value: &HeaderValue, envelope: &Envelope, message: &Sqs
         _ => None,
     };
     native.is_some() && native == value.as_text()
-}
-
-/// Returns how many bytes of the message size an attribute uses.
-fn size(name: &str, attribute: &SqsAttribute) -> usize {
-    name.len().saturating_add(attribute.data_type.len()).saturating_add(attribute.value.len())
 }
 
 /// Returns the attributes of a message, sorted by name: `Subject`, and as many headers as there is room for,

@@ -43,6 +43,13 @@ impl SqsFailure<'_> {
         let name = name.rsplit_once('#').map_or(name, |(_, name)| name);
         match name.trim_start_matches("AWS.SimpleQueueService.") {
             "NonExistentQueue" => "QueueDoesNotExist",
+            "KMS.AccessDeniedException" => "KmsAccessDenied",
+            "KMS.DisabledException" => "KmsDisabled",
+            "KMS.InvalidKeyUsageException" => "KmsInvalidKeyUsage",
+            "KMS.InvalidStateException" => "KmsInvalidState",
+            "KMS.NotFoundException" => "KmsNotFound",
+            "KMS.OptInRequired" => "KmsOptInRequired",
+            "KMS.ThrottlingException" => "KmsThrottled",
             name => name,
         }
     }

@@ -31,6 +31,23 @@ impl SqsMessage {
     pub fn attribute(&self, name: &str) -> Option<&SqsAttribute> {
         self.attributes.iter().rev().find(|(known, _)| known == name).map(|(_, attribute)| attribute)
     }
+
+    /// Returns the size in bytes as SQS counts it: the body, and the name, type and value of each attribute.
+    ///
+    /// The messages of a batch must not exceed [`MAX_MESSAGE_BYTES`](super::MAX_MESSAGE_BYTES) together. SQS refuses
+    /// the whole batch otherwise, and that error is not retried.
+    #[must_use]
+    pub fn size(&self) -> usize {
+        self.attributes
+            .iter()
+            .map(|(name, attribute)| size(name, attribute))
+            .fold(self.body.len(), usize::saturating_add)
+    }
+}
+
+/// Returns how many bytes of the message size an attribute uses.
+pub(super) fn size(name: &str, attribute: &SqsAttribute) -> usize {
+    name.len().saturating_add(attribute.data_type.len()).saturating_add(attribute.value.len())
 }
 
 impl fmt::Debug for SqsMessage {

@@ -5,7 +5,7 @@ use alloc::{
     string::{String, ToString},
 };
 
-use super::{SqsMessage, SqsValue, unwrap_sns};
+use super::{SqsMessage, SqsValue, sns, unwrap_sns};
 use crate::names::{DEDUP_ID, GENERATED_ID, IDEMPOTENCY_KEY, ORDERING_KEY, is_reserved, take_reserved};
 use crate::{Envelope, HeaderValue, Headers, Identity, Mapped, Payload, Report, Timestamp, Why};
 
@@ -23,6 +23,7 @@ pub struct SqsReceiver {
 /// | `MessageId` | identity. If it is missing, `new_id`, with `x-bridge.generated-id` |
 /// | body | payload; with [`SqsReceiver::sns_unwrap`] the message inside an SNS notification |
 /// | message attribute | header of the same name: text or bytes. Names that start with `x-bridge.` are left out |
+/// | `MessageAttributes` of an unwrapped notification | the same. An attribute of the SQS message takes precedence |
 /// | attribute `x-bridge.idempotency-key` | header of that name, if the type is String and the text is not empty. The exact name takes precedence over variants in other case, and among those the first one in byte order |
 /// | `Subject` attribute | subject, and a header |
 /// | system attributes | headers `sqs.<name>`; `SentTimestamp` is a time and the creation time, `ApproximateReceiveCount` a number |
@@ -41,6 +42,11 @@ pub fn sqs_to_envelope(
         headers.insert(GENERATED_ID, "true");
         new_id()
     });
+    let notification = options.sns_unwrap.then(|| unwrap_sns(&message.body)).flatten();
+    if notification.is_some() {
+        // The last of two with the same name is used.
+        message.attributes.splice(..0, sns::attributes(&message.body, &mut report));
+    }
     let key = take_reserved(&mut message.attributes, IDEMPOTENCY_KEY, |key| {
         key.as_text().filter(|_| key.data_type == "String")
     });
@@ -72,18 +78,14 @@ pub fn sqs_to_envelope(
             ("MessageGroupId", HeaderValue::Text(text)) => lift(&mut headers, ORDERING_KEY, text),
             _ => {}
         }
-        let name = format!("sqs.{name}");
-        if headers.insert(name.as_str(), value).is_some() {
-            report.leave_out(name, Why::Superseded);
-        }
+        replace(&mut headers, &format!("sqs.{name}"), value, &mut report);
     }
-    let notification = options.sns_unwrap.then(|| unwrap_sns(&message.body)).flatten();
     let payload: Payload = match notification {
         None => message.body.into(),
         Some(inside) => {
-            headers.insert("sns.topic_arn", inside.topic_arn);
+            replace(&mut headers, "sns.topic_arn", inside.topic_arn.into(), &mut report);
             if !inside.subject.is_empty() {
-                headers.insert("sns.subject", inside.subject.as_str());
+                replace(&mut headers, "sns.subject", inside.subject.as_str().into(), &mut report);
                 subject = Some(inside.subject);
             }
             inside.message.into()
@@ -93,6 +95,13 @@ pub fn sqs_to_envelope(
     envelope.set_subject(subject.unwrap_or_default());
     envelope.headers = headers;
     Mapped { value: envelope, report }
+}
+
+/// Sets a header, and reports the one that it replaces.
+fn replace(headers: &mut Headers, name: &str, value: HeaderValue, report: &mut Report) {
+    if headers.insert(name, value).is_some() {
+        report.leave_out(name, Why::Superseded);
+    }
 }
 
 fn lift(headers: &mut Headers, name: &str, text: &str) {

@@ -51,7 +51,8 @@ impl SqsSender {
 ///
 /// If there is no room for all headers, `traceparent`, `tracestate` and `x-bridge.idempotency-key` are kept
 /// first, and the headers that bridges send to each other last. Left out without being counted: the headers
-/// `Subject` and `sqs.*`, private headers, invalid names, and types that attributes do not support.
+/// `Subject` and `sqs.*`, private headers, invalid names, and types that attributes do not support. To send
+/// short and unsigned numbers, call [`Headers::widen_numbers`](crate::Headers::widen_numbers) first.
 ///
 /// # Errors
 /// - [`Code::InvalidConfig`]: the sender's settings are invalid or contradict each other.

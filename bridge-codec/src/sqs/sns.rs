@@ -1,7 +1,14 @@
 //! SNS notifications in the body of SQS messages.
 
-use alloc::string::String;
-use mx_codec::json::Object;
+use alloc::{string::String, vec::Vec};
+use base64::{Engine, engine::general_purpose::STANDARD};
+use mx_codec::json::{Object, Raw};
+
+use super::{SqsAttribute, SqsValue};
+use crate::{Report, Why};
+
+/// The member of a notification with its attributes.
+const ATTRIBUTES: &str = "MessageAttributes";
 
 /// The content of an SNS notification.
 #[derive(Clone, PartialEq, Eq)]
@@ -40,4 +47,36 @@ pub fn unwrap_sns(body: &str) -> Option<Notification> {
     let (kind, topic_arn) = (text("Type")?, text("TopicArn")?);
     let (subject, message) = (text("Subject")?, text("Message")?);
     (kind == "Notification" && !topic_arn.is_empty()).then_some(Notification { topic_arn, subject, message })
+}
+
+/// Returns the attributes of a notification as those of an SQS message, and reports the others.
+pub(super) fn attributes(body: &str, report: &mut Report) -> Vec<(String, SqsAttribute)> {
+    let mut attributes = Vec::new();
+    let Some(all) = Object::new(body).ok().and_then(|object| object.get(ATTRIBUTES)) else {
+        return attributes;
+    };
+    if all.as_object().is_none() && !all.is_null() {
+        report.leave_out(ATTRIBUTES, Why::UnsupportedType);
+    }
+    for member in all.as_object().unwrap_or_default().members() {
+        let name = member.name.to_cow().into_owned();
+        match attribute(member.value) {
+            Ok(attribute) => attributes.push((name, attribute)),
+            Err(why) => report.leave_out(name, why),
+        }
+    }
+    attributes
+}
+
+/// Reads `{"Type": …, "Value": …}`. The value is text for all types; that of `Binary` is base64.
+fn attribute(value: Raw<'_>) -> Result<SqsAttribute, Why> {
+    let text = |name| Some(value.as_object()?.get(name)?.as_text()?.to_cow().into_owned());
+    let data_type = text("Type").ok_or(Why::UnsupportedType)?;
+    let text = text("Value").ok_or(Why::NotText)?;
+    let value = match data_type.split('.').next() {
+        Some("String" | "Number") => SqsValue::Text(text),
+        Some("Binary") => SqsValue::Binary(STANDARD.decode(text).map_err(|_| Why::Undecodable)?.into()),
+        _ => return Err(Why::UnsupportedType),
+    };
+    Ok(SqsAttribute { data_type, value })
 }

@@ -85,6 +85,7 @@ proptest! {
     fn by_service_bus(made in envelope(), session_id in proptest::option::of(text())) {
         let sender = AsbSender { session_id, ..AsbSender::default() };
         let Ok(Mapped { value: sent, .. }) = envelope_to_asb(&made, &sender, NOW) else { return Ok(()) };
+        assert!(sent.application_properties.iter().all(|(_, value)| !matches!(value, AmqpValue::Binary(_))));
         let ids = [&sent.message_id, &sent.session_id, &sent.partition_key];
         assert!(ids.into_iter().flatten().all(|id| id.chars().count() <= 128));
         assert!(sent.session_id.zip(sent.partition_key).is_none_or(|(session, key)| session == key));

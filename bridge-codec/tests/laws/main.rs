@@ -225,7 +225,11 @@ proptest! {
         if before.absolute_expiry_time.is_some() {
             prop_assert_eq!(after.absolute_expiry_time, before.absolute_expiry_time);
         }
-        prop_assert_eq!(after.message_id, Some(AmqpId::String(got.id().as_str().into())));
+        if got.headers.get(names::GENERATED_ID).is_some() {
+            prop_assert_eq!(after.message_id, Some(AmqpId::String(got.id().as_str().into())));
+        } else {
+            prop_assert_eq!(after.message_id, before.message_id);
+        }
     }
 
     /// Sends a message of any transport through any route to any other transport. The payload arrives

@@ -1,6 +1,6 @@
 //! Everything that is lost or changed is in the report, and nothing else is.
 
-use super::{NOW, new_id};
+use super::{NOW, make, new_id};
 use bridge_codec::*;
 use codec_testkit::awkward::envelope;
 use mx_codec::json::Object;
@@ -74,6 +74,44 @@ proptest! {
         let sender = SqsSender { fifo, message_group_id: Some("DEFAULT".into()), ..SqsSender::default() };
         let receive = |sent| Some(sqs_to_envelope(sent, &SqsReceiver::default(), NOW, new_id));
         check(&made, |made| envelope_to_sqs(made, &sender), receive);
+    }
+
+    #[test]
+    fn for_the_attributes_of_sns(
+        attributes in prop::collection::btree_map(
+            "(x-bridge[.]|sns[.]topic_arn)?[a-c]?", ("String|Number|String[.]Array|Binary|Other", "AP8=|[a-z]{1,3}"), 0..6,
+        ),
+        outer in "[a-c]",
+    ) {
+        let members: Vec<_> = attributes
+            .iter()
+            .map(|(name, (kind, value))| format!(r#""{name}":{{"Type":"{kind}","Value":"{value}"}}"#))
+            .collect();
+        let body = format!(r#"{{"Type":"Notification","TopicArn":"ARN","MessageAttributes":{{{}}}}}"#, members.join(","));
+        let message = SqsMessage { body, attributes: vec![(outer, SqsAttribute::string("OUTER"))], ..SqsMessage::default() };
+        let got = sqs_to_envelope(message, &SqsReceiver { sns_unwrap: true }, NOW, new_id);
+        for (name, (kind, value)) in &attributes {
+            let expected = if kind == "Binary" { HeaderValue::Bytes(vec![0, 255].into()) } else { value.as_str().into() };
+            assert_eq!(names(&got.report, &[name]), got.value.headers.get(name) != Some(&expected), "{name}");
+        }
+    }
+
+    #[test]
+    fn for_the_types_of_amqp_ids(made in make::amqp_message(), route in make::route()) {
+        let before = made.properties.clone().unwrap();
+        let Mapped { value: got, mut report } = amqp_to_envelope(made, &AmqpReceiver::default(), NOW, new_id).unwrap();
+        let has_id = got.headers.get(names::GENERATED_ID).is_none();
+        let Ok(carried) = route.carry(got, NOW, new_id) else { return Ok(()) };
+        let sent = envelope_to_amqp(&carried.envelope, &AmqpSender::default()).unwrap();
+        report.append(carried.report);
+        let after = sent.value.properties.unwrap();
+        // An application property with the name of such a header is reported too.
+        let is_changed = |name: &str| {
+            let is_its = |lost: &Lost| matches!(lost.why, Why::UnsupportedType | Why::Empty) && lost.name.ends_with(name);
+            report.lost().iter().any(is_its)
+        };
+        assert_eq!(is_changed("correlation-id"), after.correlation_id != before.correlation_id);
+        assert_eq!(is_changed("message-id"), has_id && after.message_id != before.message_id);
     }
 
     #[test]

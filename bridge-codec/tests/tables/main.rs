@@ -14,6 +14,7 @@ mod answers;
 mod asb;
 mod bmq;
 mod crossing;
+mod differences;
 mod fila;
 mod mqtt_in;
 mod mqtt_out;

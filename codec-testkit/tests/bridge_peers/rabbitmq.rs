@@ -1,15 +1,21 @@
-//! Tests with the broker RabbitMQ and the client pika.
+//! Tests with the broker RabbitMQ, and the clients pika and Qpid Proton.
 
-use super::{NOW, awkward_messages, envelope};
-use bridge_codec::{Amqp091Message, Amqp091Sender, AmqpValue, Envelope, envelope_to_amqp091};
+use super::{NOW, awkward_messages, envelope, new_id};
+use bridge_codec::{
+    Amqp091Message, Amqp091Sender, AmqpHeader, AmqpMessage, AmqpReceiver, AmqpSections, AmqpSender,
+    AmqpValue, Envelope, amqp_to_envelope, amqp091_to_envelope, envelope_to_amqp, envelope_to_amqp_at,
+    envelope_to_amqp091,
+};
 use codec_testkit::fixtures::to_hex;
 use codec_testkit::peers::process::{Running, free_port, program, run, script};
 use serde_json::{Value, json};
 use std::process::{Command, Stdio};
 
-/// Starts a broker, publishes the messages, and returns its answer to each.
-fn publish(messages: &[Amqp091Message]) -> Vec<Value> {
+/// Starts a broker, and runs a test with its port.
+fn with_broker<T>(test: impl FnOnce(&str) -> T) -> T {
     let folder = tempfile::tempdir().unwrap();
+    // Before version 4, AMQP 1.0 is a plugin.
+    std::fs::write(folder.path().join("ENABLED_PLUGINS_FILE"), "[rabbitmq_amqp1_0].").unwrap();
     // Erlang would start its port mapper as a daemon, which outlives the test.
     let mapper_port = free_port();
     let mut mapper = Running::start(Command::new("epmd").args([
@@ -36,8 +42,13 @@ fn publish(messages: &[Amqp091Message]) -> Vec<Value> {
     ]);
     let mut broker = Running::start(&mut command);
     broker.wait_for_port(port);
-    let answers =
-        run(script("rabbitmq_peer.py", &[&port.to_string()]), &messages.iter().map(show).collect::<Vec<_>>());
+    test(&port.to_string())
+}
+
+/// Starts a broker, publishes the messages, and returns its answer to each.
+fn publish(messages: &[Amqp091Message]) -> Vec<Value> {
+    let shown: Vec<_> = messages.iter().map(show).collect();
+    let answers = with_broker(|port| run(script("rabbitmq_peer.py", &[port]), &shown));
     assert_eq!(answers.len(), messages.len());
     answers
 }
@@ -106,4 +117,57 @@ fn rabbitmq_or_pika_refuses_what_the_sender_leaves_out() {
         header("inf", AmqpValue::Double(f64::INFINITY)),
     ]);
     assert!(answers.iter().all(|answer| answer != "confirmed"), "{answers:#?}");
+}
+
+/// Runs steps of `rabbitmq_queues.py`, and returns the messages that each `take` found.
+fn use_queues(port: &str, steps: &[Value]) -> Vec<Value> {
+    run(script("rabbitmq_queues.py", &[port]), steps)
+}
+
+#[test]
+#[ignore = "needs RabbitMQ and pika: cargo xtask test --only peers"]
+fn a_bridged_message_with_cc_does_not_return_to_its_source() {
+    with_broker(|port| {
+        let take = [json!({"take": "in"}), json!({"take": "out"})];
+        let send = |message: &Amqp091Message| {
+            use_queues(port, &[&take[..], &[json!({"publish": show(message)})], &take[..]].concat())
+                .split_off(2)
+        };
+        let keys = AmqpValue::List(vec![AmqpValue::String("in".into())]);
+        let original = Amqp091Message {
+            routing_key: "out".into(),
+            headers: vec![("CC".into(), keys)],
+            ..Default::default()
+        };
+        // The broker routes by the header, and delivers it.
+        assert_eq!(send(&original), [json!([{"CC": ["in"]}]), json!([{"CC": ["in"]}])]);
+
+        let sender = Amqp091Sender { address: Some("out".into()), ..Amqp091Sender::default() };
+        let copy =
+            envelope_to_amqp091(&amqp091_to_envelope(original, NOW, new_id).value, &sender, NOW).unwrap();
+        let counts: Vec<_> = send(&copy.value).iter().map(|found| found.as_array().unwrap().len()).collect();
+        assert_eq!(counts, [0, 1]);
+    });
+}
+
+#[test]
+#[ignore = "needs RabbitMQ, pika and Qpid Proton: cargo xtask test --only peers"]
+fn a_bridged_amqp_1_0_message_expires() {
+    let header = Some(AmqpHeader { ttl: Some(200), ..AmqpHeader::default() });
+    let original = AmqpMessage { header, ..AmqpMessage::default() };
+    let received = amqp_to_envelope(original, &AmqpReceiver::default(), NOW, new_id).unwrap().value;
+    let passed_on = envelope_to_amqp(&received, &AmqpSender::default()).unwrap().value;
+    let remaining =
+        envelope_to_amqp_at(&received, &AmqpSender::default(), NOW.plus_millis(50)).unwrap().value;
+    let without_ttl = AmqpMessage { header: None, ..passed_on.clone() };
+    let queues = ["passed-on", "remaining", "without-ttl"];
+    let mut steps = Vec::new();
+    for (queue, message) in queues.into_iter().zip([passed_on, remaining, without_ttl]) {
+        steps.push(json!({"send": queue, "raw": to_hex(&AmqpSections::from(message).encode().unwrap())}));
+    }
+    steps.push(json!({"sleep": 1}));
+    steps.extend(queues.map(|queue| json!({"take": queue})));
+    let found = with_broker(|port| use_queues(port, &steps));
+    let counts: Vec<_> = found.iter().map(|found| found.as_array().unwrap().len()).collect();
+    assert_eq!(counts, [0, 0, 1], "the broker ignores absolute-expiry-time");
 }

@@ -56,4 +56,5 @@ def main(port: int) -> None:
             channel = connect(port)
 
 
-main(int(sys.argv[1]))
+if __name__ == "__main__":
+    main(int(sys.argv[1]))

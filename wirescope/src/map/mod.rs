@@ -18,9 +18,9 @@ use crate::fields::{FieldError, Fields};
 use bridge_codec::{
     AddressTemplate, Counter, Envelope, MapError, Poison, Report, RetryCount, amqp_to_envelope,
     amqp091_to_envelope, asb_to_envelope, bmq_to_envelope, check_address, envelope_to_amqp,
-    envelope_to_amqp091, envelope_to_asb, envelope_to_bmq, envelope_to_fila, envelope_to_mqtt,
-    envelope_to_mx, envelope_to_sqs, fila_to_envelope, mqtt, mqtt_to_envelope, mx_to_envelope,
-    sqs_to_envelope,
+    envelope_to_amqp_at, envelope_to_amqp091, envelope_to_asb, envelope_to_bmq, envelope_to_fila,
+    envelope_to_mqtt, envelope_to_mx, envelope_to_sqs, fila_to_envelope, mqtt, mqtt_to_envelope,
+    mx_to_envelope, sqs_to_envelope,
 };
 use serde_json::{Map, Value, json};
 use std::collections::BTreeMap;
@@ -271,7 +271,11 @@ fn send(to: Side, envelope: &Envelope, settings: &Settings) -> Result<(Value, Re
     let address = address(to, &envelope.headers, settings)?;
     Ok(match to {
         Side::Sqs => {
-            let sent = envelope_to_sqs(envelope, &settings.sqs_out(address))?;
+            let mut envelope = envelope.clone();
+            if settings.widens_numbers {
+                envelope.headers.widen_numbers();
+            }
+            let sent = envelope_to_sqs(&envelope, &settings.sqs_out(address))?;
             (shapes::sqs::show(&sent.value), sent.report)
         }
         Side::Mqtt => {
@@ -279,7 +283,12 @@ fn send(to: Side, envelope: &Envelope, settings: &Settings) -> Result<(Value, Re
             (shapes::mqtt::show(&sent.value), sent.report)
         }
         Side::Amqp => {
-            let sent = envelope_to_amqp(envelope, &settings.amqp_out(address))?;
+            let sender = settings.amqp_out(address);
+            let sent = if settings.has_remaining_ttl {
+                envelope_to_amqp_at(envelope, &sender, settings.send_now)?
+            } else {
+                envelope_to_amqp(envelope, &sender)?
+            };
             (shapes::amqp::show(&sent.value), sent.report)
         }
         Side::Amqp091 => {

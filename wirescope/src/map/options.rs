@@ -11,7 +11,7 @@ use bridge_codec::{
 use serde_json::Value;
 
 /// The names of all options.
-const NAMES: [&str; 41] = [
+const NAMES: [&str; 43] = [
     "now",
     "send_now",
     "id_source",
@@ -53,6 +53,8 @@ const NAMES: [&str; 41] = [
     "lifted",
     "amqp_unclassified",
     "amqp_rejected",
+    "amqp_ttl",
+    "widen_numbers",
 ];
 
 /// Settings for receiver, route and sender. `docs/mapping.md` lists them.
@@ -80,6 +82,9 @@ pub struct Settings {
     mqtt_out: MqttSender,
     amqp_out: AmqpSender,
     pub(super) rejected: RejectedRule,
+    /// True if an AMQP 1.0 `ttl` is the time that is left.
+    pub(super) has_remaining_ttl: bool,
+    pub(super) widens_numbers: bool,
 }
 
 impl Settings {
@@ -255,6 +260,8 @@ fn read(options: Fields<'_>, now: Timestamp) -> Result<Settings, FieldError> {
             )?,
             address: None,
         },
+        has_remaining_ttl: choice(options, "amqp_ttl", &[("received", false), ("remaining", true)])?,
+        widens_numbers: flag(options, "widen_numbers", false)?,
         rejected: choice(
             options,
             "amqp_rejected",

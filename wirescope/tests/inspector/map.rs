@@ -295,3 +295,19 @@ fn amqp_numbers_keep_their_width_but_cases_do_not_compare_it() {
     assert!(differences(json!({"long": 1})).is_empty());
     assert!(!differences(json!({"long": 2})).is_empty() && !differences(json!({"ulong": 1})).is_empty());
 }
+
+#[test]
+fn options_send_short_numbers_to_sqs_and_the_remaining_ttl() {
+    let message =
+        r#"{"header":{"ttl":2000},"application_properties":[["a",{"short":7}]],"body":{"data":["70"]}}"#;
+    let map = |to, options: Value| {
+        lines(&run(&["--from", "amqp", "--to", to, "--options", &options.to_string()], message).1).remove(0)
+    };
+    let sent = map("sqs", json!({"widen_numbers": true}));
+    assert_eq!(sent["message"]["attributes"][0], json!(["a", {"type": "Number", "value": "7"}]));
+    for (rule, ttl) in [("received", 2000), ("remaining", 1000)] {
+        let options =
+            json!({"amqp_ttl": rule, "now": "2026-03-01T12:00:00Z", "send_now": "2026-03-01T12:00:01Z"});
+        assert_eq!(map("amqp", options)["message"]["header"]["ttl"], ttl);
+    }
+}

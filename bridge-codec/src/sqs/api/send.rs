@@ -50,7 +50,7 @@ pub fn send_message(message: &SqsMessage, to: &SqsDestination<'_>) -> String {
 }
 
 /// Returns the body of a `SendMessageBatch` request, in which the messages have the ids `0`, `1` and so on. SQS accepts
-/// up to [`MAX_BATCH`] messages, which together must not be longer than the limit for one message.
+/// up to [`MAX_BATCH`] messages, whose [sizes](SqsMessage::size) together must not exceed the limit for one message.
 #[must_use]
 pub fn send_message_batch(messages: &[SqsMessage], to: &SqsDestination<'_>) -> String {
     let entries = messages.iter().enumerate().map(|(number, message)| {

@@ -1,0 +1,54 @@
+//! The parts of a received AMQP 1.0 message that headers have no place for.
+
+use alloc::{boxed::Box, vec::Vec};
+
+use super::{AmqpId, AmqpProperties, print};
+use crate::{Envelope, Timestamp};
+
+/// Only an AMQP 1.0 sender can tell whether an envelope has these, so they do not count for equality.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct Original {
+    /// The ids that were not strings, by the names of their headers.
+    ids: Box<[(&'static str, AmqpId)]>,
+    /// The `ttl`, and the expiry that the envelope got.
+    ttl: Option<(u32, Timestamp)>,
+}
+
+impl PartialEq for Original {
+    fn eq(&self, _: &Self) -> bool {
+        true
+    }
+}
+
+impl Original {
+    pub(super) fn new(properties: &AmqpProperties, ttl: Option<(u32, Timestamp)>) -> Self {
+        let mut ids = Vec::new();
+        for (name, id) in [
+            ("amqp10.message-id", &properties.message_id),
+            ("amqp10.correlation-id", &properties.correlation_id),
+        ] {
+            match id {
+                None | Some(AmqpId::String(_)) => {}
+                Some(id) => ids.push((name, id.clone())),
+            }
+        }
+        Self { ids: ids.into(), ttl }
+    }
+
+    pub(crate) fn forget_ids(&mut self) {
+        self.ids = Box::default();
+    }
+}
+
+impl Envelope {
+    /// Returns the ids that arrived with another type than string, and whose headers are unchanged.
+    pub(crate) fn typed_ids(&self) -> impl Iterator<Item = &(&'static str, AmqpId)> {
+        self.original.ids.iter().filter(|(name, id)| self.headers.text(name) == Some(&print::id(id)))
+    }
+
+    /// Returns the `ttl` that arrived, if the expiry is unchanged.
+    pub(super) fn received_ttl(&self) -> Option<u32> {
+        let (ttl, expiry) = self.original.ttl?;
+        (self.expires_at == Some(expiry)).then_some(ttl)
+    }
+}

@@ -1,0 +1,138 @@
+//! Rules that gobridge does not have, because a broker treats a value specially.
+
+use bridge_codec::*;
+
+use super::{NOW, bytes, envelope, lost, new_id, text};
+
+fn from_rabbitmq(name: &str, value: AmqpValue) -> Mapped<Envelope> {
+    let message = Amqp091Message { headers: vec![(name.into(), value)], ..Amqp091Message::default() };
+    amqp091_to_envelope(message, NOW, new_id)
+}
+
+fn from_amqp(message: AmqpMessage) -> Envelope {
+    amqp_to_envelope(message, &AmqpReceiver::default(), NOW, new_id).unwrap().value
+}
+
+#[test]
+fn received_routing_headers_are_left_out() {
+    for name in ["CC", "BCC"] {
+        let keys = AmqpValue::List(vec![AmqpValue::String("in".into())]);
+        let message =
+            AsbMessage { application_properties: vec![(name.into(), keys.clone())], ..AsbMessage::default() };
+        for got in [from_rabbitmq(name, keys), asb_to_envelope(message, &AsbReceiver::default(), NOW, new_id)]
+        {
+            assert_eq!(
+                (got.value.headers.get(name), lost(&got)),
+                (None, vec![format!("{name}: transport_name")])
+            );
+        }
+    }
+}
+
+#[test]
+fn the_count_of_a_quorum_queue_is_read_and_not_sent() {
+    let got = from_rabbitmq("x-delivery-count", AmqpValue::Long(19)).value;
+    for (source, count) in [(None, 20), (Some("amqp091"), 20), (Some("sqs"), 0)] {
+        let route = Route { source: source.map(String::from), ..Route::default() };
+        let carried = route.carry(got.clone(), NOW, new_id).unwrap();
+        assert_eq!(
+            (carried.retry_count.count, carried.envelope.headers.get("x-delivery-count")),
+            (count, None)
+        );
+        assert!(carried.report.to_string().contains(r#""x-delivery-count": retry_count"#));
+    }
+}
+
+#[test]
+fn bytes_do_not_reach_service_bus() {
+    let sent = envelope_to_asb(&envelope(&[("sig", bytes(&[0]))]), &AsbSender::default(), NOW).unwrap();
+    assert_eq!(
+        (lost(&sent), sent.value.application_properties),
+        (vec!["sig: unsupported_type".into()], vec![])
+    );
+}
+
+#[test]
+fn a_ttl_is_passed_on_or_set_to_the_time_that_is_left() {
+    let header = Some(AmqpHeader { ttl: Some(2000), ..AmqpHeader::default() });
+    let mut got = from_amqp(AmqpMessage { header, ..AmqpMessage::default() });
+    let sender = AmqpSender { durable: false, ..AmqpSender::default() };
+    assert_eq!(envelope_to_amqp(&got, &sender).unwrap().value.header, header);
+    for (passed, ttl) in [(500, Some(1500)), (9000, Some(1)), (-(1 << 32), None)] {
+        let sent = envelope_to_amqp_at(&got, &sender, NOW.plus_millis(passed)).unwrap().value;
+        assert_eq!(sent.header.and_then(|header| header.ttl), ttl);
+        assert_eq!(sent.properties.unwrap().absolute_expiry_time, got.expires_at);
+    }
+    got.expires_at = None;
+    assert_eq!(envelope_to_amqp(&got, &sender).unwrap().value.header, None);
+}
+
+#[test]
+fn an_id_keeps_its_type_until_its_header_changes() {
+    let properties = AmqpProperties { correlation_id: Some(AmqpId::Ulong(7)), ..AmqpProperties::default() };
+    let mut got = from_amqp(AmqpMessage { properties: Some(properties), ..AmqpMessage::default() });
+    let id = |got: &Envelope| {
+        envelope_to_amqp(got, &AmqpSender::default()).unwrap().value.properties.unwrap().correlation_id
+    };
+    assert_eq!(id(&got), Some(AmqpId::Ulong(7)));
+    got.headers.insert("amqp10.correlation-id", "8");
+    assert_eq!(id(&got), Some(AmqpId::String("8".into())));
+}
+
+#[test]
+fn both_names_of_a_kms_error_mean_the_same() {
+    for (long, short) in [
+        ("KMS.AccessDeniedException", "KmsAccessDenied"),
+        ("KMS.DisabledException;Sender", "KmsDisabled"),
+        ("KMS.InvalidKeyUsageException", "KmsInvalidKeyUsage"),
+        ("KMS.InvalidStateException", "KmsInvalidState"),
+        ("KMS.NotFoundException", "KmsNotFound"),
+        ("KMS.OptInRequired", "KmsOptInRequired"),
+        ("KMS.ThrottlingException", "KmsThrottled"),
+    ] {
+        for batch in [false, true] {
+            let failure =
+                |code| SqsFailure { code, batch, sender_fault: true, seconds_since_first: 999 }.failure();
+            assert_eq!(failure(long), failure(short), "{long}");
+        }
+    }
+}
+
+#[test]
+fn attributes_of_a_notification_become_headers() {
+    let receive = |attributes: &str| {
+        let body = format!(r#"{{"Type":"Notification","TopicArn":"t","MessageAttributes":{attributes}}}"#);
+        sqs_to_envelope(
+            SqsMessage { body, ..SqsMessage::default() },
+            &SqsReceiver { sns_unwrap: true },
+            NOW,
+            new_id,
+        )
+    };
+    let got = receive(
+        r#"{"traceparent":{"Type":"String","Value":"00"},"sig":{"Type":"Binary","Value":"AP8="},
+            "bad":{"Type":"Binary","Value":"!"},"number":{"Type":"Number","Value":1},"none":null}"#,
+    );
+    assert_eq!(got.value.headers.get("traceparent"), Some(&text("00")));
+    assert_eq!(got.value.headers.get("sig"), Some(&bytes(&[0, 255])));
+    assert_eq!(lost(&got), ["bad: undecodable", "number: not_text", "none: unsupported_type"]);
+    assert_eq!(lost(&receive("[]")), ["MessageAttributes: unsupported_type"]);
+    assert!(receive("null").report.is_empty());
+}
+
+#[test]
+fn widened_numbers_reach_sqs_and_count_towards_the_size() {
+    let mut made = envelope(&[
+        ("a", HeaderValue::Short(-1)),
+        ("b", HeaderValue::Uint(7)),
+        ("c", HeaderValue::Uint(u64::MAX)),
+    ]);
+    made.headers.widen_numbers();
+    let sent = envelope_to_sqs(&made, &SqsSender::default()).unwrap();
+    assert_eq!(
+        sent.value.attributes,
+        [("a".into(), SqsAttribute::number("-1")), ("b".into(), SqsAttribute::number("7"))]
+    );
+    assert_eq!(lost(&sent), ["c: unsupported_type"]);
+    assert_eq!(sent.value.size(), "p aNumber-1 bNumber7".replace(' ', "").len());
+}
