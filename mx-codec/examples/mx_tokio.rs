@@ -1,157 +1,219 @@
-//! Sends 1,000 messages and receives as many, with tokio. It connects again when the connection is lost.
+//! A worker with tokio. It runs each job in a task, connects again when the connection is lost, and finishes its
+//! jobs on Ctrl-C or SIGTERM.
 //!
 //! ```sh
-//! cargo run -p mx-codec --features serde --example mx_tokio -- 127.0.0.1:5678 USER PASSWORD
+//! cargo run -p mx-codec --features serde --example mx_tokio -- 127.0.0.1:5678 USER PASSWORD [COUNT]
 //! ```
+//!
+//! It publishes `COUNT` jobs for itself, 1,000 by default, and ends after as many. With 0, it works until a signal.
 #![allow(clippy::arithmetic_side_effects, reason = "an example")]
 
-use std::collections::BTreeSet;
 use std::io::{self, Cursor};
+use std::pin::pin;
 use std::time::Duration;
 
 use bytes::Buf;
-use mx_codec::OwnedMessage;
 use mx_codec::json::{Object, Raw};
 use mx_codec::payload::{Bind, Consume, ExchangeDeclare, Publish, QueueDeclare};
 use mx_codec::session::Error;
-use mx_codec::session::client::{ClientEvent, CommandId, Input, Output, Settings, connect};
+use mx_codec::session::client::{ClientEvent, CommandId, Input, Output, Settings, Unsettled, connect};
+use mx_codec::{OwnedMessage, names};
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::net::TcpStream;
-use tokio::time::{Instant, sleep, sleep_until};
+use tokio::task::JoinSet;
+use tokio::time::{Instant, sleep, sleep_until, timeout};
 
 type Result<T> = std::result::Result<T, Box<dyn std::error::Error>>;
 
 const QUEUE: &str = "greetings";
-const COUNT: usize = 1000;
+
+/// The broker sends one message of a queue at a time, but sends it again if a job takes over 30 seconds.
+const MAX_JOBS: usize = 4;
+
+/// The number of commands that prepare the queue.
+const SETUP: usize = 4;
+
+/// Your work. A message whose job fails is delivered again.
+async fn work(message: OwnedMessage) -> io::Result<String> {
+    Ok(message.body.as_raw().deserialize::<String>().map_err(io::Error::other)?.to_uppercase())
+}
 
 #[tokio::main(flavor = "current_thread")]
 async fn main() -> Result<()> {
-    let arguments: Vec<_> = std::env::args().skip(1).collect();
-    let Ok([address, username, password]) = <[String; 3]>::try_from(arguments) else {
-        return Err("usage: mx_tokio ADDRESS USERNAME PASSWORD".into());
+    let arguments: Vec<String> = std::env::args().skip(1).collect();
+    let [address, username, password, rest @ ..] = arguments.as_slice() else {
+        return Err("usage: mx_tokio ADDRESS USERNAME PASSWORD [COUNT]".into());
     };
-    let settings = Settings { username, password, ..Settings::default() };
-    println!("received {} messages", run(&address, settings).await?.len());
-    Ok(())
-}
+    let count = rest.first().map_or(Ok(1000), |count| count.parse())?;
+    let mut worker = Worker { count, ..Worker::default() };
+    let settings = Settings { username: username.clone(), password: password.clone(), ..Settings::default() };
 
-pub(crate) async fn run(address: &str, settings: Settings) -> Result<Vec<OwnedMessage>> {
-    let (start, mut work) = (Instant::now(), Work::default());
+    let start = Instant::now();
     let (mut input, mut output) = connect(settings, start.elapsed());
-    loop {
-        match serve(address, &mut input, &mut output, start, &mut work).await {
-            Err(error) if error.is::<io::Error>() || error.downcast_ref().is_some_and(Error::is_fatal) => {
-                eprintln!("no connection: {error}")
+    output.set_idle_interval(Duration::from_secs(30));
+    input.connection_lost(start.elapsed(), &mut output);
+    let mut socket: Option<Socket> = None;
+    let mut attempt = pin!(open(address, Duration::ZERO));
+    let mut signal = pin!(signal());
+    while !output.has_ended() {
+        let deadline = output.deadline().map(|deadline| start + deadline);
+        let is_connected = socket.is_some();
+        let mut result = Ok(());
+        tokio::select! {
+            // The timer comes last, because received bytes may contain the response that it waits for.
+            biased;
+            signal = &mut signal, if !worker.is_ending => worker.is_ending = signal.map(|()| true)?,
+            Some(job) = worker.jobs.join_next() => worker.settle(job?, &mut output),
+            stream = &mut attempt, if !is_connected => result = stream.map(|stream| {
+                socket = Some(Socket { stream, unwritten: Cursor::default() });
+                input.reconnect(start.elapsed(), &mut output);
+            }),
+            len = transfer(&mut socket, &mut input, &mut output) => {
+                result = len.map(|len| input.received(len, start.elapsed(), &mut output));
             }
-            result => result?,
+            () = sleep_until(deadline.unwrap_or(start)), if deadline.is_some() => output.timed_out(start.elapsed()),
         }
-        if work.is_done() {
-            return Ok(work.received);
+        if let Err(error) = result.and(worker.take_events(&mut input, &mut output)?) {
+            eprintln!("no connection: {error}");
+            input.connection_lost(start.elapsed(), &mut output);
+            socket = None;
+            attempt.set(open(address, Duration::from_millis(500)));
         }
-        sleep(Duration::from_millis(500)).await;
-        input.reconnect(start.elapsed(), &mut output);
+        worker.proceed(&mut output)?;
+    }
+    println!("received {} messages", worker.finished);
+    Ok(())
+}
+
+struct Socket {
+    stream: TcpStream,
+    unwritten: Cursor<Vec<u8>>,
+}
+
+async fn open(address: &str, delay: Duration) -> io::Result<TcpStream> {
+    sleep(delay).await;
+    let stream = timeout(Duration::from_secs(10), TcpStream::connect(address)).await??;
+    stream.set_nodelay(true)?;
+    Ok(stream)
+}
+
+/// Reads or writes once, and returns the number of bytes read. Without a socket, it waits forever.
+async fn transfer(socket: &mut Option<Socket>, input: &mut Input, output: &mut Output) -> io::Result<usize> {
+    let Some(Socket { stream, unwritten }) = socket else { return std::future::pending().await };
+    if !unwritten.has_remaining() {
+        *unwritten = Cursor::new(output.transmit());
+    }
+    let (mut reader, mut writer) = stream.split();
+    // Read while writing: the peer may read nothing until its own bytes were read.
+    tokio::select! {
+        len = writer.write_buf(unwritten), if unwritten.has_remaining() => len.map(|_| 0),
+        len = reader.read(input.space()) => match len? {
+            0 => Err(io::ErrorKind::UnexpectedEof.into()),
+            len => Ok(len),
+        },
     }
 }
 
-/// Uses one connection.
-async fn serve(
-    address: &str,
-    input: &mut Input,
-    output: &mut Output,
-    start: Instant,
-    work: &mut Work,
-) -> Result<()> {
-    let stream = TcpStream::connect(address).await?;
-    stream.set_nodelay(true)?;
-    let (mut reader, mut writer) = stream.into_split();
-    let mut unwritten = Cursor::new(Vec::new());
-    while !output.has_ended() {
-        work.send(output)?;
-        if !unwritten.has_remaining() {
-            unwritten = Cursor::new(output.transmit());
-        }
-        let deadline = start + output.deadline().unwrap_or(start.elapsed() + Duration::from_secs(60));
-        let mut is_closed = false;
-        // Read while writing: the peer may read nothing until its own bytes were read.
+async fn signal() -> io::Result<()> {
+    #[cfg(unix)]
+    {
+        use tokio::signal::unix::{SignalKind, signal};
+        let mut terminate = signal(SignalKind::terminate())?;
         tokio::select! {
-            len = writer.write_buf(&mut unwritten), if unwritten.has_remaining() => len.map(drop)?,
-            len = reader.read(input.space()) => match len? {
-                0 => is_closed = true,
-                len => input.received(len, start.elapsed(), output),
-            },
-            () = sleep_until(deadline) => output.timed_out(start.elapsed()),
-        }
-        while let Some(event) = input.next(output)? {
-            work.handle(event, output)?;
-        }
-        if is_closed {
-            break;
+            _ = terminate.recv() => Ok(()),
+            result = tokio::signal::ctrl_c() => result,
         }
     }
-    Ok(())
+    #[cfg(not(unix))]
+    tokio::signal::ctrl_c().await
 }
 
 #[derive(Default)]
-struct Work {
-    /// The last request that prepares the queue. After it has succeeded, the session restores the consumer.
-    consume: Option<CommandId>,
-    unanswered: BTreeSet<CommandId>,
-    stored: usize,
-    received: Vec<OwnedMessage>,
+struct Worker {
+    /// The number of jobs to publish.
+    count: usize,
+    /// The number of commands that have succeeded: first the setup, then one for each published job.
+    succeeded: usize,
+    command: Option<CommandId>,
+    jobs: JoinSet<(Unsettled, io::Result<String>)>,
+    finished: usize,
+    is_ending: bool,
 }
 
-impl Work {
-    fn is_done(&self) -> bool {
-        self.stored == COUNT && self.received.len() >= COUNT
-    }
-
-    fn send(&mut self, output: &mut Output) -> Result<()> {
-        let (name, routing_key) = (QUEUE.into(), "".into());
-        if self.consume.is_none() {
-            output.send(&ExchangeDeclare { name, r#type: "fanout".into(), durable: None })?;
-            output.send(&QueueDeclare { name, ..QueueDeclare::default() })?;
-            output.send(&Bind {
-                exchange_name: name,
-                queue_name: name,
-                routing_key,
-                arguments: Object::EMPTY,
-            })?;
-            self.consume = Some(output.send(&Consume { queue_name: name })?);
-        }
-        let publish = Publish {
-            exchange_name: name,
-            routing_key,
-            message: Raw::new(r#""hello""#)?,
-            headers: Object::EMPTY,
-        };
-        while self.stored + self.unanswered.len() < COUNT && !output.is_full() {
-            self.unanswered.insert(output.send(&publish)?);
-        }
-        if self.is_done() {
-            output.disconnect();
-        }
-        Ok(())
-    }
-
-    fn handle(&mut self, event: ClientEvent<'_>, output: &mut Output) -> Result<()> {
-        match event {
-            ClientEvent::Delivered(unsettled, message) => {
-                let message = OwnedMessage::from(message);
-                // A message arrives again if its acknowledgement was lost.
-                if self.received.iter().all(|known| known.message_id != message.message_id) {
-                    self.received.push(message);
+impl Worker {
+    /// Handles all events. The inner error ends only the connection.
+    fn take_events(&mut self, input: &mut Input, output: &mut Output) -> Result<io::Result<()>> {
+        loop {
+            match input.next(output) {
+                Ok(Some(ClientEvent::Delivered(unsettled, message))) => {
+                    let message = OwnedMessage::from(message);
+                    self.jobs.spawn(async { (unsettled, work(message).await) });
                 }
-                output.ack(unsettled);
+                Ok(Some(ClientEvent::Response(id, result))) if self.command == Some(id) => {
+                    result.map_err(Error::from)?;
+                    self.succeeded += 1;
+                    self.command = None;
+                }
+                Ok(Some(ClientEvent::Response(_, Err(failure)))) => {
+                    eprintln!("not settled: {}", Error::from(failure))
+                }
+                // Repeating a `PUBLISH` can cause a duplicate, unless `was_never_sent` is true.
+                Ok(Some(ClientEvent::Unanswered(id))) if self.command == Some(id) => self.command = None,
+                // The password may be right: the broker's database is away.
+                Ok(Some(ClientEvent::Refused(failure))) if failure.code == names::ERR_AUTH_INTERNAL => {
+                    return Ok(Err(io::Error::other(Error::from(failure))));
+                }
+                Ok(Some(ClientEvent::Refused(failure))) => return Err(Error::from(failure).into()),
+                Ok(Some(_)) => {}
+                Ok(None) => return Ok(Ok(())),
+                Err(error) if error.is_fatal() => return Ok(Err(io::Error::other(error))),
+                Err(error) => return Err(error.into()),
             }
-            ClientEvent::Response(id, Ok(_)) => self.stored += usize::from(self.unanswered.remove(&id)),
-            ClientEvent::Refused(failure) | ClientEvent::Response(_, Err(failure)) => {
-                Err(Error::from(failure))?
+        }
+    }
+
+    fn settle(&mut self, (message, result): (Unsettled, io::Result<String>), output: &mut Output) {
+        self.finished += 1;
+        match result {
+            Ok(_) => output.ack(message),
+            Err(error) => {
+                eprintln!("job {:?} failed: {error}", message.id());
+                output.nack(message, true)
             }
-            ClientEvent::Unanswered(id) if self.consume == Some(id) => self.consume = None,
-            // Sending it again can cause a duplicate, unless `was_never_sent` is true.
-            ClientEvent::Unanswered(id) => _ = self.unanswered.remove(&id),
-            _ => {}
+        };
+    }
+
+    /// Applies back pressure, ends the session, or sends the next command.
+    fn proceed(&mut self, output: &mut Output) -> Result<()> {
+        let is_published = self.succeeded == SETUP + self.count;
+        self.is_ending |= is_published && self.count > 0 && self.finished >= self.count;
+        if self.is_ending || self.jobs.len() >= MAX_JOBS {
+            output.pause()
+        } else {
+            output.resume()
+        }
+        if self.is_ending {
+            if output.is_drained() && self.jobs.is_empty() {
+                output.disconnect();
+            }
+        } else if self.command.is_none() && !is_published {
+            self.command = Some(self.send(output)?);
         }
         Ok(())
+    }
+
+    fn send(&self, output: &mut Output) -> Result<CommandId> {
+        let name = QUEUE.into();
+        let routing_key = "".into();
+        let empty = Object::EMPTY;
+        let message = Raw::new(r#""hello""#)?;
+        Ok(match self.succeeded {
+            0 => output.send(&ExchangeDeclare { name, r#type: "fanout".into(), durable: None }),
+            1 => output.send(&QueueDeclare { name, ..QueueDeclare::default() }),
+            2 => output.send(&Bind { exchange_name: name, queue_name: name, routing_key, arguments: empty }),
+            // After this, the session itself restores the consumer on each connection.
+            3 => output.send(&Consume { queue_name: name }),
+            _ => output.send(&Publish { exchange_name: name, routing_key, message, headers: empty }),
+        }?)
     }
 }

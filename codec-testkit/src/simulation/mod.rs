@@ -23,4 +23,12 @@ pub mod fila {
 pub mod mx {
     pub mod broker;
     pub mod client;
+
+    use crate::alloc_count::{at_most, owned_by};
+
+    /// Runs a simulation of `len` bytes, which returns its session. Checks the memory at every moment, and at the end.
+    fn within_memory<S>(len: usize, run: impl FnOnce() -> S) {
+        let session = at_most("a session and its peer", (256 << 10) + 512 * len, run);
+        assert!(owned_by(session) < 1 << 20, "an idle session keeps its memory");
+    }
 }

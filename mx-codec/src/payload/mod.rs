@@ -547,11 +547,16 @@ impl Publish<'_> {
     /// The result is for the compact JSON that the broker writes. It is exact if `message` and `headers` are compact as well.
     #[must_use]
     pub fn is_deliverable(&self, queue_name: &str) -> bool {
+        self.delivery_len(queue_name) <= MAX_TEXT
+    }
+
+    /// Returns the length of the JSON text of the first delivery from a queue.
+    pub(crate) fn delivery_len(&self, queue_name: &str) -> usize {
         /// Length of the event without its variable parts, and with a delivery count of one digit.
         const FIXED: usize = 332;
         let texts = [Text::new(queue_name).measure(), self.routing_key.measure()];
         let values = [self.message.as_str().len(), self.headers.as_str().len()];
-        texts.into_iter().chain(values).fold(FIXED, usize::saturating_add) <= MAX_TEXT
+        texts.into_iter().chain(values).fold(FIXED, usize::saturating_add)
     }
 }
 

@@ -11,6 +11,8 @@ use thiserror::Error;
 
 use crate::{DecodeError, EncodeError, Failure, FrameError, json};
 
+const UNSETTLED: &str = "the broker delivers messages but does not take their settlements";
+
 /// The error of a session. See [`is_fatal`](Self::is_fatal).
 #[derive(Debug, Error)]
 #[non_exhaustive]
@@ -27,8 +29,8 @@ pub enum Error {
     /// A broker sent a command.
     #[error("a broker cannot send commands")]
     Command,
-    /// A client did not log in in time. Or a broker did not respond to the login, or to the restoring of a
-    /// consumer, or sent nothing during three timeouts.
+    /// A client did not log in in time. Or a broker did not respond to the login, or to the pausing or restoring
+    /// of a consumer, or sent nothing during three timeouts.
     #[error("the peer does not respond")]
     Silent,
     /// A client sent more than 4 MiB while its `AUTH` waited for the answer.
@@ -76,7 +78,7 @@ impl Error {
             Self::Frame(error) => matches!(error.reason(), FrameReason::FrameTooLarge { .. }),
             Self::Decode(error) => matches!(error.reason(), Reason::TooDeep { .. }),
             Self::Flooded => true,
-            Self::Ended(text) => Overrun::has_text(text),
+            Self::Ended(text) => Overrun::has_text(text) || *text == UNSETTLED,
             _ => false,
         }
     }
@@ -109,6 +111,7 @@ pub(super) enum Fatal {
     Silent,
     Flooded,
     Overrun(Overrun),
+    Unsettled,
 }
 
 impl From<Overrun> for Fatal {
@@ -127,6 +130,7 @@ impl Fatal {
             Self::Silent => Error::Silent,
             Self::Flooded => Error::Flooded,
             Self::Overrun(overrun) => Error::Ended(overrun.text()),
+            Self::Unsettled => Error::Ended(UNSETTLED),
         }
     }
 }

@@ -99,6 +99,10 @@ impl Client {
         sent
     }
 
+    fn commands(&mut self) -> Vec<String> {
+        self.sent().into_iter().map(|(_, command)| command).collect()
+    }
+
     /// Accepts the commands of some round trips, and returns them.
     fn serve(&mut self, rounds: usize, payload: &str) -> Vec<String> {
         let mut commands = Vec::new();
@@ -146,10 +150,16 @@ fn settling_overtakes_older_commands_without_starving_them() {
     let [first, second] = ["1", "2"].map(|tag| client.deliver(tag).unwrap());
     client.output.ack(first);
     client.output.nack(second, true);
-    assert_eq!(client.serve(2, "{}"), ["PUBLISH a", "ACK 1"]);
-    let third = client.deliver("3").unwrap();
-    client.output.ack(third);
-    assert_eq!(client.serve(9, "{}"), ["NACK 2", "PUBLISH b", "ACK 3", "PUBLISH c"]);
+    // No settlement ever gets its response.
+    for expected in [&["PUBLISH a", "ACK 1", "NACK 2"][..], &["ACK 3", "PUBLISH b"], &["ACK 3", "PUBLISH c"]]
+    {
+        let (ids, commands): (Vec<_>, Vec<_>) = client.sent().into_iter().unzip();
+        assert_eq!(commands, expected);
+        let next = client.deliver("3").unwrap();
+        client.output.ack(next);
+        let publish = commands.iter().position(|command| command.starts_with("PUBLISH")).unwrap();
+        client.receive(Response::success(&ids[publish], Object::EMPTY));
+    }
 }
 
 #[test]
@@ -370,7 +380,7 @@ fn a_disconnect_waits_for_the_login_and_for_all_results() {
     client.output.disconnect();
     assert!(!client.try_publish("c").unwrap_err().is_full());
     client.log_in();
-    assert!(client.deliver("1").is_none() && !client.output.has_ended());
+    assert!(client.deliver("1").is_some() && !client.output.has_ended());
     assert_eq!(client.serve(9, "{}"), ["PUBLISH a", "PUBLISH b"]);
     assert!(client.output.has_ended());
 }
@@ -539,4 +549,135 @@ fn a_client_keeps_its_limits() {
 fn errors_escape_the_control_characters_of_the_broker() {
     let mut client = Client::new(1, 15);
     assert_eq!(client.receive(Response::failure("1", "E\n", "\x1b\"a\"")), [r#"E\n: \u{1b}"a""#]);
+}
+
+#[test]
+fn a_settlement_does_not_wait_for_the_command_that_brought_its_message() {
+    let mut client = Client::logged_in(1);
+    client.output.send(&Consume { queue_name: "q".into() }).unwrap();
+    client.sent();
+    for tag in ["1", "2", "3"] {
+        let message = client.deliver(tag).unwrap();
+        client.output.ack(message);
+        assert_eq!(client.commands(), [format!("ACK {tag}")]);
+    }
+}
+
+#[test]
+fn a_settlement_waits_for_the_response_to_a_later_command() {
+    let mut client = Client::logged_in(1);
+    let message = client.deliver("1").unwrap();
+    client.publish(&["copy"]);
+    client.output.ack(message);
+    assert_eq!(client.serve(1, "{}"), ["PUBLISH copy"]);
+    assert_eq!(client.commands(), ["ACK 1"]);
+}
+
+#[test]
+fn a_disconnect_cancels_before_it_settles_even_without_the_response_to_consume() {
+    let mut client = Client::logged_in(1);
+    let consume = "3";
+    client.output.send(&Consume { queue_name: "q".into() }).unwrap();
+    client.sent();
+    let message = client.deliver("1").unwrap();
+    client.output.ack(message);
+    client.output.disconnect();
+    assert_eq!(client.serve(9, "{}"), ["CANCEL new", "ACK 1"]);
+    client.receive(Response::success(consume, Object::new(r#"{"consumerTag":"new"}"#).unwrap()));
+    assert!(client.output.has_ended());
+}
+
+#[test]
+fn a_disconnect_does_not_repeat_a_cancel_and_does_not_wait_for_a_dead_broker() {
+    let mut client = Client::logged_in(1);
+    client.consume();
+    client.cancel("old");
+    client.output.disconnect();
+    assert_eq!(client.serve(9, "{}"), ["CANCEL old"]);
+    client.reconnect();
+    client.consume();
+    client.output.disconnect();
+    assert_eq!((client.wait(14).len(), client.output.has_ended()), (0, false));
+    assert_eq!((client.wait(1).len(), client.output.has_ended()), (0, true));
+}
+
+#[test]
+fn a_pause_hands_over_what_is_on_its_way_and_survives_a_reconnect() {
+    let mut client = Client::logged_in(1);
+    client.consume();
+    assert!(!client.output.is_drained());
+    client.output.pause();
+    let message = client.deliver("1").unwrap();
+    assert!(client.output.is_paused() && !client.output.is_drained());
+    client.output.ack(message);
+    assert_eq!(client.serve(9, "{}"), ["CANCEL old", "ACK 1"]);
+    assert!(client.output.is_drained());
+    client.reconnect();
+    assert_eq!((client.commands().len(), client.output.is_drained()), (0, true));
+    client.output.resume();
+    assert_eq!(client.serve(9, r#"{"consumerTag":"new"}"#), ["CONSUME q"]);
+    assert_eq!(client.deliver("2").unwrap().subscription(), "old");
+    client.output.pause();
+    client.output.resume();
+    assert_eq!(client.serve(1, "{}"), ["CANCEL new"], "the broker could run both at once");
+    assert_eq!(client.commands(), ["CONSUME q"]);
+}
+
+#[test]
+fn a_consumer_notices_a_dead_broker_after_one_settlement() {
+    let mut client = Client::logged_in(1);
+    let message = client.deliver("1").unwrap();
+    client.output.ack(message);
+    assert_eq!(client.wait(15), ["unknown"]);
+    assert_eq!(client.commands(), ["ACK 1", "CONNECT mx-codec"]);
+    assert_eq!(client.wait(15), NONE);
+    assert_eq!(client.wait(15), [SILENT]);
+}
+
+#[test]
+fn an_idle_connection_is_tested_after_each_interval() {
+    let mut client = Client::logged_in(1);
+    client.output.set_idle_interval(Duration::from_secs(60));
+    for _ in 0..5 {
+        assert_eq!(client.output.deadline(), Some(client.now + Duration::from_secs(60)));
+        assert_eq!(client.wait(60), NONE);
+        assert_eq!(client.serve(9, "{}"), ["CONNECT mx-codec"]);
+    }
+    assert_eq!([60, 15, 15, 15].map(|seconds| client.wait(seconds).concat()), ["", "", "", SILENT]);
+}
+
+#[test]
+fn a_message_that_no_queue_could_deliver_is_refused() {
+    // With empty headers and routing key, and a name of one letter, 1,048,239 bytes fit between the quotes.
+    let text = |start: &str, len: usize| format!("\"{start}{}\"", "m".repeat(len));
+    for (message, is_accepted) in [
+        (text("", 1_048_239), true),
+        (text("", 1_048_240), false),
+        (text(" ", 1_048_239), false),
+        (text(r"\u00e9\/", 1_048_236), true),
+        (text(r"\u00e9\/", 1_048_237), false),
+        (format!("[ {} ]", text("", 1_048_237)), true),
+    ] {
+        let (exchange_name, routing_key) = ("e".into(), "".into());
+        let publish = Publish {
+            exchange_name,
+            routing_key,
+            message: Raw::new(&message).unwrap(),
+            headers: Object::EMPTY,
+        };
+        let result = Client::logged_in(1).output.send(&publish).map_err(|error| error.reason().name());
+        assert_eq!(result.err(), (!is_accepted).then_some("too_long"), "{}", message.len());
+    }
+}
+
+#[test]
+fn a_broker_that_delivers_and_never_reads_exceeds_the_limit() {
+    let mut client = Client::logged_in(1);
+    client.output.set_limits(client.output.limits().with_max_unsent(0));
+    let tag = "t".repeat(1000);
+    while let Some(message) = client.deliver(&tag) {
+        client.output.ack(message);
+        assert!(client.output.fill().unsent_bytes < 9 << 20);
+    }
+    assert!(client.input.next(&mut client.output).unwrap_err().is_over_limit());
 }

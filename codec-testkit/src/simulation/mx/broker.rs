@@ -39,10 +39,16 @@ const VALUES: [&str; 10] =
 /// Runs the steps that the bytes choose. Then the application answers all commands.
 pub fn run(bytes: &[u8]) {
     let Some((first, steps)) = bytes.split_first() else { return };
+    super::within_memory(steps.len(), || run_steps(*first, steps));
+}
+
+fn run_steps(first: u8, steps: &[u8]) -> (Input, Output) {
     let login_timeout = [None, Some(0), Some(5), Some(60)][usize::from(first % 4)].map(Duration::from_secs);
     let (mut input, mut output) =
         accept(Settings { connection_id: "c".into(), login_timeout }, Duration::ZERO);
-    output.set_limits(output.limits().with_input_timeout(Duration::ZERO));
+    let max_requests = [100_000, 1, 3, 9][usize::from(first / 4 % 4)];
+    let input_timeout = Duration::from_secs([0, 0, 8, 60][usize::from(first / 16 % 4)]);
+    output.set_limits(output.limits().with_input_timeout(input_timeout).with_max_requests(max_requests));
     let mut world = World { deadline: login_timeout.filter(|time| !time.is_zero()), ..World::default() };
     for step in steps.chunks_exact(2) {
         let (action, choice) = (usize::from(step[0]), usize::from(step[1]));
@@ -57,20 +63,22 @@ pub fn run(bytes: &[u8]) {
                 world.now += Duration::from_millis(choice as u64 * 40);
                 output.timed_out(world.now);
             }
+            10 if action < 64 => world.stall(choice, &mut input, &mut output),
             9 if action < 32 && choice < 32 => world.damage(step[1]),
             _ => world.receive(choice * 4, &mut input, &mut output),
         }
         if !world.take_events(&mut input, &mut output) {
-            return;
+            return (input, output);
         }
     }
     while !world.wire.is_empty() || world.auth.is_some() || !world.publishes.is_empty() {
         world.answer(0, &mut output);
         world.receive(4096, &mut input, &mut output);
         if !world.take_events(&mut input, &mut output) {
-            return;
+            break;
         }
     }
+    (input, output)
 }
 
 /// A command of the client.
@@ -93,6 +101,8 @@ struct World {
     publishes: Vec<(String, Unanswered<Publish<'static>>)>,
     is_connected: bool,
     is_logged_in: bool,
+    /// The time at which the first byte of an incomplete frame arrived, plus that of later pauses.
+    unfinished: Option<Duration>,
 }
 
 /// Returns the id and the error code of each transmitted response. The code of a success is empty.
@@ -134,12 +144,27 @@ impl World {
             && let Some((frame, _)) = self.wire.front_mut()
         {
             bytes.extend(frame.drain(..frame.len().min(most - bytes.len())));
+            self.unfinished.get_or_insert(self.now);
             if frame.is_empty() {
+                self.unfinished = None;
                 self.arrived.push_back(self.wire.pop_front().unwrap().1);
             }
         }
         input.space()[..bytes.len()].copy_from_slice(&bytes);
         input.received(bytes.len(), self.now, output);
+    }
+
+    /// Reads, and then lets time pass while the application takes no events.
+    fn stall(&mut self, choice: usize, input: &mut Input, output: &mut Output) {
+        self.receive(choice, input, output);
+        output.pause_reading();
+        let time = Duration::from_millis(choice as u64 * 40);
+        self.now += time;
+        self.unfinished = self.unfinished.map(|start| start + time);
+        output.timed_out(self.now);
+        assert!(!output.wants_input() && output.deadline().is_none_or(|deadline| deadline > self.now));
+        output.resume_reading();
+        output.timed_out(self.now);
     }
 
     fn answer(&mut self, choice: usize, output: &mut Output) {
@@ -187,7 +212,9 @@ impl World {
             let event = input.next(output);
             for (id, code) in responses(output) {
                 let (sent, expected) = self.next_command();
-                let is_invalid = !sent.is_valid && code.starts_with("ERR_INVALID");
+                let is_excess =
+                    self.publishes.len() >= output.limits().max_requests() && code == ERR_INTERNAL;
+                let is_invalid = is_excess || (!sent.is_valid && code.starts_with("ERR_INVALID"));
                 assert!(id == sent.id && expected.map_or(is_invalid, |expected| expected == code), "{code}");
             }
             assert_eq!(matches!(event, Err(Error::Silent)), is_late);
@@ -195,7 +222,11 @@ impl World {
                 Ok(Some(event)) => self.take_event(event, output),
                 Ok(None) => break,
                 Err(error) => {
-                    assert!(is_late || matches!(self.arrived.front(), Some(None)), "{error}");
+                    let timeout = output.limits().input_timeout();
+                    let is_slow = self.unfinished.is_some_and(|start| self.now >= start + timeout)
+                        && !timeout.is_zero();
+                    let is_damaged = matches!(self.arrived.front(), Some(None));
+                    assert!(is_late || is_damaged || (is_slow && error.is_over_limit()), "{error}");
                     if let Some((_, command)) = self.auth.take() {
                         output.refuse(command, ERR_AUTH_FAILED, "");
                     }
@@ -206,7 +237,15 @@ impl World {
             }
         }
         assert!(self.arrived.is_empty() || self.auth.is_some(), "a command is lost");
-        assert_eq!(output.deadline(), self.deadline);
+        let is_timed =
+            self.unfinished.is_some() && self.auth.is_none() && !output.limits().input_timeout().is_zero();
+        assert!(if is_timed {
+            output.deadline() > Some(self.now)
+        } else {
+            output.deadline() == self.deadline
+        });
+        assert_eq!(output.unanswered_requests(), self.publishes.len() + usize::from(self.auth.is_some()));
+        assert!(output.wants_input() && self.publishes.len() <= output.limits().max_requests());
         true
     }
 

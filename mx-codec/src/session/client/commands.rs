@@ -6,7 +6,7 @@ use core::ops::Range;
 
 use codec_common::Secret;
 
-use super::CommandId;
+use super::{CommandId, deliverable};
 use crate::payload::Request;
 use crate::session::lenient::name_in;
 use crate::{EncodeError, Envelope, LIMITS, Message, names};
@@ -16,8 +16,12 @@ use crate::{EncodeError, Envelope, LIMITS, Message, names};
 pub(super) enum Purpose {
     Connect,
     Auth,
-    /// Consumes this queue again after a reconnect.
+    /// Consumes this queue again after a reconnect or a pause.
     Restore(String),
+    /// Cancels the consumer of this queue, which has this tag, for a pause or a disconnect.
+    Stop(String, String),
+    /// Tests whether the broker is alive.
+    Probe,
     /// Consumes this queue.
     Consume(String),
     /// Ends the consumer with this tag.
@@ -32,7 +36,7 @@ pub(super) enum Purpose {
 impl Purpose {
     /// Returns true if the session sent the command, so the application expects no result.
     pub(super) const fn is_internal(&self) -> bool {
-        matches!(self, Self::Connect | Self::Auth | Self::Restore(_))
+        matches!(self, Self::Connect | Self::Auth | Self::Restore(_) | Self::Stop(..) | Self::Probe)
     }
 
     /// Returns true if the command has a meaning on a later connection. Tags belong to one connection.
@@ -57,6 +61,9 @@ impl Stored {
     pub(super) fn new<R: Request>(id: CommandId, request: &R) -> Result<Self, EncodeError> {
         let mut frame = Vec::new();
         request.encode(itoa::Buffer::new().format(id.0), &mut frame)?;
+        if R::COMMAND == names::PUBLISH {
+            deliverable::check(&frame)?;
+        }
         // Any type can be a request, so only the frame shows its members.
         let member = |name| match Envelope::decode(&frame, &LIMITS).ok()?.message() {
             Message::Command(command) => name_in(command.payload.raw(), name),
@@ -83,4 +90,6 @@ pub(super) struct Running {
     pub(super) transmission: u64,
     /// The place of its frame in those bytes.
     pub(super) place: Range<usize>,
+    /// True if it counts towards `max_concurrent`.
+    pub(super) has_turn: bool,
 }

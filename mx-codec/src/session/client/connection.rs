@@ -11,7 +11,7 @@ use codec_common::invariant::certain;
 use super::commands::{Purpose, Stored};
 use super::consumers::Consumers;
 use super::{CommandId, Output, Settings};
-use crate::payload::{Auth, Connect, Consume};
+use crate::payload::{Auth, Connect};
 use crate::session::error::{Error, Fatal};
 
 /// The ids of the commands for the login, on every connection.
@@ -54,10 +54,12 @@ impl Output {
     /// Ends the session when all earlier commands have their results. Continue the loop until
     /// [`has_ended`](Self::has_ended).
     ///
-    /// [`send`](Self::send) now fails, and all consumers end: the broker takes later messages back when you close
-    /// the connection. Settle your messages first.
+    /// [`send`](Self::send) now fails, and all consumers are cancelled as by [`pause`](Self::pause). Messages that
+    /// were on their way still arrive, but the session does not wait until you settle them: see
+    /// [ending cleanly](super#ending-cleanly).
     pub fn disconnect(&mut self) {
         self.is_leaving = true;
+        self.consumers.set_stopping(true);
         self.proceed();
     }
 
@@ -75,7 +77,7 @@ impl Output {
             _ => Stored::new(AUTH, &Auth { username: username.into(), password: password.as_str().into() }),
         };
         match command {
-            Ok(command) => self.start(Stored { purpose, ..command }),
+            Ok(command) => self.start(Stored { purpose, ..command }, false),
             Err(_) => self.fail(Fatal::Payload("the name or the password is too long for a frame".into())),
         }
     }
@@ -91,6 +93,7 @@ impl Output {
     /// Keeps the commands that another connection can send, and gives the others up.
     fn keep_unsent(&mut self) {
         let outgoing = mem::take(&mut self.outgoing.0);
+        self.stops = Vec::new();
         let mut unsent = Vec::new();
         for (id, command) in self.running.drain() {
             let is_unsent = command.transmission == self.transmission;
@@ -125,17 +128,9 @@ impl Output {
         self.connection = Arc::new(());
         if mem::take(&mut self.is_leaving) {
             self.consumers = Consumers::default();
+            self.consumers.set_stopping(self.is_paused);
         }
-        let mut restores = Vec::new();
-        for queue in self.consumers.restore() {
-            self.last = self.next_id();
-            let command = Stored::new(self.last, &Consume { queue_name: (&queue).into() });
-            debug_assert!(command.is_ok(), "the name was sent before");
-            if let Ok(command) = command {
-                restores.push(Stored { purpose: Purpose::Restore(queue), ..command });
-            }
-        }
-        self.line.prepend(restores);
+        self.consumers.reconnect();
         self.log_in(Purpose::Connect);
     }
 
@@ -160,6 +155,7 @@ impl Output {
 
     fn give_up_all(&mut self) {
         self.outgoing = Secret::default();
+        self.stops = Vec::new();
         for (id, command) in self.running.drain() {
             self.give_up(id, command.purpose, command.len, command.transmission == self.transmission);
         }
@@ -170,11 +166,12 @@ impl Output {
 
     /// Reports a command of the application as `Unanswered`.
     pub(super) fn give_up(&mut self, id: CommandId, purpose: Purpose, len: usize, was_never_sent: bool) {
-        if purpose.is_internal() {
+        let is_internal = purpose.is_internal();
+        self.consumers.unanswered(id, purpose);
+        if is_internal {
             return;
         }
-        self.release(&purpose, len);
-        self.consumers.unanswered(id, purpose);
+        self.release(len);
         self.unanswered.push_back(id);
         if was_never_sent {
             self.never_sent.insert(id);

@@ -1,13 +1,13 @@
-//! The consumers that a reconnect restores, and their tags.
+//! The consumers that the session stops and restores, and their tags.
 
-use alloc::collections::BTreeMap;
+use alloc::collections::{BTreeMap, BTreeSet};
 use alloc::string::String;
 use alloc::vec::Vec;
 
 use super::CommandId;
 use super::commands::Purpose;
 use crate::json::Raw;
-use crate::session::lenient::name_in;
+use crate::session::lenient::{MAX_NAME, name_in};
 
 /// The maximum number of commands whose late response is still applied.
 const MAX_LATE: usize = 1024;
@@ -18,78 +18,225 @@ pub(super) struct Consumers {
     by_queue: BTreeMap<String, Consumer>,
     /// Each `CONSUME` and `QUEUE_DELETE` that timed out.
     late: BTreeMap<CommandId, Purpose>,
-    /// The number of consumers that wait for their new tag.
-    restoring: usize,
-    /// The number of `CONSUME` commands without a result.
-    starting: usize,
+    /// The number of running `CONSUME` commands for each queue, with those that restore.
+    consuming: BTreeMap<String, usize>,
+    /// The number of running `CANCEL` commands of the application.
+    cancelling: usize,
+    /// True during a pause or a disconnect.
+    is_stopping: bool,
+    /// The queues whose consumers may need a `CANCEL`.
+    to_stop: Vec<String>,
+    /// The queues whose consumers are stopped, and not being restored.
+    stopped: BTreeSet<String>,
+    /// The number of commands without a result, by their purpose.
+    consumes: usize,
+    cancels: usize,
+    restores: usize,
+    stops: usize,
 }
 
-#[derive(Debug, Default)]
+#[derive(Debug)]
 struct Consumer {
     /// The tag that the application got.
     tag: String,
     /// The tag that it got when it last repeated the `CONSUME` after a reconnect.
     repeated_tag: Option<String>,
-    /// The tag on this connection, if it is known.
+    /// The last tag on this connection; `None` if a new one is expected.
     wire_tag: Option<String>,
-    /// False after a `CANCEL` without a response.
+    state: State,
+    /// False after a `CANCEL` of the application without a response.
     is_wanted: bool,
+    /// True while such a `CANCEL` has no result. The broker would refuse it if the session sent one first.
+    is_ending: bool,
 }
 
+/// The state of a consumer in the broker.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+enum State {
+    Live,
+    Stopping,
+    Stopped,
+}
+
+/// # Stopping and restoring
 impl Consumers {
-    pub(super) const fn is_restoring(&self) -> bool {
-        self.restoring > 0
+    pub(super) fn set_stopping(&mut self, is_stopping: bool) {
+        if !is_stopping {
+            self.to_stop = Vec::new();
+        } else if !self.is_stopping {
+            self.to_stop = self.by_queue.keys().rev().cloned().collect();
+        }
+        self.is_stopping = is_stopping;
     }
 
-    /// Returns true if a `CONSUME` of this queue stays within `max` consumers.
-    pub(super) fn has_room(&self, queue: &str, max: usize) -> bool {
-        self.by_queue.len().saturating_add(self.starting) < max || self.by_queue.contains_key(queue)
+    /// Returns the queue and the tag of a consumer to cancel.
+    pub(super) fn next_to_stop(&mut self) -> Option<(String, String)> {
+        while let Some(queue) = self.to_stop.pop() {
+            if let Some(consumer) = self.by_queue.get_mut(&queue)
+                && consumer.state == State::Live
+                && !consumer.is_ending
+                && let Some(tag) = consumer.wire_tag.clone()
+            {
+                consumer.state = State::Stopping;
+                return Some((queue, tag));
+            }
+        }
+        self.to_stop.shrink_to_fit();
+        None
     }
 
-    /// Counts a command from its call to its result.
-    pub(super) fn count(&mut self, purpose: &Purpose, change: isize) {
-        if matches!(purpose, Purpose::Consume(_)) {
-            self.starting = self.starting.saturating_add_signed(change);
+    /// Returns a queue to consume again.
+    pub(super) fn next_to_restore(&mut self) -> Option<String> {
+        // A running `CANCEL` has the old tag, so it would not end the restored consumer.
+        if self.is_stopping || self.cancelling > 0 {
+            return None;
+        }
+        // The response to an earlier `CONSUME` would replace the new tag.
+        let queue = self.stopped.iter().find(|queue| !self.consuming.contains_key(*queue))?.clone();
+        self.stopped.remove(&queue);
+        self.forget_late(&queue, CommandId(u64::MAX));
+        Some(queue)
+    }
+
+    pub(super) fn is_restoring(&self) -> bool {
+        self.restores > 0 || (!self.is_stopping && !self.stopped.is_empty())
+    }
+
+    /// Returns true if no command starts or ends a consumer.
+    pub(super) const fn is_steady(&self) -> bool {
+        self.consumes == 0 && self.cancels == 0 && self.restores == 0 && self.stops == 0
+    }
+
+    /// Starts a new connection, on which all consumers are stopped.
+    pub(super) fn reconnect(&mut self) {
+        self.late.clear();
+        self.consuming.clear();
+        self.cancelling = 0;
+        self.to_stop = Vec::new();
+        self.by_queue.retain(|_, consumer| consumer.is_wanted);
+        for consumer in self.by_queue.values_mut() {
+            consumer.wire_tag = None;
+            consumer.state = State::Stopped;
+        }
+        self.stopped = self.by_queue.keys().cloned().collect();
+    }
+
+    /// Records that the broker has a consumer with this tag.
+    fn live(&mut self, queue: &str, tag: String) {
+        let Some(consumer) = self.by_queue.get_mut(queue) else { return };
+        // A delivery can show the tag first, and the consumer may be cancelled since.
+        if consumer.wire_tag.as_ref() != Some(&tag) {
+            consumer.wire_tag = Some(tag);
+            consumer.state = State::Live;
+            self.stopped.remove(queue);
+            self.check(queue);
         }
     }
 
-    /// Starts a new connection, and returns the queues to consume again.
-    pub(super) fn restore(&mut self) -> Vec<String> {
-        self.late.clear();
-        self.by_queue.retain(|_, consumer| consumer.is_wanted);
-        self.by_queue.values_mut().for_each(|consumer| consumer.wire_tag = None);
-        self.restoring = self.by_queue.len();
-        self.by_queue.keys().cloned().collect()
+    /// Stops a consumer if all must stop.
+    fn check(&mut self, queue: &str) {
+        if self.is_stopping {
+            self.to_stop.push(queue.into());
+        }
+    }
+
+    fn stopped(&mut self, queue: &str, tag: &str) {
+        match self.by_queue.get_mut(queue) {
+            Some(consumer)
+                if consumer.state != State::Stopping || consumer.wire_tag.as_deref() != Some(tag) => {}
+            Some(consumer) if consumer.is_wanted => {
+                consumer.state = State::Stopped;
+                self.stopped.insert(queue.into());
+            }
+            _ => self.remove(queue),
+        }
+    }
+}
+
+/// # Commands and deliveries
+impl Consumers {
+    /// Returns true if a `CONSUME` of this queue stays within `max` consumers.
+    pub(super) fn has_room(&self, queue: &str, max: usize) -> bool {
+        self.by_queue.len().saturating_add(self.consumes) < max || self.by_queue.contains_key(queue)
+    }
+
+    /// Records a command of the application.
+    pub(super) fn called(&mut self, purpose: &Purpose) {
+        self.count(purpose, 1);
+        if let Purpose::Cancel(tag) = purpose
+            && let Some((_, consumer)) = self.find(tag)
+        {
+            consumer.is_ending = true;
+        }
+    }
+
+    /// Records that a command is put into the bytes to send.
+    pub(super) fn started(&mut self, purpose: &Purpose) {
+        if purpose.is_internal() {
+            self.count(purpose, 1);
+        }
+        self.cancelling = self.cancelling.saturating_add(matches!(purpose, Purpose::Cancel(_)).into());
+        if let Purpose::Consume(queue) | Purpose::Restore(queue) = purpose {
+            let count = self.consuming.entry(queue.clone()).or_default();
+            *count = count.saturating_add(1);
+            if let Some(consumer) = self.by_queue.get_mut(queue)
+                && consumer.state == State::Stopped
+                && *count == 1
+            {
+                consumer.wire_tag = None;
+            }
+        }
+    }
+
+    /// Records that a command which was started runs no more.
+    pub(super) fn finished(&mut self, purpose: &Purpose) {
+        self.cancelling = self.cancelling.saturating_sub(matches!(purpose, Purpose::Cancel(_)).into());
+        if let Purpose::Consume(queue) | Purpose::Restore(queue) = purpose {
+            match self.consuming.get_mut(queue) {
+                Some(count @ 2..) => *count = count.saturating_sub(1),
+                _ => _ = self.consuming.remove(queue),
+            }
+        }
+    }
+
+    fn count(&mut self, purpose: &Purpose, change: isize) {
+        let count = match purpose {
+            Purpose::Consume(_) => &mut self.consumes,
+            Purpose::Cancel(_) => &mut self.cancels,
+            Purpose::Restore(_) => &mut self.restores,
+            Purpose::Stop(..) => &mut self.stops,
+            _ => return,
+        };
+        *count = count.saturating_add_signed(change);
     }
 
     /// Applies a response. It has a payload if the command succeeded.
     pub(super) fn answered(&mut self, purpose: &Purpose, payload: Option<Raw<'_>>) {
+        self.count(purpose, -1);
         match (purpose, payload) {
             (Purpose::Consume(queue), Some(payload)) => {
                 self.forget_late(queue, CommandId(u64::MAX));
-                let consumer = self.consumed(queue, payload);
-                consumer.repeated_tag.clone_from(&consumer.wire_tag);
-            }
-            (Purpose::Restore(queue), _) => {
-                self.restoring = self.restoring.saturating_sub(1);
-                match self.by_queue.get_mut(queue).zip(payload) {
-                    Some((consumer, payload)) => consumer.wire_tag = name_in(payload, "consumerTag"),
-                    None => self.remove(queue),
+                self.consumed(queue, tag_in(payload));
+                if let Some(consumer) = self.by_queue.get_mut(queue) {
+                    consumer.repeated_tag.clone_from(&consumer.wire_tag);
                 }
             }
+            (Purpose::Restore(queue), Some(payload)) => self.live(queue, tag_in(payload)),
             // `CANCEL` fails only if the consumer is gone already.
+            (Purpose::Stop(queue, tag), _) => self.stopped(queue, tag),
             (Purpose::Cancel(tag), _) => {
                 let known = self.find(tag).map(|(queue, _)| queue.clone());
                 if let Some(queue) = known.or_else(|| name_in(payload?, "queueName")) {
                     self.remove(&queue);
                 }
             }
-            (Purpose::Delete(queue), Some(_)) => self.remove(queue),
+            (Purpose::Restore(queue), None) | (Purpose::Delete(queue), Some(_)) => self.remove(queue),
             _ => {}
         }
     }
 
     pub(super) fn unanswered(&mut self, id: CommandId, purpose: Purpose) {
+        self.count(&purpose, -1);
         match purpose {
             Purpose::Consume(_) | Purpose::Delete(_) => {
                 if self.late.len() == MAX_LATE {
@@ -100,8 +247,11 @@ impl Consumers {
             Purpose::Cancel(tag) => {
                 if let Some((queue, consumer)) = self.find(&tag) {
                     consumer.is_wanted = false;
+                    consumer.is_ending = false;
                     let queue = queue.clone();
                     self.forget_late(&queue, id);
+                    self.stopped.remove(&queue);
+                    self.check(&queue);
                 }
             }
             _ => {}
@@ -113,25 +263,45 @@ impl Consumers {
         match self.late.remove(&id).zip(payload) {
             Some((Purpose::Consume(queue), payload)) => {
                 self.forget_late(&queue, id);
-                self.consumed(&queue, payload);
+                self.consumed(&queue, tag_in(payload));
             }
             Some((Purpose::Delete(queue), _)) => {
                 self.forget_late(&queue, id);
                 self.by_queue.remove(&queue);
+                self.stopped.remove(&queue);
             }
             _ => {}
         }
     }
 
-    fn consumed(&mut self, queue: &str, response: Raw<'_>) -> &mut Consumer {
-        let new = Consumer::new(response);
-        let consumer = self.by_queue.entry(queue.into()).or_default();
-        // A repeated `CONSUME` finds the restored consumer, whose first tag stays valid.
-        if consumer.wire_tag != new.wire_tag {
-            *consumer = new;
+    /// Learns the tag of a new consumer from its first message. The response to `CONSUME` can come much later, and
+    /// a pause must cancel the consumer before that message is settled. Returns true if the tag is new.
+    pub(super) fn delivered(&mut self, queue: &str, tag: &str) -> bool {
+        if (self.consuming.is_empty() && self.late.is_empty()) || !(1..=MAX_NAME).contains(&tag.len()) {
+            return false;
+        }
+        let is_late =
+            || self.late.values().any(|late| matches!(late, Purpose::Consume(name) if name == queue));
+        let known = self.by_queue.get(queue);
+        let is_known = |consumer: &Consumer| {
+            consumer.wire_tag.as_deref() == Some(tag) || (consumer.state == State::Live && consumer.is_wanted)
+        };
+        if known.is_some_and(is_known) || !(self.consuming.contains_key(queue) || is_late()) {
+            return false;
+        }
+        self.consumed(queue, tag.into());
+        true
+    }
+
+    fn consumed(&mut self, queue: &str, tag: String) {
+        let consumer = self.by_queue.entry(queue.into()).or_insert_with(|| Consumer::new(&tag));
+        // A repeated `CONSUME` finds the restored or paused consumer, whose first tag stays valid.
+        let is_replaced = consumer.state == State::Live || !consumer.is_wanted;
+        if is_replaced && consumer.wire_tag.as_ref() != Some(&tag) {
+            *consumer = Consumer::new(&tag);
         }
         consumer.is_wanted = true;
-        consumer
+        self.live(queue, tag);
     }
 
     /// Ignores the late responses for a queue, up to this command.
@@ -171,17 +341,28 @@ impl Consumers {
 
     fn remove(&mut self, queue: &str) {
         self.by_queue.remove(queue);
+        self.stopped.remove(queue);
         self.forget_late(queue, CommandId(u64::MAX));
     }
 }
 
 impl Consumer {
-    fn new(response: Raw<'_>) -> Self {
-        let tag = name_in(response, "consumerTag").unwrap_or_default();
-        Self { wire_tag: Some(tag.clone()), tag, repeated_tag: None, is_wanted: true }
+    fn new(tag: &str) -> Self {
+        Self {
+            tag: tag.into(),
+            repeated_tag: None,
+            wire_tag: None,
+            state: State::Stopped,
+            is_wanted: true,
+            is_ending: false,
+        }
     }
 
     fn is_known_as(&self, tag: &str) -> bool {
         self.tag == tag || self.repeated_tag.as_deref() == Some(tag)
     }
+}
+
+fn tag_in(response: Raw<'_>) -> String {
+    name_in(response, "consumerTag").unwrap_or_default()
 }

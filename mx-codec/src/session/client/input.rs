@@ -99,7 +99,7 @@ impl Output {
             Message::Response(response) => return self.take_response(response),
             Message::Event(event) if event.event == names::MESSAGE_DELIVERED => {
                 match self.read_delivery(event.payload.unwrap_or(Raw::NULL)) {
-                    Ok(event) => return Ok((!self.is_leaving).then_some(event)),
+                    Ok(event) => return Ok(Some(event)),
                     Err(error) => self.fail(error),
                 }
             }
@@ -114,8 +114,10 @@ impl Output {
         let result = response.result();
         let Some(command) = self.running.remove(id) else {
             self.consumers.answered_late(id, result.ok());
+            self.proceed();
             return Ok(None);
         };
+        self.finished(id, &command);
         self.consumers.answered(&command.purpose, result.ok());
         let event = match (command.purpose, result) {
             (Purpose::Connect, Ok(_)) => {
@@ -130,13 +132,13 @@ impl Output {
                 self.end(Link::Closed);
                 Ok(Some(ClientEvent::Refused(failure)))
             }
-            (Purpose::Restore(_), Ok(_)) => Ok(None),
+            (Purpose::Restore(_), Ok(_)) | (Purpose::Stop(..) | Purpose::Probe, _) => Ok(None),
             (Purpose::Restore(queue), Err(failure)) => {
                 let (code, message) = (failure.code.to_string(), failure.message.to_string());
                 Err(Error::NotRestored { queue, code, message })
             }
-            (purpose, _) => {
-                self.release(&purpose, command.len);
+            _ => {
+                self.release(command.len);
                 Ok(Some(ClientEvent::Response(id, result)))
             }
         };
@@ -144,13 +146,19 @@ impl Output {
         event
     }
 
-    fn read_delivery<'i>(&self, payload: Raw<'i>) -> Result<ClientEvent<'i>, Fatal> {
+    fn read_delivery<'i>(&mut self, payload: Raw<'i>) -> Result<ClientEvent<'i>, Fatal> {
+        if self.is_overfull() {
+            return Err(Fatal::Unsettled);
+        }
         let message: MessageDelivered<'i> =
             lenient::delivery(payload).map_err(|error| Fatal::Payload(error.to_string()))?;
         let texts = [message.delivery_tag, message.queue_name, message.message_id, message.consumer_tag];
         let [tag, queue, id, consumer] = texts.map(|text| text.to_cow());
         if tag.len() > MAX_NAME {
             return Err(Fatal::Payload("the delivery tag is too long".into()));
+        }
+        if self.consumers.delivered(&queue, &consumer) {
+            self.proceed();
         }
         let texts = [&*tag, &*queue, &*id, self.consumers.tag(&queue, &consumer)];
         Ok(ClientEvent::Delivered(Unsettled::new(texts, self.connection.clone(), self.last), message))

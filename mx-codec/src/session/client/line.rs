@@ -1,69 +1,122 @@
-//! The order in which stored commands leave.
+//! The order in which commands leave.
 
 use alloc::collections::VecDeque;
-use alloc::vec::Vec;
 use core::mem;
 
-use super::CommandId;
-use super::commands::Stored;
+use super::commands::{Purpose, Running, Stored};
+use super::connection::Link;
+use super::output::KEPT;
+use super::{CommandId, Output};
+use crate::payload::{Cancel, Consume, Request};
 
 /// The commands that wait for their turn.
 #[derive(Debug, Default)]
 pub(super) struct Line {
-    /// Commands in the order of the calls.
-    ordered: VecDeque<Stored>,
-    /// `ACK` and `NACK` that overtake them.
-    urgent: VecDeque<Stored>,
-    /// The last command that does not settle a message, while it waits.
+    commands: VecDeque<Stored>,
+    /// The last command of `send`, until it has its result.
     last: Option<CommandId>,
-    /// The number of urgent commands that may still overtake the first ordered one. Each `ACK` brings the next
-    /// message, so without a limit a long queue would stop all other commands.
-    quota: Option<usize>,
+    /// The number of running commands that count towards `max_concurrent`.
+    turns: usize,
 }
 
 impl Line {
     pub(super) fn push(&mut self, command: Stored) {
         self.last = Some(command.id);
-        self.ordered.push_back(command);
+        self.commands.push_back(command);
     }
 
-    /// Adds commands before all others.
-    pub(super) fn prepend(&mut self, commands: Vec<Stored>) {
-        commands.into_iter().rev().for_each(|command| self.ordered.push_front(command));
-    }
-
-    /// Adds an `ACK` or `NACK`. It does not overtake a command that may be the result of its message.
-    pub(super) fn push_settlement(&mut self, command: Stored, arrived_after: CommandId) {
-        if self.last.is_some_and(|last| last > arrived_after) {
-            self.ordered.push_back(command);
-        } else {
-            self.urgent.push_back(command);
-        }
-    }
-
-    /// Removes the next command. A change of consumers waits until the restored ones have their new tags.
-    pub(super) fn pop(&mut self, is_restoring: bool) -> Option<Stored> {
-        if self.ordered.front().is_none_or(|first| is_restoring && first.purpose.changes_consumers()) {
-            self.quota = None;
-            return self.urgent.pop_front();
-        }
-        self.quota = self.quota.unwrap_or(self.urgent.len()).checked_sub(1);
-        if self.quota.is_some() {
-            return self.urgent.pop_front();
-        }
-        let command = self.ordered.pop_front()?;
-        self.last.take_if(|last| *last == command.id);
-        Some(command)
-    }
-
-    /// Removes all commands.
+    /// Removes all commands, at the end of a connection.
     pub(super) fn drain(&mut self) -> impl Iterator<Item = Stored> + use<> {
-        let Self { urgent, ordered, .. } = mem::take(self);
-        urgent.into_iter().chain(ordered)
+        mem::take(self).commands.into_iter()
     }
 
     pub(super) fn shrink_to(&mut self, len: usize) {
-        self.ordered.shrink_to(len);
-        self.urgent.shrink_to(len);
+        self.commands.shrink_to(len);
+    }
+}
+
+impl Output {
+    /// Starts an `ACK` or `NACK` at once, unless a command may be the result of its message.
+    ///
+    /// The broker can delay the response to the command that brought the message for as long as it has messages
+    /// and free consumers.
+    pub(super) fn push_settlement(&mut self, command: Stored, arrived_after: CommandId) {
+        if matches!(self.link, Link::Open) && self.line.last.is_none_or(|last| last <= arrived_after) {
+            // Each `ACK` brings the next message, so commands that waited for later ones might never start.
+            let has_turn = self.line.commands.is_empty() && !self.consumers.is_restoring();
+            self.start(command, has_turn);
+        } else {
+            self.line.commands.push_back(command);
+            self.proceed();
+        }
+    }
+
+    /// Starts as many commands as are allowed, or completes a disconnect.
+    pub(super) fn proceed(&mut self) {
+        if matches!(self.link, Link::Open) {
+            while let Some((queue, tag)) = self.consumers.next_to_stop() {
+                self.start_own(&Cancel { consumer_tag: (&tag).into() }, Purpose::Stop(queue, tag.clone()));
+            }
+            while self.line.turns < self.settings.max_concurrent.max(1) && self.start_next() {}
+        }
+        let is_done = self.open == 0 && self.consumers.is_steady();
+        if self.is_leaving && (is_done || !self.link.is_up()) && !self.link.is_over() {
+            self.end(Link::Closed);
+            self.has_just_left = true;
+        }
+    }
+
+    /// Returns false if no command can start.
+    fn start_next(&mut self) -> bool {
+        if let Some(queue) = self.consumers.next_to_restore() {
+            self.start_own(&Consume { queue_name: (&queue).into() }, Purpose::Restore(queue.clone()));
+            return true;
+        }
+        // A change of consumers waits until the restored ones have their new tags.
+        let is_blocked = |first: &Stored| first.purpose.changes_consumers() && self.consumers.is_restoring();
+        if self.line.commands.front().is_some_and(is_blocked) {
+            return false;
+        }
+        let Some(command) = self.line.commands.pop_front() else { return false };
+        self.start(command, true);
+        true
+    }
+
+    /// Records that a running command has a response or has timed out.
+    pub(super) fn finished(&mut self, id: CommandId, command: &Running) {
+        self.line.last.take_if(|last| *last == id);
+        self.line.turns = self.line.turns.saturating_sub(command.has_turn.into());
+        self.consumers.finished(&command.purpose);
+    }
+
+    /// Starts a command of the session itself.
+    pub(super) fn start_own(&mut self, request: &impl Request, purpose: Purpose) {
+        self.last = self.next_id();
+        let command = Stored::new(self.last, request);
+        debug_assert!(command.is_ok(), "its text was in a frame before");
+        if let Ok(command) = command {
+            let has_turn = matches!(purpose, Purpose::Restore(_));
+            self.start(Stored { purpose, ..command }, has_turn);
+        }
+    }
+
+    pub(super) fn start(&mut self, Stored { id, purpose, mut frame }: Stored, has_turn: bool) {
+        let len = frame.0.len();
+        if let Purpose::Cancel(tag) = &purpose
+            && let Some(tag) = self.consumers.wire_tag(tag)
+        {
+            let command = Stored::new(id, &Cancel { consumer_tag: tag.into() });
+            debug_assert!(command.is_ok(), "the tag was checked when it arrived");
+            frame = command.map_or(frame, |command| command.frame);
+        }
+        self.consumers.started(&purpose);
+        let bytes = if matches!(purpose, Purpose::Stop(..)) { &mut self.stops } else { &mut self.outgoing.0 };
+        let start = bytes.len();
+        bytes.extend_from_slice(&frame.0);
+        let place = start..bytes.len();
+        self.line.turns = self.line.turns.saturating_add(has_turn.into());
+        let command = Running { purpose, len, transmission: self.transmission, place, has_turn };
+        self.running.insert(id, command, self.settings.timeout);
+        self.had_burst |= self.running.len() > KEPT;
     }
 }

@@ -42,6 +42,15 @@
 //! # Ok::<(), Box<dyn std::error::Error>>(())
 //! ```
 //!
+//! # Ending cleanly
+//!
+//! The broker counts each delivery, and gives a message up after `maxDeliveryCount` of them. So a worker should take
+//! no message that it will not settle:
+//!
+//! 1. Call [`Output::pause`].
+//! 2. Continue the loop until the session [is drained](Output::is_drained) and you have settled all messages.
+//! 3. Call [`Output::disconnect`], and continue the loop until the session [has ended](Output::has_ended).
+//!
 //! # After a lost connection
 //!
 //! Call [`Input::connection_lost`] when a connection or an attempt fails, and [`Input::reconnect`] when you have a
@@ -65,11 +74,12 @@
 //! |---|---|
 //! | `max_frame`, `max_message` | The session ends. Both count the received JSON text, which is at most 1 MiB. |
 //! | `max_depth`, `max_buffered`, `input_timeout` | The session ends. |
-//! | `max_unsent`, `max_requests` | The session [is full](Output::is_full). A new client limits only the bytes. |
+//! | `max_unsent`, `max_requests` | The session [is full](Output::is_full). A new client limits only the bytes. It ends if settlements exceed `max_unsent` by 8 MiB. |
 //! | `max_subscriptions` | [`Output::send`] refuses `CONSUME`. |
 
 mod commands;
 mod consumers;
+mod deliverable;
 mod events;
 mod input;
 mod line;
@@ -77,6 +87,8 @@ mod timers;
 
 // Rustdoc lists methods in the order of these modules. The empty lines keep rustfmt from sorting them.
 mod output;
+
+mod pause;
 
 mod connection;
 
@@ -102,6 +114,7 @@ pub struct Settings {
     /// The time to wait for the response to a command, from its turn; 0 means forever.
     ///
     /// After three timeouts without a byte from the broker, the session ends with [`Silent`](super::Error::Silent).
+    /// If a command times out and no other one runs, the session tests the connection with `CONNECT`.
     pub timeout: Duration,
     /// The maximum number of commands that the broker executes at the same time. The session stores the others until it gets
     /// responses.
@@ -109,8 +122,8 @@ pub struct Settings {
     /// With 1, the broker executes commands in the order in which you send them. More are faster, but wait for the response to
     /// a command before you send another one that depends on it.
     ///
-    /// There are two exceptions to the order: [`Output::ack`] and [`Output::nack`] can overtake stored commands,
-    /// and after a timeout the next command starts although the broker may still execute the previous one.
+    /// There are two exceptions to the order: [`Output::ack`] and [`Output::nack`] do not wait for commands from
+    /// before their message, and after a timeout the next command starts although the broker may still execute the previous one.
     pub max_concurrent: usize,
 }
 

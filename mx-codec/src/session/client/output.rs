@@ -3,6 +3,7 @@
 use alloc::collections::{BTreeSet, VecDeque};
 use alloc::sync::Arc;
 use alloc::vec::Vec;
+use core::mem;
 use core::time::Duration;
 
 use codec_common::session::{Fill, Guard, Pending, transmit_into};
@@ -14,7 +15,7 @@ use super::consumers::Consumers;
 use super::line::Line;
 use super::timers::Silence;
 use super::{ClientEvent, CommandId, Input, Settings, Unsettled};
-use crate::payload::{Ack, Cancel, Nack, Request};
+use crate::payload::{Ack, Nack, Request};
 use crate::session::Error;
 use crate::{EncodeError, EncodeReason, fields, names};
 
@@ -22,7 +23,7 @@ use crate::{EncodeError, EncodeReason, fields, names};
 const RESERVE: usize = 4 << 20;
 
 /// The number of commands for which an idle session keeps memory.
-const KEPT: usize = 1024;
+pub(super) const KEPT: usize = 1024;
 
 static TOO_MANY_CONSUMERS: Rule = Rule("too many consumers; cancel one or raise `max_subscriptions`");
 static ENDED: Rule = Rule("the session has ended; reconnect first");
@@ -35,11 +36,15 @@ pub struct Output {
     pub(super) link: Link,
     /// True after `disconnect`.
     pub(super) is_leaving: bool,
+    /// True from `pause` until `resume`.
+    pub(super) is_paused: bool,
     /// True if the disconnect was completed after the last call of `next`.
     pub(super) has_just_left: bool,
     /// Its address identifies the connection, even among those of other sessions.
     pub(super) connection: Arc<()>,
     pub(super) outgoing: Secret<Vec<u8>>,
+    /// The session's own `CANCEL` commands, which are transmitted first.
+    pub(super) stops: Vec<u8>,
     /// The number of the next `transmit`.
     pub(super) transmission: u64,
     pub(super) line: Line,
@@ -56,7 +61,7 @@ pub struct Output {
     pub(super) silence: Silence,
     pub(super) last: CommandId,
     /// True if more than `KEPT` commands were open at once, until their memory is released.
-    had_burst: bool,
+    pub(super) had_burst: bool,
 }
 
 /// # The loop
@@ -70,9 +75,11 @@ impl Output {
             settings,
             link: Link::LoggingIn,
             is_leaving: false,
+            is_paused: false,
             has_just_left: false,
             connection: Arc::new(()),
             outgoing: Secret::default(),
+            stops: Vec::new(),
             transmission: 0,
             line: Line::default(),
             running: Pending::default(),
@@ -101,6 +108,9 @@ impl Output {
     /// Moves the bytes to send to the end of `buffer`, whose memory you can use again.
     pub fn transmit_into(&mut self, buffer: &mut Vec<u8>) {
         self.transmission = self.transmission.wrapping_add(1);
+        if !self.stops.is_empty() {
+            buffer.extend(mem::take(&mut self.stops));
+        }
         transmit_into(&mut self.outgoing.0, buffer);
     }
 
@@ -116,7 +126,10 @@ impl Output {
         if self.guard.expects_next() || (has_event && !self.guard.is_paused()) {
             return Some(now);
         }
-        [self.running.deadline(now), self.guard.input_deadline()].into_iter().flatten().min()
+        [self.running.deadline(now), self.guard.input_deadline(), self.probe_deadline()]
+            .into_iter()
+            .flatten()
+            .min()
     }
 
     /// Reports commands without a response in time. While received bytes wait, [`Input::next`] does that after them.
@@ -126,6 +139,14 @@ impl Output {
             self.run_timers();
         }
         self.running.start(now);
+    }
+
+    /// Tests the connection with `CONNECT` when the broker has sent nothing for this time; 0, the default, means never.
+    ///
+    /// The protocol has no heartbeats, so without this an idle consumer does not notice a dead broker. The session
+    /// ends after three [timeouts](Settings::timeout) without a response.
+    pub const fn set_idle_interval(&mut self, interval: Duration) {
+        self.silence.idle_interval = interval;
     }
 }
 
@@ -142,6 +163,7 @@ impl Output {
     ///   exceed the limit by 4 MiB.
     /// - `bad_value` after [`disconnect`](Self::disconnect), a refused login or a fatal error, and for a
     ///   `CONSUME` beyond the [limit](super#limits).
+    /// - `too_long` for a message that no queue [could deliver](crate::payload::Publish::is_deliverable).
     /// - Those of [`Request::encode`].
     pub fn send(&mut self, request: &impl Request) -> Result<CommandId, EncodeError> {
         if self.is_leaving || self.link.is_known_to_be_over() {
@@ -158,10 +180,11 @@ impl Output {
         {
             return Err(EncodeError::refused(&TOO_MANY_CONSUMERS, &fields::COMMAND));
         }
+        let id = command.id;
         self.count(&command);
         self.line.push(command);
         self.proceed();
-        Ok(self.last)
+        Ok(id)
     }
 
     /// Returns true if an `Unanswered` command did not leave the session, so that it is safe to repeat it.
@@ -177,8 +200,9 @@ impl Output {
 impl Output {
     /// Confirms a message. The broker then deletes it. This also works if the session is full.
     ///
-    /// The command overtakes those that were stored before the message arrived. If a later one is stored too, it
-    /// waits for all of them. It is sent even if they fail: if this matters, wait for the response first.
+    /// The command leaves at once, unless you have sent another one since the message arrived, and that has no result
+    /// yet. It then waits for its turn, and is sent even if the other one fails: if this matters, wait for the
+    /// response first.
     ///
     /// If the message [cannot be settled](Self::can_settle), nothing is sent and the result is `Unanswered`.
     pub fn ack(&mut self, message: Unsettled) -> CommandId {
@@ -204,7 +228,7 @@ impl Output {
     /// Returns the number and the size of your commands that have no result yet.
     #[must_use]
     pub fn fill(&self) -> Fill {
-        self.guard.fill(self.open, self.stored_bytes, self.outgoing.0.len())
+        self.guard.fill(self.open, self.stored_bytes, self.outgoing.0.len().saturating_add(self.stops.len()))
     }
 
     /// Returns true if the commands without a result have reached a limit, so that [`send`](Self::send) fails.
@@ -229,6 +253,12 @@ impl Output {
         self.max_stored_bytes.min(self.guard.limits.max_unsent()).max(1)
     }
 
+    /// Returns true if settlements, which a full session accepts too, have gone far beyond the limit.
+    pub(super) fn is_overfull(&self) -> bool {
+        let max = self.guard.limits.max_unsent().saturating_add(2 * RESERVE);
+        self.stored_bytes.max(self.outgoing.0.len()) > max
+    }
+
     /// Releases the memory of a burst of commands, when all have their results.
     pub(super) fn release_memory(&mut self) {
         self.unanswered.shrink_to(KEPT);
@@ -240,20 +270,20 @@ impl Output {
     }
 
     fn settle(&mut self, message: &Unsettled, request: &impl Request) -> CommandId {
-        self.last = self.next_id();
-        match Stored::new(self.last, request) {
+        let id = self.next_id();
+        self.last = id;
+        match Stored::new(id, request) {
             Ok(command) if self.can_settle(message) => {
                 self.count(&command);
-                self.line.push_settlement(command, message.arrived_after);
-                self.proceed();
+                self.push_settlement(command, message.arrived_after);
             }
             command => {
                 debug_assert!(command.is_ok(), "the tag was checked when it arrived");
-                self.unanswered.push_back(self.last);
-                self.never_sent.insert(self.last);
+                self.unanswered.push_back(id);
+                self.never_sent.insert(id);
             }
         }
-        self.last
+        id
     }
 
     pub(super) const fn next_id(&self) -> CommandId {
@@ -265,46 +295,15 @@ impl Output {
         self.last = command.id;
         self.open = self.open.saturating_add(1);
         self.had_burst |= self.open > KEPT;
-        self.consumers.count(&command.purpose, 1);
+        self.consumers.called(&command.purpose);
         self.stored_bytes = self.stored_bytes.saturating_add(command.frame.0.len());
     }
 
     /// Records that a command of the application has its result.
-    pub(super) fn release(&mut self, purpose: &Purpose, len: usize) {
-        self.consumers.count(purpose, -1);
+    pub(super) fn release(&mut self, len: usize) {
         debug_assert!(self.open > 0 && self.stored_bytes >= len);
         self.open = self.open.saturating_sub(1);
         self.stored_bytes = self.stored_bytes.saturating_sub(len);
-    }
-
-    /// Starts as many stored commands as are allowed, or completes a disconnect.
-    pub(super) fn proceed(&mut self) {
-        if self.is_leaving && (self.open == 0 || !self.link.is_up()) && !self.link.is_over() {
-            self.end(Link::Closed);
-            self.has_just_left = true;
-        }
-        while matches!(self.link, Link::Open)
-            && self.running.len() < self.settings.max_concurrent.max(1)
-            && let Some(command) = self.line.pop(self.consumers.is_restoring())
-        {
-            self.start(command);
-        }
-    }
-
-    pub(super) fn start(&mut self, Stored { id, purpose, mut frame }: Stored) {
-        let len = frame.0.len();
-        if let Purpose::Cancel(tag) = &purpose
-            && let Some(tag) = self.consumers.wire_tag(tag)
-        {
-            let command = Stored::new(id, &Cancel { consumer_tag: tag.into() });
-            debug_assert!(command.is_ok(), "the tag was checked when it arrived");
-            frame = command.map_or(frame, |command| command.frame);
-        }
-        let start = self.outgoing.0.len();
-        self.outgoing.0.extend_from_slice(&frame.0);
-        let place = start..self.outgoing.0.len();
-        let command = Running { purpose, len, transmission: self.transmission, place };
-        self.running.insert(id, command, self.settings.timeout);
     }
 }
 

@@ -4,6 +4,8 @@ use core::time::Duration;
 
 use super::Output;
 use super::commands::Purpose;
+use super::connection::Link;
+use crate::payload::Connect;
 use crate::session::error::Fatal;
 
 /// The number of timeouts without any byte after which a broker counts as dead.
@@ -12,19 +14,23 @@ const MAX_SILENT_TIMEOUTS: u8 = 3;
 /// Counts the timeouts since the broker's last byte. The protocol has no heartbeats.
 #[derive(Debug)]
 pub(super) struct Silence {
+    pub(super) idle_interval: Duration,
+    /// True if a command has timed out since that byte.
+    is_suspect: bool,
     timeouts: u8,
     since: Duration,
 }
 
 impl Silence {
     pub(super) const fn new(now: Duration) -> Self {
-        Self { timeouts: 0, since: now }
+        Self { idle_interval: Duration::ZERO, is_suspect: false, timeouts: 0, since: now }
     }
 
     /// Records a timeout, and returns true if the broker is dead. Commands that ran together count once.
     fn timed_out(&mut self, now: Duration, timeout: Duration) -> bool {
         if now.saturating_sub(self.since) >= timeout {
-            *self = Self { timeouts: self.timeouts.saturating_add(1), since: now };
+            self.timeouts = self.timeouts.saturating_add(1);
+            self.since = now;
         }
         self.timeouts >= MAX_SILENT_TIMEOUTS
     }
@@ -35,7 +41,19 @@ impl Output {
         let now = self.guard.set_time(now);
         self.running.start(now);
         if len > 0 {
-            self.silence = Silence::new(now);
+            self.silence = Silence { idle_interval: self.silence.idle_interval, ..Silence::new(now) };
+        }
+    }
+
+    /// Returns the time at which to test the connection. Any running command does that too.
+    pub(super) fn probe_deadline(&self) -> Option<Duration> {
+        let Silence { idle_interval, is_suspect, since, .. } = self.silence;
+        if !self.running.is_empty() || !matches!(self.link, Link::Open) || self.guard.is_paused() {
+            None
+        } else if is_suspect {
+            Some(self.guard.now())
+        } else {
+            (!idle_interval.is_zero()).then(|| since.saturating_add(idle_interval).max(self.guard.now()))
         }
     }
 
@@ -45,18 +63,30 @@ impl Output {
             return self.fail(overrun.into());
         }
         while let Some((id, command)) = self.running.expire(now) {
-            // The response may wait in the socket, and giving up would end the connection.
-            if self.guard.is_paused() && matches!(command.purpose, Purpose::Restore(_)) {
+            // Without this response, the session does not know whether the broker has the consumer.
+            let is_vital =
+                matches!(command.purpose, Purpose::Restore(_) | Purpose::Stop(..)) && !self.is_leaving;
+            let is_reading = !self.guard.is_paused();
+            if is_vital && !is_reading {
+                // It may wait in the socket.
                 self.running.insert(id, command, self.settings.timeout);
                 continue;
             }
-            let is_dead = command.purpose.is_internal()
-                || (!self.guard.is_paused() && self.silence.timed_out(now, self.settings.timeout));
+            let is_dead = is_vital
+                || matches!(command.purpose, Purpose::Connect | Purpose::Auth)
+                || (is_reading && self.silence.timed_out(now, self.settings.timeout));
+            self.silence.is_suspect = true;
+            self.finished(id, &command);
             self.give_up(id, command.purpose, command.len, false);
             if is_dead {
                 self.fail(Fatal::Silent);
             }
         }
         self.proceed();
+        if self.probe_deadline().is_some_and(|due| due <= now) {
+            // The broker accepts a repeated `CONNECT` with the same name.
+            let name = self.settings.client_name.clone();
+            self.start_own(&Connect { client_name: (&name).into() }, Purpose::Probe);
+        }
     }
 }

@@ -9,30 +9,24 @@ use mx_codec::json::{Object, Raw};
 use mx_codec::payload::{Cancel, Consume, Publish, Request};
 use mx_codec::session::Error;
 use mx_codec::session::client::{ClientEvent, CommandId, Input, Output, Settings, Unsettled, connect};
-use mx_codec::{LIMITS, Message, Split, split_frame};
+use mx_codec::{LIMITS, Message, Split, names, split_frame};
 use peer::{Meaning, Peer, member};
 
 /// Runs the steps that the bytes choose. Then the broker behaves well, and the client must recover and end.
 pub fn run(bytes: &[u8]) {
     let Some((first, steps)) = bytes.split_first() else { return };
-    let mut world = World::new(usize::from(*first));
-    for (number, step) in steps.chunks_exact(2).enumerate() {
-        world.step(number, step[0], usize::from(step[1]));
-        world.take_events(Vec::new());
-    }
-    world.calm_down();
-    if world.model.connection.is_over {
-        world.reconnect();
-        world.calm_down();
-    }
-    assert!(world.model.open.is_empty() && world.output.deadline().is_none());
-    assert!(
-        world.model.wanted.keys().all(|queue| world.peer.consumers.contains_key(queue)),
-        "a consumer is lost"
-    );
-    world.output.disconnect();
-    assert!(world.output.has_ended());
+    super::within_memory(steps.len(), || {
+        let mut world = World::new(usize::from(*first));
+        for step in steps.chunks_exact(2) {
+            world.step(step[0], usize::from(step[1]));
+            world.take_events(Vec::new());
+        }
+        world.finish();
+        (world.input, world.output)
+    });
 }
+
+const MAX_REQUESTS: usize = 12;
 
 enum Call {
     Publish,
@@ -59,6 +53,7 @@ struct Model {
     uncertain: BTreeSet<String>,
     /// Each message with its connection and the last call before it.
     unsettled: Vec<(Unsettled, usize, u64)>,
+    is_paused: bool,
     connection: Connection,
 }
 
@@ -70,6 +65,14 @@ struct Connection {
     is_logged_in: bool,
     is_leaving: bool,
     is_over: bool,
+    /// True from `connection_lost` until `reconnect`.
+    is_down: bool,
+    /// True if deliveries were paused at some time.
+    was_paused: bool,
+    /// True if a command has timed out, so that the client cannot know all of its consumers.
+    had_timeout: bool,
+    /// True if that was after the last received byte.
+    is_suspect: bool,
     /// The queues that the session may still restore.
     restorable: BTreeSet<String>,
     /// The queue of each running command that restores one.
@@ -81,6 +84,8 @@ struct World {
     output: Output,
     settings: Settings,
     limit: usize,
+    idle_interval: Duration,
+    is_reading: bool,
     now: Duration,
     peer: Peer,
     model: Model,
@@ -98,18 +103,64 @@ impl World {
         let (now, limit) = (Duration::ZERO, [1, 600, 2000, 1 << 20][choice / 16 % 4]);
         let (input, mut output) = connect(settings.clone(), now);
         output.set_max_stored_bytes(limit);
-        output.set_limits(output.limits().with_input_timeout(Duration::ZERO));
-        Self { input, output, settings, limit, now, peer: Peer::default(), model: Model::default() }
+        output.set_limits(output.limits().with_input_timeout(Duration::ZERO).with_max_requests(MAX_REQUESTS));
+        let idle_interval = Duration::from_secs([0, 0, 1, 60][choice / 64]);
+        output.set_idle_interval(idle_interval);
+        let (peer, model) = Default::default();
+        Self { input, output, settings, limit, idle_interval, is_reading: true, now, peer, model }
     }
 
-    fn step(&mut self, number: usize, action: u8, choice: usize) {
+    fn finish(&mut self) {
+        self.set_paused(false);
+        // The first round can still find damage on the wire, or a refusal.
+        self.calm_down();
+        if self.model.connection.is_over || self.model.connection.is_down {
+            self.reconnect();
+            self.calm_down();
+        }
+        assert!(
+            self.model.open.is_empty() && self.output.deadline().is_none() == self.idle_interval.is_zero()
+        );
+        assert!(
+            self.model.wanted.keys().all(|queue| self.peer.consumers.contains_key(queue)),
+            "a consumer is lost"
+        );
+        self.set_paused(true);
+        self.calm_down();
+        assert!(self.output.is_drained());
+        self.output.disconnect();
+        assert!(self.output.has_ended());
+    }
+
+    fn set_paused(&mut self, is_paused: bool) {
+        self.model.is_paused = is_paused;
+        self.model.connection.was_paused |= is_paused;
+        if is_paused { self.output.pause() } else { self.output.resume() }
+    }
+
+    /// Lets time pass while the application does not read.
+    fn stall(&mut self, choice: usize) {
+        self.is_reading = false;
+        self.output.pause_reading();
+        for _ in 0..4 {
+            self.now += Duration::from_millis(choice as u64 * 80);
+            self.output.timed_out(self.now);
+            let is_idle = self.output.deadline().is_none_or(|deadline| deadline > self.now);
+            assert!(is_idle && !self.output.wants_input(), "the loop spins");
+            self.take_events(Vec::new());
+        }
+        self.output.resume_reading();
+        self.is_reading = true;
+    }
+
+    fn step(&mut self, action: u8, choice: usize) {
         let queue = format!("q{}", choice % 3);
         let is_busy = self
             .model
             .open
             .values()
             .any(|(call, _)| matches!(call, Call::Consume(name) | Call::Cancel(name) if *name == queue));
-        match action % 24 {
+        match action % 28 {
             0..=2 => {
                 let (exchange_name, routing_key) = ("e".into(), "".into());
                 self.send(
@@ -125,7 +176,7 @@ impl World {
                 self.send(&Cancel { consumer_tag: (&tag).into() }, Call::Cancel(queue));
             }
             6 | 7 if !self.model.unsettled.is_empty() => self.settle(choice),
-            8 | 9 => self.peer.deliver(&queue, number),
+            8 | 9 => self.peer.enqueue(&queue),
             10 | 11 => self.transmit(choice < 224),
             12 | 13 => self.peer.respond(choice, 1 + choice / 224),
             14 | 15 => self.receive(choice),
@@ -133,12 +184,17 @@ impl World {
                 self.now += Duration::from_millis(choice as u64 * 80);
                 if choice & 1 == 0 { self.output.timed_out(self.now) } else { self.receive(1) }
             }
-            18 if choice < 80 || self.model.connection.is_over => self.reconnect(),
+            18 if choice < 80 || self.model.connection.is_over || self.model.connection.is_down => {
+                self.reconnect()
+            }
             19 if choice < 24 => {
                 self.model.connection.is_leaving = true;
                 self.output.disconnect();
             }
-            20 if action < 24 => self.peer.damage(choice),
+            20 if action < 24 && !self.model.connection.is_down => self.peer.damage(choice),
+            21 if choice < 40 => self.lose_connection(),
+            22 => self.set_paused(choice < 100),
+            23 if choice & 7 == 0 => self.stall(choice),
             _ => self.exchange(choice),
         }
     }
@@ -160,11 +216,15 @@ impl World {
         let fill = self.output.fill();
         match self.output.send(request) {
             Ok(id) => {
-                assert!(!is_over && fill.stored_bytes < self.limit);
+                assert!(!is_over && fill.stored_bytes < self.limit && fill.pending < MAX_REQUESTS);
                 self.model.last_call = number(id);
                 self.called(id, call);
             }
-            Err(error) if error.is_full() => assert!(fill.stored_bytes.max(fill.unsent_bytes) >= self.limit),
+            Err(error) if error.is_full() => {
+                assert!(
+                    fill.stored_bytes.max(fill.unsent_bytes) >= self.limit || fill.pending >= MAX_REQUESTS
+                );
+            }
             Err(error) => assert!(is_over, "{error}"),
         }
     }
@@ -177,21 +237,54 @@ impl World {
     fn settle(&mut self, choice: usize) {
         let Model { unsettled, connection, last_call, .. } = &mut self.model;
         let (message, origin, before) = unsettled.remove(choice % unsettled.len());
-        let is_possible = origin == connection.number && !connection.is_over;
+        let is_possible = origin == connection.number && !connection.is_over && !connection.is_down;
+        let is_urgent = is_possible && *last_call <= before;
         let call = Call::Settle((*last_call > before).then_some(*last_call));
         assert_eq!(self.output.can_settle(&message), is_possible);
+        let unsent = self.output.fill().unsent_bytes;
         let id = if choice < 128 { self.output.ack(message) } else { self.output.nack(message, true) };
         self.called(id, call);
+        assert!(!is_urgent || self.output.fill().unsent_bytes > unsent, "a settlement waits");
         if !is_possible {
             self.take_given_up(number(id));
         }
     }
 
+    fn lose_connection(&mut self) {
+        self.input.connection_lost(self.now, &mut self.output);
+        self.peer = self.peer.next_connection();
+        let connection = &mut self.model.connection;
+        connection.is_over = connection.is_leaving;
+        connection.is_down = true;
+        connection.is_suspect = false;
+        self.take_lost();
+        assert!(!self.output.wants_input() && self.output.transmit().is_empty());
+    }
+
+    /// Expects that exactly those calls are `Unanswered` that no other connection can send.
+    fn take_lost(&mut self) {
+        let Model { open, sent, connection, .. } = &self.model;
+        let is_lost = |(id, (call, _)): &(&u64, &(Call, Duration))| {
+            connection.is_leaving || sent.contains(id) || matches!(call, Call::Cancel(_) | Call::Settle(_))
+        };
+        let mut lost: BTreeSet<u64> = open.iter().filter(is_lost).map(|(id, _)| *id).collect();
+        while let Some(event) = self.input.next(&mut self.output).unwrap() {
+            let ClientEvent::Unanswered(id) = event else { panic!("nothing caused {event:?}") };
+            assert!(lost.remove(&number(id)), "an unsent command is given up");
+            self.model.unanswered(id, &self.output);
+        }
+        assert!(lost.is_empty(), "a call has no result");
+    }
+
     fn reconnect(&mut self) {
         self.input.reconnect(self.now, &mut self.output);
-        self.take_given_up(0);
-        self.peer = Peer::default();
-        let Model { wanted, uncertain, connection, .. } = &mut self.model;
+        if self.model.connection.is_down {
+            self.take_lost()
+        } else {
+            self.take_given_up(0)
+        }
+        self.peer = self.peer.next_connection();
+        let Model { wanted, uncertain, connection, is_paused, .. } = &mut self.model;
         if connection.is_leaving {
             wanted.clear();
             uncertain.clear();
@@ -201,6 +294,7 @@ impl World {
             number: connection.number + 1,
             started: self.now,
             restorable,
+            was_paused: *is_paused,
             ..Connection::default()
         };
     }
@@ -225,6 +319,7 @@ impl World {
             let Message::Command(command) = *frame.decode(&LIMITS).unwrap().message() else { panic!() };
             let id: u64 = command.request_id.to_cow().parse().unwrap();
             assert!(!model.connection.is_over && model.connection.is_logged_in == (id > 2));
+            let is_stopping = model.is_paused || model.connection.is_leaving;
             assert!(id <= 2 || (model.sent.insert(id) && !model.never_sent.contains(&id)), "a repetition");
             match model.open.get(&id) {
                 Some((Call::Settle(after), _)) => assert!(after.is_none_or(|id| model.sent.contains(&id))),
@@ -232,20 +327,35 @@ impl World {
                     assert!(std::mem::replace(&mut model.last_sent, id) < id, "the order has changed");
                     if let Call::Cancel(queue) = call
                         && model.wanted.contains_key(queue)
+                        && !model.connection.was_paused
+                        && !is_stopping
                     {
                         assert_eq!(member(command.payload, "consumerTag"), self.peer.consumers[queue]);
                     }
                 }
-                None if id <= 2 || model.calls.contains(&id) => {}
+                None if command.command == names::CONNECT || id <= 2 || model.calls.contains(&id) => {}
+                None if command.command == names::CANCEL => {
+                    assert!(
+                        model.connection.was_paused || is_stopping,
+                        "a consumer is cancelled without a reason"
+                    );
+                    model.connection.restorable.extend(self.peer.consumers.keys().cloned());
+                }
                 None => {
                     let queue = member(command.payload, "queueName");
                     assert!(model.connection.restorable.remove(&queue), "an ended consumer is restored");
                     model.connection.restoring.insert(id, queue);
                 }
             }
-            self.peer.execute(id, &command, succeeds);
+            if let Some(queue) = self.peer.execute(id, &command, succeeds) {
+                let is_cancelled =
+                    |(call, _): &(Call, Duration)| matches!(call, Call::Cancel(name) if *name == queue);
+                let is_excused = model.connection.had_timeout || model.open.values().any(is_cancelled);
+                assert!(!is_stopping || is_excused, "a settlement brings a message after the pause");
+            }
         }
-        let running = model.open.keys().filter(|id| model.sent.contains(id)).count();
+        let calls = model.open.iter().filter(|(_, (call, _))| !matches!(call, Call::Settle(_)));
+        let running = calls.filter(|(id, _)| model.sent.contains(id)).count();
         assert!(rest.is_empty() && running <= self.settings.max_concurrent);
     }
 
@@ -256,6 +366,7 @@ impl World {
         {
             bytes.extend(frame.drain(..frame.len().min(most - bytes.len())));
             self.model.connection.heard = self.now;
+            self.model.connection.is_suspect = false;
             if frame.is_empty() {
                 arrived.push(self.peer.wire.pop_front().unwrap().1);
             }
@@ -281,31 +392,46 @@ impl World {
         let error = loop {
             match self.input.next(&mut self.output) {
                 Ok(Some(ClientEvent::Unanswered(id))) => {
-                    is_early |= !has_waited(model.unanswered(id, &self.output), 1)
+                    is_early |= !has_waited(model.unanswered(id, &self.output), 1);
+                    model.connection.had_timeout = true;
+                    model.connection.is_suspect = true;
                 }
                 Ok(Some(event)) => panic!("nothing caused {event:?}"),
                 end => break end.err(),
             }
         };
         let connection = &mut model.connection;
-        let is_starting =
-            !connection.is_logged_in || connection.restorable.len() + connection.restoring.len() > 0;
+        let is_changing =
+            connection.was_paused || connection.restorable.len() + connection.restoring.len() > 0;
+        let is_starting = !connection.is_logged_in || (is_changing && self.is_reading);
+        // The timeouts of the session's own commands have no event during a disconnect.
+        connection.had_timeout |= connection.is_leaving && has_waited(connection.started, 1);
+        let has_left = connection.is_leaving && self.output.has_ended();
         match &error {
             _ if connection.is_over => {}
             Some(Error::Silent) => {
-                assert!(has_waited(connection.heard, 3) || (is_starting && has_waited(connection.started, 1)))
+                let is_silent = self.is_reading && has_waited(connection.heard, 3);
+                assert!(is_silent || (is_starting && has_waited(connection.started, 1)));
             }
             Some(error) => assert!(is_damaged && error.is_fatal(), "{error}"),
-            None => assert!(!is_damaged && !is_early),
+            None => assert!((!is_damaged || has_left) && (!is_early || connection.is_down)),
         }
-        connection.is_over |= error.is_some() || (connection.is_leaving && model.open.is_empty());
+        connection.is_over |= error.is_some() || has_left;
         assert_eq!(self.output.has_ended(), connection.is_over);
         let fill = self.output.fill();
         assert_eq!((fill.pending, fill.stored_bytes == 0), (model.open.len(), model.open.is_empty()));
+        assert!(model.open.is_empty() || !connection.is_over);
+        if connection.is_over || connection.is_down {
+            assert_eq!((self.output.deadline(), self.output.is_drained()), (None, model.is_paused));
+            return;
+        }
+        let is_waiting =
+            !model.open.is_empty() || connection.is_leaving || (connection.is_suspect && self.is_reading);
         assert!(
-            model.open.is_empty()
-                || (!connection.is_over && self.output.deadline().is_none() == timeout.is_zero())
+            !is_waiting || timeout.is_zero() || self.output.deadline().is_some(),
+            "a dead broker goes unnoticed"
         );
+        assert!(!self.output.is_drained() || connection.had_timeout || !self.peer.is_delivering());
     }
 
     fn take_event(&mut self, meaning: Meaning) {
@@ -341,16 +467,17 @@ impl World {
                     (Call::Cancel(queue), _) => _ = model.wanted.remove(&queue),
                     _ => {}
                 }
-                connection.is_over = connection.is_leaving && model.open.is_empty();
+                connection.is_over = output.has_ended();
             }
-            Meaning::Delivery(id) if !connection.is_leaving => {
+            Meaning::Delivery(id) => {
                 let Ok(Some(ClientEvent::Delivered(message, _))) = input.next(output) else {
-                    panic!("a message is lost")
+                    connection.is_over = true;
+                    return assert!(connection.is_leaving && connection.had_timeout, "a message is lost");
                 };
                 assert_eq!(message.id(), id);
                 model.unsettled.push((message, connection.number, model.last_call));
             }
-            Meaning::Delivery(_) | Meaning::Damage => {}
+            Meaning::Damage => {}
         }
     }
 }

@@ -1,4 +1,5 @@
-//! A broker on the bare codec. It responds late and in any order, and delivers before it responds.
+//! A broker on the bare codec. It responds late and in any order, delivers before it responds, and counts every
+//! delivery, as the official one does.
 
 use std::collections::{BTreeMap, VecDeque};
 
@@ -20,8 +21,12 @@ pub(super) enum Meaning {
 pub(super) struct Peer {
     /// The tag for each consumed queue.
     pub(super) consumers: BTreeMap<String, String>,
-    /// The tags of unsettled messages.
-    unsettled: Vec<String>,
+    /// The number of messages that wait in each queue.
+    ready: BTreeMap<String, usize>,
+    /// The queue and the consumer tag of each unsettled message, by its delivery tag.
+    unsettled: BTreeMap<String, (String, String)>,
+    /// The number of deliveries on all connections.
+    deliveries: usize,
     pub(super) responses: Vec<(Vec<u8>, Meaning)>,
     pub(super) wire: VecDeque<(Vec<u8>, Meaning)>,
 }
@@ -41,22 +46,37 @@ fn delivery(payload: &str) -> Vec<u8> {
 }
 
 impl Peer {
-    pub(super) fn execute(&mut self, id: u64, command: &Command<'_>, mut succeeds: bool) {
+    /// Returns the side of the next connection. Unsettled messages return to their queues.
+    pub(super) fn next_connection(&mut self) -> Self {
+        let mut ready = std::mem::take(&mut self.ready);
+        for (queue, _) in self.unsettled.values() {
+            *ready.entry(queue.clone()).or_default() += 1;
+        }
+        Self { ready, deliveries: self.deliveries, ..Self::default() }
+    }
+
+    /// Executes a command. Returns the queue if it settled a message, and its consumer got the next one for that.
+    pub(super) fn execute(&mut self, id: u64, command: &Command<'_>, mut succeeds: bool) -> Option<String> {
+        let mut continued = None;
         let member = |name| member(command.payload, name);
         let mut payload = "{}".to_owned();
         match &*command.command.to_cow() {
             names::CONSUME if succeeds => {
                 let tag = self.consumers.entry(member("queueName")).or_insert(format!("c{id}"));
                 payload = format!(r#"{{"consumerTag":"{tag}"}}"#);
+                self.dispatch(&member("queueName"));
             }
             names::CANCEL => {
                 succeeds = self.consumers.values().any(|tag| *tag == member("consumerTag"));
                 self.consumers.retain(|_, tag| *tag != member("consumerTag"));
             }
             names::ACK | names::NACK => {
-                let place = self.unsettled.iter().position(|tag| *tag == member("deliveryTag"));
-                assert!(place.is_some(), "the tag is not from this connection");
-                self.unsettled.remove(place.unwrap());
+                let settled = self.unsettled.remove(&member("deliveryTag"));
+                let (queue, tag) = settled.expect("the tag is not from this connection");
+                *self.ready.entry(queue.clone()).or_default() += usize::from(command.command == names::NACK);
+                if self.dispatch(&queue) && self.consumers[&queue] == tag {
+                    continued = Some(queue);
+                }
             }
             _ => {}
         }
@@ -66,6 +86,7 @@ impl Peer {
             Response::failure(command.request_id, names::ERR_INTERNAL, "")
         };
         self.responses.push((frame(response), Meaning::Response(id, succeeds)));
+        continued
     }
 
     pub(super) fn respond(&mut self, choice: usize, times: usize) {
@@ -75,13 +96,35 @@ impl Peer {
         }
     }
 
-    pub(super) fn deliver(&mut self, queue: &str, id: usize) {
-        let Some(tag) = self.consumers.get(queue) else { return };
+    /// Adds a message of another client.
+    pub(super) fn enqueue(&mut self, queue: &str) {
+        *self.ready.entry(queue.to_owned()).or_default() += 1;
+        self.dispatch(queue);
+    }
+
+    /// Delivers a message, unless the last one of this queue is unsettled. Returns true if it did.
+    fn dispatch(&mut self, queue: &str) -> bool {
+        let (Some(tag), Some(ready @ 1..)) = (self.consumers.get(queue), self.ready.get_mut(queue)) else {
+            return false;
+        };
+        if self.unsettled.values().any(|(name, _)| name == queue) {
+            return false;
+        }
+        *ready -= 1;
+        self.deliveries += 1;
+        let id = self.deliveries;
         let payload = format!(
             r#"{{"consumerTag":"{tag}","queueName":"{queue}","messageId":"{id}","deliveryTag":"d{id}"}}"#
         );
-        self.unsettled.push(format!("d{id}"));
+        self.unsettled.insert(format!("d{id}"), (queue.to_owned(), tag.clone()));
         self.wire.push_back((delivery(&payload), Meaning::Delivery(id.to_string())));
+        true
+    }
+
+    /// Returns true if a message is on its way, or can be sent at any time.
+    pub(super) fn is_delivering(&self) -> bool {
+        !self.consumers.is_empty()
+            || self.wire.iter().any(|(_, meaning)| matches!(meaning, Meaning::Delivery(_)))
     }
 
     pub(super) fn damage(&mut self, choice: usize) {

@@ -1,0 +1,41 @@
+//! Stopping and continuing the deliveries.
+
+use super::Output;
+
+/// # Pausing deliveries
+impl Output {
+    /// Stops the deliveries of all consumers, also after a reconnect. Messages that are on their way still arrive,
+    /// and you can settle all of them.
+    ///
+    /// The session sends `CANCEL` for each consumer, before the settlements that were not transmitted: each of those
+    /// would bring another message. A `CONSUME` during the pause is sent and then cancelled, so it can bring one.
+    /// Your own `CANCEL` of a paused consumer ends it, although the broker responds `ERR_CONSUMER_NOT_FOUND`.
+    ///
+    /// To [end cleanly](super#ending-cleanly), pause first.
+    pub fn pause(&mut self) {
+        self.is_paused = true;
+        self.consumers.set_stopping(true);
+        self.proceed();
+    }
+
+    /// Ends a [pause](Self::pause). The consumers are restored as [after a reconnect](super#after-a-lost-connection).
+    pub fn resume(&mut self) {
+        self.is_paused = false;
+        self.consumers.set_stopping(self.is_leaving);
+        self.proceed();
+    }
+
+    /// Returns true from [`pause`](Self::pause) until [`resume`](Self::resume).
+    #[must_use]
+    pub const fn is_paused(&self) -> bool {
+        self.is_paused
+    }
+
+    /// Returns true if a [pause](Self::pause) has taken effect, so that no further message is on its way.
+    ///
+    /// No event tells that: ask when [`next`](super::Input::next) has returned `None`.
+    #[must_use]
+    pub fn is_drained(&self) -> bool {
+        self.is_paused && (!self.link.is_up() || self.consumers.is_steady())
+    }
+}
