@@ -43,7 +43,7 @@ def main(port: int) -> None:
                 found = []
                 while (properties := channel.basic_get(queue, auto_ack=True)[1]) is not None:
                     found.append(properties.headers)
-                print(json.dumps(found))
+                print(json.dumps(found, default=repr))
             case _:
                 raise SystemExit(f"unknown step {step}")
 

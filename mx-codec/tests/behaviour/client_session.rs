@@ -681,3 +681,22 @@ fn a_broker_that_delivers_and_never_reads_exceeds_the_limit() {
     }
     assert!(client.input.next(&mut client.output).unwrap_err().is_over_limit());
 }
+
+#[test]
+fn a_late_response_does_not_revive_a_paused_consumer() {
+    let consume = Consume { queue_name: "q".into() };
+    let tag = r#"{"consumerTag":"old"}"#;
+    let mut client = Client::logged_in(1);
+    client.consume();
+    client.output.send(&consume).unwrap();
+    let late = client.sent().remove(0).0;
+    client.wait(15);
+    client.output.pause();
+    client.serve(1, "{}");
+    client.output.send(&consume).unwrap();
+    let refused = client.sent().remove(0).0;
+    client.output.resume();
+    client.receive(Response::success(&late, Object::new(tag).unwrap()));
+    client.receive(Response::failure(&refused, names::ERR_CONSUME_FAILED, ""));
+    assert_eq!(client.commands(), ["CONSUME q"]);
+}

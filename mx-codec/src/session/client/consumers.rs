@@ -94,7 +94,6 @@ impl Consumers {
         // The response to an earlier `CONSUME` would replace the new tag.
         let queue = self.stopped.iter().find(|queue| !self.consuming.contains_key(*queue))?.clone();
         self.stopped.remove(&queue);
-        self.forget_late(&queue, CommandId(u64::MAX));
         Some(queue)
     }
 
@@ -184,6 +183,8 @@ impl Consumers {
                 && *count == 1
             {
                 consumer.wire_tag = None;
+                // A late response would have the tag of the cancelled consumer.
+                self.forget_late(queue, CommandId(u64::MAX));
             }
         }
     }

@@ -133,6 +133,8 @@ impl Output {
                 Ok(Some(ClientEvent::Refused(failure)))
             }
             (Purpose::Restore(_), Ok(_)) | (Purpose::Stop(..) | Purpose::Probe, _) => Ok(None),
+            // The consumer would end now anyway.
+            (Purpose::Restore(_), Err(_)) if self.is_leaving => Ok(None),
             (Purpose::Restore(queue), Err(failure)) => {
                 let (code, message) = (failure.code.to_string(), failure.message.to_string());
                 Err(Error::NotRestored { queue, code, message })

@@ -449,6 +449,7 @@ impl World {
             Meaning::Response(id, succeeded) => {
                 if let Some(name) = connection.restoring.remove(&id)
                     && !succeeded
+                    && !connection.is_leaving
                 {
                     assert!(
                         matches!(input.next(output), Err(Error::NotRestored { queue, .. }) if queue == name)
