@@ -2,6 +2,7 @@
 
 use crate::Table;
 use crate::meter::{Meter, Work};
+use codec_common::session::Session;
 use std::cell::{LazyCell, RefCell};
 use std::collections::VecDeque;
 use std::rc::Rc;
@@ -45,17 +46,31 @@ pub fn fill(space: &mut [u8], bytes: &mut &[u8]) -> usize {
     std::io::Read::read(bytes, space).unwrap()
 }
 
-/// Steps 1 and 2 of the documented loop.
-macro_rules! session_transmit {
-    () => {
-        fn transmit(&mut self, wire: &mut Vec<u8>) {
-            wire.clear();
-            self.output.transmit_into(wire);
-            if self.output.deadline().is_some_and(|deadline| deadline <= NOW) {
-                self.output.timed_out(NOW);
-            }
-        }
-    };
+/// Does one read of the documented loop. Returns the sum of what `handle` counts for the events.
+#[inline]
+pub fn read_events<S: Session>(
+    input: &mut S::Input,
+    output: &mut S,
+    bytes: &mut &[u8],
+    mut handle: impl FnMut(S::Event<'_>, &mut S) -> usize,
+) -> usize {
+    let len = fill(S::space(input), bytes);
+    output.received(input, len, NOW);
+    let mut count = 0;
+    while let Some(event) = output.next(input).unwrap() {
+        count += handle(event, output);
+    }
+    count
+}
+
+/// Takes the bytes to send, and runs the timers that are due.
+#[inline]
+pub fn transmit(output: &mut impl Session, wire: &mut Vec<u8>) {
+    wire.clear();
+    output.transmit_into(wire);
+    if output.deadline().is_some_and(|deadline| deadline <= NOW) {
+        output.timed_out(NOW);
+    }
 }
 
 macro_rules! bare_transmit {
@@ -66,7 +81,7 @@ macro_rules! bare_transmit {
         }
     };
 }
-pub(crate) use {bare_transmit, session_transmit};
+pub(crate) use bare_transmit;
 
 /// Makes a server answer `.0` requests late.
 pub struct Backlog<T>(pub usize, pub VecDeque<T>);

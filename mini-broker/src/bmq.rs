@@ -2,7 +2,6 @@
 
 use std::collections::{HashMap, VecDeque};
 use std::sync::{Arc, Mutex};
-use std::time::Duration;
 use std::{iter, process};
 
 use anyhow::Result;
@@ -14,11 +13,11 @@ use bmq_codec::session::broker::{
 use bmq_codec::session::{self, Handle};
 use bmq_codec::{AckStatus, MessageGuid, PutMessage, QueueUri};
 use tokio::sync::mpsc::{UnboundedReceiver, UnboundedSender, unbounded_channel};
-use tokio::time::sleep_until;
 
+use crate::connection::{BATCH, Connection, Peer};
 use crate::message::{Content, Message};
 use crate::queues::{Capacity, ConsumerKey, Delivery, Queues, Refused, Subscription};
-use crate::{Connection, START, lock};
+use crate::{START, lock};
 
 /// The maximum length of the name of a queue or an application.
 const MAX_NAME: usize = 512;
@@ -26,18 +25,16 @@ const MAX_NAME: usize = 512;
 const MAX_OPEN: usize = 10_000;
 /// The maximum number of subscriptions of a consumer.
 const MAX_SUBSCRIPTIONS: usize = 1024;
-/// The number of bytes of messages that are passed to the session at once.
-const BATCH: usize = 64 * 1024;
 
 /// Serves a client until one side closes the connection.
-pub async fn serve(mut connection: Connection, number: u32, queues: &Mutex<Queues>) -> Result<()> {
+pub async fn serve(connection: Connection, queues: &Mutex<Queues>) -> Result<()> {
+    let number = connection.number;
     let [a, b, c, d] = number.to_be_bytes();
     let [.., e, f] = process::id().to_be_bytes();
     let mut settings = Settings::new([a, b, c, d, e, f]);
     settings.identity.process_name = "mini-broker".to_owned();
-    let (mut input, mut output) = broker::accept(settings, START.elapsed());
     let (sender, receiver) = unbounded_channel();
-    let mut client = Client {
+    let client = Client {
         number,
         queues,
         opened: HashMap::new(),
@@ -46,33 +43,7 @@ pub async fn serve(mut connection: Connection, number: u32, queues: &Mutex<Queue
         receiver,
         unsent: VecDeque::new(),
     };
-    loop {
-        // Send waiting messages to a new consumer before the client can send anything else.
-        if connection.is_idle() && !output.has_ended() {
-            client.deliver(&mut output);
-        }
-        connection.send(output.transmit());
-        if output.has_ended() {
-            return connection.close().await;
-        }
-        let deadline = output.deadline().unwrap_or_else(|| START.elapsed() + Duration::from_secs(3600));
-        tokio::select! {
-            len = connection.transfer(input.space()) => match len? {
-                Some(len) => input.received(len, START.elapsed(), &mut output),
-                None => return Ok(()),
-            },
-            Some(delivery) = client.receiver.recv(), if connection.is_idle() => client.unsent.push_back(delivery),
-            () = sleep_until((*START + deadline).into()) => output.timed_out(START.elapsed()),
-        }
-        loop {
-            match input.next(&mut output) {
-                Ok(Some(event)) => client.handle(event, &mut output),
-                Ok(None) => break,
-                Err(error) if error.is_fatal() => return Err(error.into()),
-                Err(error) => eprintln!("connection {number}: skipped an event: {error}"),
-            }
-        }
-    }
+    connection.serve(broker::accept(settings, START.elapsed()), client).await
 }
 
 /// The state of a client.
@@ -122,7 +93,7 @@ impl Mode {
     }
 }
 
-impl Client<'_> {
+impl Peer<Output> for Client<'_> {
     fn handle(&mut self, event: BrokerEvent<'_>, output: &mut Output) {
         match event {
             BrokerEvent::Connect(request, _) | BrokerEvent::Authenticate(request, _) => {
@@ -175,6 +146,29 @@ impl Client<'_> {
         }
     }
 
+    async fn next_delivery(&mut self) -> Option<Delivery> {
+        self.receiver.recv().await
+    }
+
+    fn deliver_batch(&mut self, first: Option<Delivery>, output: &mut Output) {
+        self.unsent.extend(first);
+        if self.unsent.is_empty() && self.receiver.is_empty() {
+            return;
+        }
+        // With the lock, no message has reached only some of its applications.
+        let queues = lock(self.queues);
+        self.unsent.extend(iter::from_fn(|| self.receiver.try_recv().ok()));
+        drop(queues);
+        let end = output.untransmitted_bytes() + BATCH;
+        while output.untransmitted_bytes() < end
+            && let Some(delivery) = self.unsent.pop_front()
+        {
+            self.push(&delivery, output);
+        }
+    }
+}
+
+impl Client<'_> {
     /// Opens a queue. An application of a fan-out queue gets all later messages.
     fn open(&mut self, open: Open) -> Result<Mode, (StatusCategory, &'static str)> {
         if open.queue.len() > MAX_NAME || open.app.len() > MAX_NAME {
@@ -242,22 +236,6 @@ impl Client<'_> {
         if let Some(key) = self.opened.get_mut(handle).and_then(|opened| opened.consumer.take()) {
             self.consumers.remove(&key.number);
             lock(self.queues).unsubscribe(&key);
-        }
-    }
-
-    /// Passes a batch of messages to the session.
-    fn deliver(&mut self, output: &mut Output) {
-        if self.unsent.is_empty() && self.receiver.is_empty() {
-            return;
-        }
-        // With the lock, no message has reached only some of its applications.
-        let queues = lock(self.queues);
-        self.unsent.extend(iter::from_fn(|| self.receiver.try_recv().ok()));
-        drop(queues);
-        while output.untransmitted_bytes() < BATCH
-            && let Some(delivery) = self.unsent.pop_front()
-        {
-            self.push(&delivery, output);
         }
     }
 

@@ -1,77 +1,147 @@
-//! A socket that reads while it writes.
+//! The loop that serves a connection of any protocol.
 
-use std::collections::VecDeque;
 use std::time::{Duration, Instant};
 
 use anyhow::Result;
+use codec_common::session::Session;
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::net::TcpStream;
-use tokio::time::{timeout, timeout_at};
+use tokio::time::{sleep_until, timeout, timeout_at};
+
+use crate::START;
+use crate::queues::Delivery;
+
+/// The number of bytes of messages that are passed to the session at once.
+pub const BATCH: usize = 64 * 1024;
 
 /// How long a client may leave sent bytes unread.
 const WRITE_TIMEOUT: Duration = Duration::from_secs(30);
 
-/// The maximum length of the answers that wait for a client. The broker reads no further requests until then.
-const MAX_ANSWERS: usize = 1 << 20;
+/// The state of a client, which differs between the protocols.
+pub trait Peer<S: Session> {
+    /// Answers an event.
+    fn handle(&mut self, event: S::Event<'_>, output: &mut S);
 
-/// A connection, and the bytes that its client has not accepted yet.
+    /// Waits for a message of the queues.
+    fn next_delivery(&mut self) -> impl Future<Output = Option<Delivery>> + Send;
+
+    /// Passes `first`, and a batch of the messages that wait, to the session.
+    fn deliver_batch(&mut self, first: Option<Delivery>, output: &mut S);
+
+    /// Returns the time at which to call `timed_out`.
+    fn deadline(&self) -> Option<Duration> {
+        None
+    }
+
+    /// Takes back the messages that were not settled in time.
+    fn timed_out(&mut self) {}
+}
+
+/// An accepted connection, and the bytes that its client has not accepted yet.
 pub struct Connection {
+    pub number: u32,
     stream: TcpStream,
-    unsent: VecDeque<u8>,
-    /// The length of `unsent` at which the broker stops reading.
-    max_unsent: usize,
+    unsent: Vec<u8>,
+    written: usize,
     /// The last time when the client accepted bytes.
     accepted: Instant,
 }
 
 impl Connection {
-    pub fn new(stream: TcpStream) -> Self {
+    pub fn new(stream: TcpStream, number: u32) -> Self {
         // This fails only if the client has gone, which the first read reports.
         let _ = stream.set_nodelay(true);
-        Self { stream, unsent: VecDeque::new(), max_unsent: MAX_ANSWERS, accepted: Instant::now() }
+        Self { number, stream, unsent: Vec::new(), written: 0, accepted: Instant::now() }
     }
 
-    /// Returns true if the client has accepted all bytes. Only then it gets further messages.
-    pub fn is_idle(&self) -> bool {
-        self.unsent.is_empty()
+    /// Serves the client until one side closes the connection.
+    pub async fn serve<S: Session>(
+        mut self,
+        (mut input, mut output): (S::Input, S),
+        mut peer: impl Peer<S>,
+    ) -> Result<()> {
+        let mut delivery = None;
+        let result = loop {
+            if let Err(error) = self.handle_events(&mut input, &mut output, &mut peer) {
+                break Err(error);
+            }
+            if output.has_ended() {
+                break Ok(());
+            }
+            // A new consumer gets the waiting messages before the client can send anything else.
+            if self.unsent.is_empty() {
+                peer.deliver_batch(delivery.take(), &mut output);
+                output.transmit_into(&mut self.unsent);
+                self.accepted = Instant::now();
+            }
+            let is_idle = self.unsent.is_empty();
+            let in_an_hour = START.elapsed() + Duration::from_secs(3600);
+            let deadline = output.deadline().into_iter().chain(peer.deadline()).fold(in_an_hour, Ord::min);
+            let space = output.wants_input().then(|| S::space(&mut input));
+            tokio::select! {
+                len = self.transfer(space) => match len? {
+                    Some(len) => output.received(&mut input, len, START.elapsed()),
+                    None => break Ok(()),
+                },
+                Some(next) = peer.next_delivery(), if is_idle => delivery = Some(next),
+                () = sleep_until((*START + deadline).into()) => {
+                    output.timed_out(START.elapsed());
+                    peer.timed_out();
+                }
+            }
+        };
+        // Other consumers need not wait for the last bytes.
+        drop(peer);
+        // A client that has only closed its writing side still reads the answers, or the reason for the end.
+        output.transmit_into(&mut self.unsent);
+        let _ = timeout(WRITE_TIMEOUT, self.stream.write_all(&self.unsent[self.written..])).await;
+        result
     }
 
-    /// Adds bytes to send.
-    pub fn send(&mut self, bytes: Vec<u8>) {
-        if self.unsent.is_empty() {
-            self.max_unsent = bytes.len() + MAX_ANSWERS;
-            self.accepted = Instant::now();
+    fn handle_events<S: Session>(
+        &self,
+        input: &mut S::Input,
+        output: &mut S,
+        peer: &mut impl Peer<S>,
+    ) -> Result<()> {
+        while !output.is_congested() || output.has_ended() {
+            match output.next(input) {
+                Ok(Some(event)) => peer.handle(event, output),
+                Ok(None) => break,
+                Err(error) if S::is_fatal(&error) => return Err(error.into()),
+                Err(error) => eprintln!("connection {}: skipped an event: {error}", self.number),
+            }
         }
-        self.unsent.extend(bytes);
+        Ok(())
     }
 
-    /// Sends or receives some bytes, whichever is possible first. Returns the number of received bytes, or `None` at the end.
-    ///
-    /// A client may send many messages before it reads the answers. If the broker waited for it to read, both would wait.
-    pub async fn transfer(&mut self, space: &mut [u8]) -> Result<Option<usize>> {
+    /// Sends or receives some bytes, whichever is possible first. Returns the number of received bytes, or `None`
+    /// at the end of the stream.
+    async fn transfer(&mut self, space: Option<&mut [u8]>) -> Result<Option<usize>> {
         let (mut reader, mut writer) = self.stream.split();
+        let reads = space.is_some();
+        let unsent = &self.unsent[self.written..];
+        let write = timeout_at((self.accepted + WRITE_TIMEOUT).into(), writer.write(unsent));
         tokio::select! {
-            len = reader.read(space), if self.unsent.len() < self.max_unsent => {
+            len = reader.read(space.unwrap_or_default()), if reads => {
                 // The official BlazingMQ client sends long messages in pieces, and waits for the acknowledgement of one piece
                 // before it sends the next. Linux delays them by 40 ms on connections that are also written to.
                 #[cfg(target_os = "linux")]
                 let _ = reader.as_ref().set_quickack(true);
                 Ok(Some(len?).filter(|len| *len > 0))
             }
-            len = timeout_at((self.accepted + WRITE_TIMEOUT).into(), writer.write_buf(&mut self.unsent)), if !self.unsent.is_empty() => {
-                len??;
-                if self.unsent.is_empty() {
-                    // An idle connection keeps no buffer.
-                    self.unsent = VecDeque::new();
-                }
+            len = write, if !unsent.is_empty() => {
+                self.written += len??;
                 self.accepted = Instant::now();
+                if self.written == self.unsent.len() {
+                    // An idle connection keeps no buffer.
+                    self.unsent = Vec::new();
+                    self.written = 0;
+                }
                 Ok(Some(0))
             }
+            // Events wait, which the next turn handles.
+            else => Ok(Some(0)),
         }
-    }
-
-    /// Sends the remaining bytes, and closes the connection.
-    pub async fn close(mut self) -> Result<()> {
-        Ok(timeout(WRITE_TIMEOUT, self.stream.write_all_buf(&mut self.unsent)).await??)
     }
 }

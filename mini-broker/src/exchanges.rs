@@ -9,12 +9,29 @@ use uuid::Uuid;
 /// The maximum number of exchanges, queues and bindings together.
 const MAX_DECLARED: usize = 10_000;
 
+/// The maximum length of the routing keys and arguments of all bindings.
+const MAX_BINDING_BYTES: usize = 16 << 20;
+
 /// What MessageX clients declared.
 #[derive(Default)]
 pub struct Exchanges {
     exchanges: HashMap<String, Exchange>,
     queues: HashMap<String, (Uuid, QueueOptions)>,
-    bindings: usize,
+    bindings: Total,
+}
+
+/// The number and the length of all bindings.
+#[derive(Default)]
+struct Total {
+    count: usize,
+    bytes: usize,
+}
+
+impl Total {
+    fn remove(&mut self, binding: &Binding) {
+        self.count -= 1;
+        self.bytes -= binding.len();
+    }
 }
 
 struct Exchange {
@@ -62,9 +79,8 @@ impl Exchanges {
     pub fn delete_queue(&mut self, name: &str) {
         self.queues.remove(name);
         for exchange in self.exchanges.values_mut() {
-            let before = exchange.bindings.len();
-            exchange.bindings.retain(|binding| binding.queue != name);
-            self.bindings -= before - exchange.bindings.len();
+            let removed = exchange.bindings.extract_if(.., |binding| binding.queue == name);
+            removed.for_each(|binding| self.bindings.remove(&binding));
         }
     }
 
@@ -80,7 +96,7 @@ impl Exchanges {
     /// Removes an exchange, and returns whether it existed.
     pub fn delete(&mut self, name: &str) -> bool {
         let Some(exchange) = self.exchanges.remove(name) else { return false };
-        self.bindings -= exchange.bindings.len();
+        exchange.bindings.iter().for_each(|binding| self.bindings.remove(binding));
         true
     }
 
@@ -91,12 +107,16 @@ impl Exchanges {
         if let Some(known) = exchange.bindings.iter().find(|binding| binding.is(queue, key, arguments)) {
             return Some(known.id);
         }
-        let (id, arguments) = (Uuid::new_v4(), arguments.raw().into());
-        has_room.then(|| {
-            exchange.bindings.push(Binding { id, queue: queue.into(), routing_key: key.into(), arguments });
-            self.bindings += 1;
-            id
-        })
+        let id = Uuid::new_v4();
+        let binding =
+            Binding { id, queue: queue.into(), routing_key: key.into(), arguments: arguments.raw().into() };
+        let bytes = self.bindings.bytes + binding.len();
+        if !has_room || bytes > MAX_BINDING_BYTES {
+            return None;
+        }
+        self.bindings = Total { count: self.bindings.count + 1, bytes };
+        exchange.bindings.push(binding);
+        Some(id)
     }
 
     /// Removes a binding, and returns whether it existed.
@@ -106,8 +126,7 @@ impl Exchanges {
         else {
             return false;
         };
-        exchange.bindings.remove(place);
-        self.bindings -= 1;
+        self.bindings.remove(&exchange.bindings.remove(place));
         true
     }
 
@@ -124,11 +143,15 @@ impl Exchanges {
     }
 
     fn has_room(&self) -> bool {
-        self.exchanges.len() + self.queues.len() + self.bindings < MAX_DECLARED
+        self.exchanges.len() + self.queues.len() + self.bindings.count < MAX_DECLARED
     }
 }
 
 impl Binding {
+    fn len(&self) -> usize {
+        self.routing_key.len() + self.arguments.as_raw().as_str().len()
+    }
+
     fn is(&self, queue: &str, key: &str, arguments: Object<'_>) -> bool {
         self.queue == queue && self.routing_key == key && is_equal(self.arguments.as_raw(), arguments.raw())
     }
@@ -192,6 +215,19 @@ mod tests {
     use super::*;
 
     #[test]
+    fn the_arguments_of_bindings_are_limited_together() {
+        let mut exchanges = Exchanges::default();
+        exchanges.declare("e", "headers", false).unwrap();
+        let text = format!(r#"{{"a":"{}"}}"#, "x".repeat(1_000_000));
+        let arguments = Object::new(&text).unwrap();
+        for _ in 0..2 {
+            let bound = (0..20).filter_map(|key| exchanges.bind("e", "q", &key.to_string(), arguments));
+            assert_eq!(bound.count(), 16);
+            exchanges.delete_queue("q");
+        }
+    }
+
+    #[test]
     fn patterns_match_words() {
         for (pattern, key, expected) in [
             ("order.paid", "order.paid", true),
@@ -240,7 +276,7 @@ mod tests {
         assert!(exchanges.unbind("sales", "audit", "#", Object::EMPTY));
         exchanges.delete_queue("invoices");
         assert!(route(&exchanges).is_empty());
-        assert!(exchanges.delete("sales") && exchanges.bindings == 0);
+        assert!(exchanges.delete("sales") && exchanges.bindings.count == 0);
         assert!(exchanges.route("sales", "", Object::EMPTY).is_none());
     }
 }

@@ -8,73 +8,31 @@ use anyhow::Result;
 use fila_codec::message::*;
 use fila_codec::session::server::{self, Output, ServerEvent, Settings, Unanswered};
 use fila_codec::{ErrorCode, RequestId, Uuid};
-use tokio::sync::mpsc::{UnboundedSender, unbounded_channel};
-use tokio::time::sleep_until;
+use tokio::sync::mpsc::{UnboundedReceiver, UnboundedSender, unbounded_channel};
 
+use crate::connection::{BATCH, Connection, Peer};
 use crate::message::{Content, Message};
 use crate::queues::{Capacity, ConsumerKey, Delivery, Queues, Refused};
-use crate::{Connection, DOMAIN, START, lock, uri};
+use crate::{DOMAIN, START, lock, uri};
 
 /// The maximum length of the name of a queue.
 const MAX_NAME: usize = 512;
 /// The maximum number of subscriptions of a client.
 const MAX_CONSUMERS: usize = 1000;
-/// The number of bytes of messages that are passed to the session at once.
-const BATCH: usize = 64 * 1024;
 
 /// Serves a client until one side closes the connection.
-pub async fn serve(mut connection: Connection, number: u32, queues: &Mutex<Queues>) -> Result<()> {
-    let (mut input, mut output) = server::accept(Settings::default(), START.elapsed());
-    let (sender, mut deliveries) = unbounded_channel();
-    let mut client = Client {
-        number,
+pub async fn serve(connection: Connection, queues: &Mutex<Queues>) -> Result<()> {
+    let (sender, deliveries) = unbounded_channel();
+    let client = Client {
+        number: connection.number,
         queues,
         consumers: HashMap::new(),
         watched: HashSet::new(),
         next_expiry: Duration::MAX,
         sender,
+        deliveries,
     };
-    let mut error = None;
-    loop {
-        // Answers and messages are sent together.
-        let mut bytes = 0;
-        while connection.is_idle()
-            && bytes < BATCH
-            && let Ok(delivery) = deliveries.try_recv()
-        {
-            bytes += delivery.message.len();
-            client.deliver(&delivery, &mut output);
-        }
-        connection.send(output.transmit());
-        if output.has_ended() {
-            connection.close().await?;
-            return error.map_or(Ok(()), Err);
-        }
-        let in_an_hour = START.elapsed() + Duration::from_secs(3600);
-        let deadline = output.deadline().unwrap_or(in_an_hour).min(client.next_expiry);
-        tokio::select! {
-            len = connection.transfer(input.space()) => match len? {
-                Some(len) => input.received(len, START.elapsed(), &mut output),
-                None => return Ok(()),
-            },
-            Some(delivery) = deliveries.recv(), if connection.is_idle() => client.deliver(&delivery, &mut output),
-            () = sleep_until((*START + deadline).into()) => {
-                output.timed_out(START.elapsed());
-                client.end_leases();
-            }
-        }
-        loop {
-            match input.next(&mut output) {
-                Ok(Some(event)) => client.handle(event, &mut output),
-                Ok(None) => break,
-                // The client gets the reason before the connection ends.
-                Err(reason) => {
-                    error = Some(reason.into());
-                    break;
-                }
-            }
-        }
-    }
+    connection.serve(server::accept(Settings::default(), START.elapsed()), client).await
 }
 
 /// The state of a client.
@@ -88,6 +46,7 @@ struct Client<'q> {
     /// No lease ends before this time.
     next_expiry: Duration,
     sender: UnboundedSender<Delivery>,
+    deliveries: UnboundedReceiver<Delivery>,
 }
 
 /// A subscription. It is kept after its end while the client has to settle messages.
@@ -98,7 +57,7 @@ struct Consumer {
     key: ConsumerKey,
 }
 
-impl Client<'_> {
+impl Peer<Output> for Client<'_> {
     fn handle(&mut self, event: ServerEvent<'_>, output: &mut Output) {
         match event {
             ServerEvent::Connect(request, _) => output.welcome(request),
@@ -169,6 +128,29 @@ impl Client<'_> {
         }
     }
 
+    async fn next_delivery(&mut self) -> Option<Delivery> {
+        self.deliveries.recv().await
+    }
+
+    fn deliver_batch(&mut self, mut first: Option<Delivery>, output: &mut Output) {
+        let end = output.untransmitted_bytes() + BATCH;
+        while output.untransmitted_bytes() < end
+            && let Some(delivery) = first.take().or_else(|| self.deliveries.try_recv().ok())
+        {
+            self.deliver(&delivery, output);
+        }
+    }
+
+    fn deadline(&self) -> Option<Duration> {
+        Some(self.next_expiry)
+    }
+
+    fn timed_out(&mut self) {
+        self.end_leases();
+    }
+}
+
+impl Client<'_> {
     /// Creates a queue unless it exists, and returns its URI.
     fn open(&self, name: &str) -> Result<String, ErrorCode> {
         if name.is_empty() || name.len() > MAX_NAME {

@@ -78,11 +78,11 @@ async fn accept(listeners: &[(Protocol, TcpListener)]) -> io::Result<(TcpStream,
 
 async fn serve_client(stream: TcpStream, protocol: Protocol, broker: Arc<Broker>) {
     let number = broker.connections.fetch_add(1, Ordering::Relaxed);
-    let connection = Connection::new(stream);
+    let connection = Connection::new(stream, number);
     let result = match protocol {
-        Protocol::Bmq => bmq::serve(connection, number, &broker.queues).await,
-        Protocol::Fila => fila::serve(connection, number, &broker.queues).await,
-        Protocol::Mx => mx::serve(connection, number, &broker.queues, &broker.exchanges).await,
+        Protocol::Bmq => bmq::serve(connection, &broker.queues).await,
+        Protocol::Fila => fila::serve(connection, &broker.queues).await,
+        Protocol::Mx => mx::serve(connection, &broker.queues, &broker.exchanges).await,
     };
     if let Err(error) = result {
         eprintln!("connection {number}: {error}");

@@ -70,7 +70,8 @@ impl Message {
             Content::Bmq(put) => put.len(),
             Content::Fila(message) => {
                 let headers = message.headers.iter().map(|(name, text)| 50 + name.len() + text.len());
-                message.payload.len() + headers.sum::<usize>()
+                let key = message.fairness_key.as_ref().map_or(0, String::len);
+                message.queue.len() + key + message.payload.len() + headers.sum::<usize>()
             }
             Content::Mx(publish) => publish.as_raw().as_str().len(),
         }
@@ -178,5 +179,17 @@ impl Message {
                 self.logged(mx_to_envelope(delivered, self.arrived, new_id))
             }
         })
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_fairness_key_counts_as_stored() {
+        let key = "k".repeat(60_000);
+        let message = EnqueueMessage { fairness_key: Some(key.as_str().into()), ..EnqueueMessage::default() };
+        assert_eq!(Message::new([0; 16], Content::fila(&message)).len(), key.len());
     }
 }

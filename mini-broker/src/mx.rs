@@ -11,13 +11,13 @@ use mx_codec::payload::*;
 use mx_codec::session::broker::{self, BrokerEvent, Output, Settings, Unanswered};
 use serde::Serialize;
 use tokio::sync::mpsc::{UnboundedReceiver, UnboundedSender, unbounded_channel};
-use tokio::time::sleep_until;
 use uuid::Uuid;
 
+use crate::connection::{BATCH, Connection, Peer};
 use crate::exchanges::{Exchanges, QueueOptions};
 use crate::message::{Content, Message};
 use crate::queues::{Capacity, ConsumerKey, Delivery, Queues, Released};
-use crate::{Connection, DOMAIN, START, lock, uri};
+use crate::{DOMAIN, START, lock, uri};
 
 /// How long a client may take to log in.
 const LOGIN_TIMEOUT: Duration = Duration::from_secs(60);
@@ -36,49 +36,16 @@ const NO_DELIVERY: Refusal = (ERR_INVALID_DELIVERY_TAG, "there is no such delive
 
 /// Serves a client until one side closes the connection.
 pub async fn serve(
-    mut connection: Connection,
-    number: u32,
+    connection: Connection,
     queues: &Mutex<Queues>,
     exchanges: &Mutex<Exchanges>,
 ) -> Result<()> {
     let id = Uuid::new_v4().to_string();
     let settings = Settings { connection_id: id.clone(), login_timeout: Some(LOGIN_TIMEOUT) };
-    let (mut input, mut output) = broker::accept(settings, START.elapsed());
+    let number = connection.number;
     let (sender, deliveries) = unbounded_channel();
-    let mut client = Client { number, id, queues, exchanges, consumers: HashMap::new(), sender, deliveries };
-    let mut error = None;
-    loop {
-        connection.send(output.transmit());
-        if let Some(error) = error {
-            connection.close().await?;
-            return Err(error);
-        }
-        let deadlines = [output.deadline(), client.deadline()];
-        let deadline = deadlines.into_iter().flatten().min();
-        let deadline = deadline.unwrap_or_else(|| START.elapsed() + Duration::from_secs(3600));
-        tokio::select! {
-            len = connection.transfer(input.space()) => match len? {
-                Some(len) => input.received(len, START.elapsed(), &mut output),
-                None => return Ok(()),
-            },
-            Some(delivery) = client.deliveries.recv(), if connection.is_idle() => client.deliver(&delivery, &mut output),
-            () = sleep_until((*START + deadline).into()) => {
-                output.timed_out(START.elapsed());
-                client.timed_out();
-            }
-        }
-        loop {
-            match input.next(&mut output) {
-                Ok(Some(event)) => client.handle(event, &mut output),
-                Ok(None) => break,
-                // The answers to earlier commands are sent before the connection ends.
-                Err(reason) => {
-                    error = Some(reason.into());
-                    break;
-                }
-            }
-        }
-    }
+    let client = Client { number, id, queues, exchanges, consumers: HashMap::new(), sender, deliveries };
+    connection.serve(broker::accept(settings, START.elapsed()), client).await
 }
 
 /// The state of a client.
@@ -110,7 +77,7 @@ struct Unsettled {
     deadline: Duration,
 }
 
-impl Client<'_> {
+impl Peer<Output> for Client<'_> {
     fn handle(&mut self, event: BrokerEvent<'_>, output: &mut Output) {
         match event {
             BrokerEvent::Auth(command, auth) => {
@@ -255,6 +222,37 @@ impl Client<'_> {
         }
     }
 
+    async fn next_delivery(&mut self) -> Option<Delivery> {
+        self.deliveries.recv().await
+    }
+
+    fn deliver_batch(&mut self, mut first: Option<Delivery>, output: &mut Output) {
+        let end = output.untransmitted_bytes() + BATCH;
+        while output.untransmitted_bytes() < end
+            && let Some(delivery) = first.take().or_else(|| self.deliveries.try_recv().ok())
+        {
+            self.deliver(&delivery, output);
+        }
+    }
+
+    /// Returns the time at which the client must have settled its oldest message.
+    fn deadline(&self) -> Option<Duration> {
+        let unsettled = self.consumers.values().filter_map(|consumer| consumer.unsettled.as_ref());
+        unsettled.map(|unsettled| unsettled.deadline).min()
+    }
+
+    fn timed_out(&mut self) {
+        let now = START.elapsed();
+        let mut queues = lock(self.queues);
+        for consumer in self.consumers.values_mut() {
+            if let Some(late) = consumer.unsettled.take_if(|unsettled| unsettled.deadline <= now) {
+                queues.release(&consumer.key, &late.id);
+            }
+        }
+    }
+}
+
+impl Client<'_> {
     fn check_access(&self, queue: &str) -> Result<(), Refusal> {
         let is_allowed = lock(self.exchanges).is_allowed(queue, self.number);
         is_allowed
@@ -426,23 +424,6 @@ impl Client<'_> {
             Err(error) => {
                 eprintln!("connection {}: cannot deliver a message: {error}", self.number);
                 lock(self.queues).set_aside(&key, &id);
-            }
-        }
-    }
-
-    /// Returns the time at which the client must have settled its oldest message.
-    fn deadline(&self) -> Option<Duration> {
-        let unsettled = self.consumers.values().filter_map(|consumer| consumer.unsettled.as_ref());
-        unsettled.map(|unsettled| unsettled.deadline).min()
-    }
-
-    /// Takes back the messages that the client did not settle in time.
-    fn timed_out(&mut self) {
-        let now = START.elapsed();
-        let mut queues = lock(self.queues);
-        for consumer in self.consumers.values_mut() {
-            if let Some(late) = consumer.unsettled.take_if(|unsettled| unsettled.deadline <= now) {
-                queues.release(&consumer.key, &late.id);
             }
         }
     }

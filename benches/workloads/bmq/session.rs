@@ -24,24 +24,23 @@ impl Side for Client {
     }
 
     fn read(&mut self, bytes: &mut &[u8]) -> usize {
-        let (len, mut events) = (fill(self.input.space(), bytes), 0);
-        self.input.received(len, NOW, &mut self.output);
-        while let Some(event) = self.input.next(&mut self.output).unwrap() {
-            events += 1;
+        read_events(&mut self.input, &mut self.output, bytes, |event, output| {
             match event {
                 ClientEvent::Ack(ack) => assert!(ack.status == Some(AckStatus::SUCCESS)),
                 ClientEvent::Delivered(unconfirmed, message) => {
                     black_box(message.plain_payload().unwrap());
-                    self.output.confirm(unconfirmed);
+                    output.confirm(unconfirmed);
                 }
                 ClientEvent::Connected(_) | ClientEvent::Opened(_, Ok(())) | ClientEvent::Closed(_) => {}
                 _ => panic!("unexpected event"),
             }
-        }
-        events
+            1
+        })
     }
 
-    session_transmit!();
+    fn transmit(&mut self, wire: &mut Vec<u8>) {
+        transmit(&mut self.output, wire);
+    }
 }
 
 struct Broker {
@@ -78,34 +77,31 @@ impl Side for Broker {
     }
 
     fn read(&mut self, bytes: &mut &[u8]) -> usize {
-        let (len, mut events) = (fill(self.input.space(), bytes), 0);
-        self.input.received(len, NOW, &mut self.output);
-        while let Some(event) = self.input.next(&mut self.output).unwrap() {
-            events += 1;
+        read_events(&mut self.input, &mut self.output, bytes, |event, output| {
             match event {
                 BrokerEvent::Put(put, message) => {
                     black_box(message.plain_payload().unwrap());
                     if let Some(put) = self.backlog.pass(put) {
-                        self.output.ack(put, AckStatus::SUCCESS);
+                        output.ack(put, AckStatus::SUCCESS);
                     }
                 }
                 BrokerEvent::Confirm(handle, guid) => _ = black_box((handle, guid)),
                 BrokerEvent::Open(_, open) if open.queue.contains("unanswered") => {}
-                BrokerEvent::Connect(request, _) | BrokerEvent::Open(request, _) => {
-                    self.output.accept(request)
-                }
+                BrokerEvent::Connect(request, _) | BrokerEvent::Open(request, _) => output.accept(request),
                 BrokerEvent::Configure(request, to) => {
                     self.consumers.extend(to.subscriptions.iter().map(|each| (to.handle, each.id)));
-                    self.output.accept(request);
+                    output.accept(request);
                 }
                 BrokerEvent::Close(_) => {}
                 _ => panic!("unexpected event"),
             }
-        }
-        events
+            1
+        })
     }
 
-    session_transmit!();
+    fn transmit(&mut self, wire: &mut Vec<u8>) {
+        transmit(&mut self.output, wire);
+    }
 }
 
 /// Either side with the codec alone. A producer keeps a copy of what it sends, as the session must.

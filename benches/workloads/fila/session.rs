@@ -15,26 +15,27 @@ impl Side for Client {
     }
 
     fn read(&mut self, bytes: &mut &[u8]) -> usize {
-        let (len, mut events) = (fill(self.input.space(), bytes), 0);
-        self.input.received(len, NOW, &mut self.output);
-        while let Some(event) = self.input.next(&mut self.output).unwrap() {
+        read_events(&mut self.input, &mut self.output, bytes, |event, output| {
+            let mut events = 0;
             match event {
                 ClientEvent::Response(_, Ok(Message::EnqueueResult(answer))) => {
                     events += answer.results.iter().filter(|item| black_box(item.message_id) == UUID).count();
                 }
                 ClientEvent::Delivered(unsettled, message) => {
                     black_box(message.payload);
-                    self.output.ack(unsettled);
+                    output.ack(unsettled);
                     events += 1;
                 }
                 ClientEvent::Connected(_) | ClientEvent::Response(_, Ok(Message::ConsumeOk(_))) => {}
                 _ => panic!("unexpected event"),
             }
-        }
-        events
+            events
+        })
     }
 
-    session_transmit!();
+    fn transmit(&mut self, wire: &mut Vec<u8>) {
+        transmit(&mut self.output, wire);
+    }
 }
 
 struct Server {
@@ -58,34 +59,35 @@ impl Side for Server {
     }
 
     fn read(&mut self, bytes: &mut &[u8]) -> usize {
-        let (len, mut events) = (fill(self.input.space(), bytes), 0);
-        self.input.received(len, NOW, &mut self.output);
-        while let Some(event) = self.input.next(&mut self.output).unwrap() {
+        read_events(&mut self.input, &mut self.output, bytes, |event, output| {
+            let mut events = 0;
             match event {
                 ServerEvent::Enqueue(request, enqueue) => {
                     events += enqueue.messages.iter().inspect(|item| _ = black_box(item.payload)).count();
                     if let Some(request) = self.backlog.pass(request) {
                         let results = RESULTS[..enqueue.messages.len()].into();
-                        self.output.accept(request, &EnqueueResult { results, ..Default::default() });
+                        output.accept(request, &EnqueueResult { results, ..Default::default() });
                     }
                 }
                 ServerEvent::Ack(request, ack) => {
                     events += ack.items.iter().filter(|item| !item.message_id.is_nil()).count();
-                    self.output.accept(request, &AckResult { results: CODES[..ack.items.len()].into() });
+                    output.accept(request, &AckResult { results: CODES[..ack.items.len()].into() });
                 }
-                ServerEvent::Connect(request, _) => self.output.welcome(request),
+                ServerEvent::Connect(request, _) => output.welcome(request),
                 ServerEvent::Consume(request, _) => {
                     self.subscription = request.id();
-                    self.output.accept(request, &ConsumeOk { consumer_id: "c".into() });
+                    output.accept(request, &ConsumeOk { consumer_id: "c".into() });
                 }
                 ServerEvent::Credit(_) => {}
                 _ => panic!("unexpected event"),
             }
-        }
-        events
+            events
+        })
     }
 
-    session_transmit!();
+    fn transmit(&mut self, wire: &mut Vec<u8>) {
+        transmit(&mut self.output, wire);
+    }
 }
 
 /// Either side with the codec alone, for the layout in the module `$m`. Like the session, it delivers one

@@ -13,22 +13,21 @@ impl Side for Client {
     }
 
     fn read(&mut self, bytes: &mut &[u8]) -> usize {
-        let (len, mut events) = (fill(self.input.space(), bytes), 0);
-        self.input.received(len, NOW, &mut self.output);
-        while let Some(event) = self.input.next(&mut self.output).unwrap() {
-            events += 1;
+        read_events(&mut self.input, &mut self.output, bytes, |event, output| {
             match event {
                 ClientEvent::Delivered(unsettled, message) => {
-                    _ = black_box((message.body, self.output.ack(unsettled)))
+                    _ = black_box((message.body, output.ack(unsettled)))
                 }
                 ClientEvent::Response(_, Ok(_)) | ClientEvent::Connected => {}
                 _ => panic!("unexpected event"),
             }
-        }
-        events
+            1
+        })
     }
 
-    session_transmit!();
+    fn transmit(&mut self, wire: &mut Vec<u8>) {
+        transmit(&mut self.output, wire);
+    }
 }
 
 struct Broker {
@@ -43,30 +42,28 @@ impl Side for Broker {
     }
 
     fn read(&mut self, bytes: &mut &[u8]) -> usize {
-        let (len, mut events) = (fill(self.input.space(), bytes), 0);
-        self.input.received(len, NOW, &mut self.output);
-        while let Some(event) = self.input.next(&mut self.output).unwrap() {
-            events += 1;
+        read_events(&mut self.input, &mut self.output, bytes, |event, output| {
             match event {
                 BrokerEvent::Publish(command, publish) => {
                     black_box(publish.message);
                     if let Some(command) = self.backlog.pass(command) {
-                        self.output.accept(command, &PUBLISHED);
+                        output.accept(command, &PUBLISHED);
                     }
                 }
-                BrokerEvent::Ack(command, ack) => self.output.accept(command, &acked(ack)),
+                BrokerEvent::Ack(command, ack) => output.accept(command, &acked(ack)),
                 BrokerEvent::Auth(command, Auth { username, .. }) => {
                     let (connection_id, message) = (UUID.into(), "welcome".into());
-                    self.output
-                        .accept(command, &AuthOk { authenticated: true, username, connection_id, message });
+                    output.accept(command, &AuthOk { authenticated: true, username, connection_id, message });
                 }
                 _ => panic!("unexpected event"),
             }
-        }
-        events
+            1
+        })
     }
 
-    session_transmit!();
+    fn transmit(&mut self, wire: &mut Vec<u8>) {
+        transmit(&mut self.output, wire);
+    }
 }
 
 /// Either side with the codec and its typed payloads alone.

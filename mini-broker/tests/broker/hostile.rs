@@ -1,7 +1,7 @@
 //! Peers that break the rules, on the listener of each protocol. Other clients can still use the broker.
 
 use std::io::{ErrorKind, Read, Write};
-use std::net::TcpStream;
+use std::net::{Shutdown, TcpStream};
 
 use crate::common::{Broker, bmq, hello};
 use bmq_codec::schema::QueueFlags;
@@ -122,6 +122,23 @@ fn a_client_that_sends_one_byte_at_a_time_is_served() {
         assert!(stream.read(&mut [0; 8]).unwrap() > 0, "{name}");
     }
     check(&broker);
+}
+
+#[test]
+fn a_client_that_closes_its_writing_side_gets_all_answers() {
+    let broker = Broker::start();
+    for Protocol { name, hello, request, .. } in protocols() {
+        let answers = |count| {
+            let mut stream = broker.connect(name);
+            stream.write_all(&[&hello[..], &request.repeat(count)].concat()).unwrap();
+            stream.shutdown(Shutdown::Write).unwrap();
+            stream.read_to_end(&mut Vec::new()).unwrap()
+        };
+        let welcome = answers(0);
+        let answer = answers(1) - welcome;
+        assert!(welcome > 0 && answer > 0, "{name}");
+        (0..30).for_each(|_| assert_eq!(answers(40), welcome + 40 * answer, "{name}"));
+    }
 }
 
 #[test]

@@ -1,6 +1,5 @@
 //! A BlazingMQ client.
 
-use std::io::{Read, Write};
 use std::time::{Instant, UNIX_EPOCH};
 
 use bmq_codec::compression::Inflater;
@@ -9,7 +8,7 @@ use bmq_codec::session::client::{ClientEvent, Output, Settings, connect};
 use bmq_codec::session::{Handle, Subscription};
 use bmq_codec::{AckStatus, Contents, MessageGuid, NewProperty, PropertyValue, limits};
 
-use super::Broker;
+use super::{Broker, drive};
 
 #[derive(Debug, PartialEq)]
 pub struct Message {
@@ -43,33 +42,19 @@ pub fn run<T>(
     queue: &str,
     flags: QueueFlags,
     start: impl FnOnce(&mut Output, Handle),
-    mut take: impl FnMut(&mut Output, ClientEvent<'_>) -> Option<T>,
+    take: impl FnMut(&mut Output, ClientEvent<'_>) -> Option<T>,
 ) -> T {
     let began = Instant::now();
-    let mut stream = broker.connect("bmq");
+    let stream = broker.connect("bmq");
     // The broker drops a message if an earlier one has the same GUID.
     let [.., a, b, c, d, e, f] = UNIX_EPOCH.elapsed().unwrap().as_nanos().to_be_bytes();
-    let (mut input, mut output) = connect(Settings::new([a, b, c, d, e, f]), began.elapsed());
+    let (input, mut output) = connect(Settings::new([a, b, c, d, e, f]), began.elapsed());
     let uri = format!("bmq://bmq.test.mem.priority/{queue}");
     let subscriptions = [Subscription::default()];
     let is_consumer = flags.contains(QueueFlags::READ);
     let handle = output.open(&uri, flags, if is_consumer { &subscriptions } else { &[] }).unwrap();
     start(&mut output, handle);
-    let mut result = None;
-    loop {
-        stream.write_all(&output.transmit()).unwrap();
-        if let Some(result) = result {
-            return result;
-        }
-        let len = stream.read(input.space()).unwrap();
-        assert!(len > 0, "the broker closed the connection");
-        input.received(len, began.elapsed(), &mut output);
-        while result.is_none()
-            && let Some(event) = input.next(&mut output).unwrap()
-        {
-            result = take(&mut output, event);
-        }
-    }
+    drive(stream, began, input, output, take)
 }
 
 /// Sends a message with three properties, and returns its GUID in hexadecimal digits.

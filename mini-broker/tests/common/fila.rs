@@ -1,12 +1,11 @@
 //! A Fila client.
 
-use std::io::{Read, Write};
 use std::time::Instant;
 
 use fila_codec::message::{self, Consume, Enqueue, EnqueueMessage};
 use fila_codec::session::client::{ClientEvent, Output, Settings, connect};
 
-use super::Broker;
+use super::{Broker, drive};
 
 pub struct Message {
     pub id: String,
@@ -19,27 +18,13 @@ pub struct Message {
 pub fn run<T>(
     broker: &Broker,
     start: impl FnOnce(&mut Output),
-    mut take: impl FnMut(&mut Output, ClientEvent<'_>) -> Option<T>,
+    take: impl FnMut(&mut Output, ClientEvent<'_>) -> Option<T>,
 ) -> T {
     let began = Instant::now();
-    let mut stream = broker.connect("fila");
-    let (mut input, mut output) = connect(Settings::default(), began.elapsed());
+    let stream = broker.connect("fila");
+    let (input, mut output) = connect(Settings::default(), began.elapsed());
     start(&mut output);
-    let mut result = None;
-    loop {
-        stream.write_all(&output.transmit()).unwrap();
-        if let Some(result) = result {
-            return result;
-        }
-        let len = stream.read(input.space()).unwrap();
-        assert!(len > 0, "the broker closed the connection");
-        input.received(len, began.elapsed(), &mut output);
-        while result.is_none()
-            && let Some(event) = input.next(&mut output).unwrap()
-        {
-            result = take(&mut output, event);
-        }
-    }
+    drive(stream, began, input, output, take)
 }
 
 /// Sends a message, and returns its id.

@@ -7,12 +7,13 @@ pub mod mx;
 
 use std::collections::HashMap;
 use std::fs;
-use std::io::{BufRead, BufReader};
+use std::io::{BufRead, BufReader, Read, Write};
 use std::net::{SocketAddr, TcpStream};
 use std::process::{Child, Command, Stdio};
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
 use bmq_codec::session::client::Settings as BmqSettings;
+use codec_common::session::Session;
 
 pub const PROTOCOLS: [&str; 3] = ["bmq", "fila", "mx"];
 
@@ -59,6 +60,34 @@ impl Broker {
         let status = fs::read_to_string(format!("/proc/{}/status", self.process.id())).ok()?;
         let line = status.lines().find(|line| line.starts_with("VmRSS:"))?;
         line.split_whitespace().nth(1)?.parse().ok()
+    }
+}
+
+/// Passes all events of a client to `take` until it returns something.
+fn drive<S: Session, T>(
+    mut stream: TcpStream,
+    began: Instant,
+    mut input: S::Input,
+    mut output: S,
+    mut take: impl FnMut(&mut S, S::Event<'_>) -> Option<T>,
+) -> T {
+    let mut result = None;
+    let mut unsent = Vec::new();
+    loop {
+        unsent.clear();
+        output.transmit_into(&mut unsent);
+        stream.write_all(&unsent).unwrap();
+        if let Some(result) = result {
+            return result;
+        }
+        let len = stream.read(S::space(&mut input)).unwrap();
+        assert!(len > 0, "the broker closed the connection");
+        output.received(&mut input, len, began.elapsed());
+        while result.is_none()
+            && let Some(event) = output.next(&mut input).unwrap()
+        {
+            result = take(&mut output, event);
+        }
     }
 }
 

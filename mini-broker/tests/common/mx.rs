@@ -1,6 +1,5 @@
 //! A MessageX client.
 
-use std::io::{Read, Write};
 use std::time::Instant;
 
 use mx_codec::json::{Object, Raw};
@@ -8,34 +7,20 @@ use mx_codec::payload::{Bind, Consume, ExchangeDeclare, Publish, QueueDeclare};
 use mx_codec::session::client::{ClientEvent, Output, Settings, connect};
 use serde_json::Value;
 
-use super::Broker;
+use super::{Broker, drive};
 
 /// Logs in, and passes all events to `take` until it returns something.
 pub fn run<T>(
     broker: &Broker,
     start: impl FnOnce(&mut Output),
-    mut take: impl FnMut(&mut Output, ClientEvent<'_>) -> Option<T>,
+    take: impl FnMut(&mut Output, ClientEvent<'_>) -> Option<T>,
 ) -> T {
     let began = Instant::now();
-    let mut stream = broker.connect("mx");
+    let stream = broker.connect("mx");
     let settings = Settings { username: "ada".into(), password: "secret".into(), ..Settings::default() };
-    let (mut input, mut output) = connect(settings, began.elapsed());
+    let (input, mut output) = connect(settings, began.elapsed());
     start(&mut output);
-    let mut result = None;
-    loop {
-        stream.write_all(&output.transmit()).unwrap();
-        if let Some(result) = result {
-            return result;
-        }
-        let len = stream.read(input.space()).unwrap();
-        assert!(len > 0, "the broker closed the connection");
-        input.received(len, began.elapsed(), &mut output);
-        while result.is_none()
-            && let Some(event) = input.next(&mut output).unwrap()
-        {
-            result = take(&mut output, event);
-        }
-    }
+    drive(stream, began, input, output, take)
 }
 
 /// Publishes a JSON value with JSON headers to a queue.
