@@ -48,7 +48,7 @@ const NEEDS: &[Need] = &[
         probe: "chromium --version || chromium-browser --version || google-chrome --version",
         steps: &["page"],
     },
-    Need { package: "valgrind", probe: "valgrind --version", steps: &["benches"] },
+    Need { package: "valgrind", probe: "valgrind --version", steps: &["benches", "cost"] },
     Need { package: "zstd", probe: "zstd --version", steps: &["programs"] },
     Need { package: "g++", probe: "c++ --version", steps: &["fuzz"] },
 ];

@@ -62,6 +62,9 @@ pub(crate) const STEPS: &[Step] = &[
     Step::new("page", "the page works in a browser", web::check_page),
     Step::new("packages", "the crates work outside the repository", packages::check),
     Step::new("benches", "each benchmark runs, within its limits on allocations and growth", benches),
+    Step::new("cost", "ten times the bytes of a peer take at most 15 times the instructions", |ws| {
+        ws.cmd(&format!("{TESTS} --test cost -- --ignored --nocapture")).run()
+    }),
     Step::new("semver", "the published crates are compatible with the last release", semver::check),
     Step { is_slow: true, ..Step::new("miri", "no undefined behaviour, in both byte orders", miri) },
     Step { is_slow: true, ..Step::new("fuzz", "fuzz targets find nothing with a new seed", fuzz) },
