@@ -111,8 +111,12 @@ fn guid(sizes: &Sizes) -> MessageGuid {
 }
 
 fn properties(sizes: &mut Sizes) -> Vec<(String, String)> {
-    let text = |name, sizes: &mut Sizes| sizes.member(name, |sizes| sizes.text("a"));
-    sizes.member("properties", |sizes| sizes.list(|sizes| (text("name", sizes), text("value", sizes))))
+    // Names with the same start and end are the worst case for the search for repeated ones.
+    let property = |sizes: &mut Sizes| {
+        let name = sizes.member("name", |sizes| sizes.text("the_same_start") + "the_same_end");
+        (name, sizes.member("value", |sizes| sizes.text("a")))
+    };
+    sizes.member("properties", |sizes| sizes.list(property))
 }
 
 fn push_with_subscriptions(sizes: &mut Sizes) -> Vec<u8> {
@@ -184,6 +188,12 @@ fn sessions(is_ready: bool) -> Sessions {
             feed(&mut client, &broker.1.transmit(), |_, _| ());
         }
         assert_eq!((queue.queue_id, broker.1.queue_flags(queue)), (0, flags));
+        // Without optimisation, zeroing a new buffer costs more than the messages in it, and only a long case
+        // would pay for that. An ignored event grows the buffers first.
+        let mut ignored = vec![0; 0x6000];
+        ignored[..6].copy_from_slice(&[0, 0, 0x60, 0, 0x4C, 2]);
+        feed(&mut broker, &ignored, answer);
+        feed(&mut client, &ignored, |_, _| ());
     }
     (client, broker)
 }
