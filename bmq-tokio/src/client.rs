@@ -80,6 +80,9 @@ impl Client {
     /// Any number of tasks can call this for each message. A queue that only sends then stays open without
     /// handles, until you close it or the client. If it has failed, the next call opens it again.
     ///
+    /// Opening waits through an outage, even with a [`send_timeout`](crate::Options::send_timeout). Make the first
+    /// call when your program starts.
+    ///
     /// # Errors
     /// If the URI is invalid or open only for receiving, the broker refuses it, or the client is closed.
     pub async fn shared_producer(&self, uri: &str) -> Result<Producer, Error> {
@@ -137,7 +140,7 @@ impl Client {
     }
 
     /// Waits until every earlier send has its result and every earlier confirmation is written, also through an
-    /// outage. The receipts say whether the messages were stored.
+    /// outage. Only the receipts say whether the messages were stored: a refusal or a timeout does not fail this call.
     ///
     /// # Errors
     /// If the client is closed. [`Error::Unfinished`] if work was given up since the last flush, as for
@@ -151,7 +154,8 @@ impl Client {
     ///
     /// It stops the deliveries, ends the streams, waits until every received [`Message`](crate::Message) is confirmed
     /// or dropped, flushes, and closes. It waits through an outage. Sending works as long as any message is in work,
-    /// so a job should confirm last. If you drop the future, the drain continues.
+    /// so a job should confirm last. If you drop the future, the drain continues. Broadcast messages that no
+    /// consumer has taken yet are dropped, and the consumer gets [`Error::Lagged`].
     ///
     /// All this has the [`close_timeout`](crate::Options::close_timeout). If that passes, the broker gets another
     /// 0.1 seconds to answer the disconnect.

@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use bmq_codec::schema::QueueFlags;
 use bmq_codec::session::Handle;
-use bmq_codec::session::client::Timeout;
+use bmq_codec::session::client::{QueueState, Timeout};
 use tokio::time::Instant;
 
 use crate::Error;
@@ -88,6 +88,8 @@ impl Session {
         consumers
             .map(|(handle, slot)| {
                 slot.inbox.stop();
+                // The drain would not wait for a job that starts later.
+                slot.inbox.skip_all();
                 *handle
             })
             .collect()
@@ -108,6 +110,12 @@ impl Session {
             if !self.link.is_connected {
                 phase = Phase::DoneOffline;
             }
+            self.close_stopping_queues();
+            if let Some(deadline) = deadline {
+                // A queue that does not close must leave time for the disconnect.
+                let left = deadline.saturating_duration_since(now);
+                self.output.set_timeout(Timeout::Disconnect, left + GRACE / 2);
+            }
             self.disconnect();
         }
         if phase != Phase::DoneOffline && deadline.is_some_and(|deadline| deadline <= now) {
@@ -121,6 +129,16 @@ impl Session {
         drain.phase = phase;
         drain.deadline = deadline;
         deadline
+    }
+
+    /// Closes the queues whose deliveries have not stopped yet. The disconnect waits for a closing queue, but would
+    /// overtake that request, and the broker would log a warning.
+    fn close_stopping_queues(&mut self) {
+        for handle in self.queues.keys().copied().collect::<Vec<_>>() {
+            if self.output.queue_state(handle) == Some(QueueState::Configuring) {
+                self.close_queue(handle);
+            }
+        }
     }
 
     fn is_flushed(&self) -> bool {

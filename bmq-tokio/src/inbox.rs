@@ -78,6 +78,13 @@ impl Inbox {
         self.wake_all();
     }
 
+    /// Drops the waiting messages, and reports them to the consumer as lost.
+    pub(crate) fn skip_all(&mut self) {
+        while self.remove().is_some() {
+            self.lost += 1;
+        }
+    }
+
     /// Drops the messages that the broker delivers again after the end of their connection.
     pub(crate) fn discard_repeatable(&mut self) {
         self.discard_deliveries();

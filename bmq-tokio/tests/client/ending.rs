@@ -4,7 +4,7 @@ use bmq_tokio::*;
 use tokio::time::{Instant, sleep, timeout};
 
 use crate::scripted::{A, B, Fault, SECOND, with_messages};
-use crate::{soon, text};
+use crate::{BROADCAST, Broker, soon, text, uri};
 
 #[tokio::test(start_paused = true)]
 async fn drain_lets_jobs_send_and_confirm_through_an_outage() {
@@ -41,6 +41,39 @@ async fn drain_ends_in_time_and_says_what_it_gave_up() {
         assert!(start.elapsed() >= SECOND * 30 && start.elapsed() < SECOND * 30 + SECOND / 5);
         assert!(matches!(job.try_confirm(), Err(Error::Closed)));
     }
+}
+
+#[tokio::test(start_paused = true)]
+async fn drain_waits_until_deliveries_have_stopped_but_disconnects_in_time() {
+    let (broker, client, _producer, mut consumer) = with_messages(Options::new(), 1).await;
+    let job = consumer.receive().await.unwrap();
+    broker.change(|state| state.ignores_configure = true);
+    let work = async {
+        sleep(SECOND).await;
+        job.confirm();
+        sleep(SECOND).await;
+        assert_eq!(broker.state().disconnects, 0);
+    };
+    tokio::join!(biased; client.drain(), work).0.unwrap();
+    assert_eq!(broker.state().disconnects, 1);
+}
+
+#[tokio::test]
+async fn drain_starts_no_job_for_a_waiting_broadcast_message() {
+    let broker = Broker::new();
+    let client = broker.client().await;
+    let (producer, mut consumer) = client.open(&uri(BROADCAST)).await.unwrap();
+    producer.send("a").await.unwrap();
+    let job = soon(consumer.receive()).await.unwrap();
+    for _ in 0..20 {
+        producer.send("waits").await.unwrap();
+    }
+    let work = async {
+        assert!(matches!(consumer.receive().await, Err(Error::Lagged(1..=20))));
+        assert!(matches!(consumer.receive().await, Err(Error::Closed)));
+        job.confirm();
+    };
+    tokio::join!(biased; client.drain(), work).0.unwrap();
 }
 
 #[tokio::test(start_paused = true)]

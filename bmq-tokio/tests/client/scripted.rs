@@ -59,6 +59,8 @@ pub struct State {
     /// Counting up ends the current connection.
     pub cuts: usize,
     pub connections: usize,
+    pub disconnects: usize,
+    pub ignores_configure: bool,
 }
 
 impl State {
@@ -179,6 +181,7 @@ impl Connection {
                     handles.insert(open.handle, Open { uri: open.queue.clone(), ..Open::default() });
                     ignored.push((open.queue, request));
                 }
+                BrokerEvent::Configure(..) if state.ignores_configure => {}
                 BrokerEvent::Configure(request, configure) => {
                     let open = handles.get_mut(&configure.handle).unwrap();
                     open.subscription = configure.subscriptions.first().cloned();
@@ -199,7 +202,10 @@ impl Connection {
                     state.queue(&open.uri).confirmed.insert(guid);
                 }
                 BrokerEvent::Close(handle) => drop(handles.remove(&handle)),
-                BrokerEvent::Disconnect => handles.clear(),
+                BrokerEvent::Disconnect => {
+                    state.disconnects += 1;
+                    handles.clear();
+                }
             }
         }
         for (uri, request) in std::mem::take(ignored) {
