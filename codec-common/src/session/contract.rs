@@ -16,7 +16,8 @@ use core::time::Duration;
 ///
 /// 1. Handle events until [`next`](Self::next) returns `None`, or the session [is congested](Self::is_congested).
 /// 2. If the last bytes are written, take the next ones with [`transmit_into`](Self::transmit_into).
-/// 3. If the session [has ended](Self::has_ended), write the remaining bytes and close the connection.
+/// 3. If the session [has ended](Self::has_ended), write the remaining bytes and close the connection. No timer
+///    runs any more, so give that write a timeout. A Fila server first answers its open requests.
 /// 4. Wait for one of these. If a read and a write are both possible, let neither starve the other.
 ///    - a read into [`space`](Self::space), if the session [wants input](Self::wants_input). Pass its length to
 ///      [`received`](Self::received).
@@ -32,6 +33,7 @@ use core::time::Duration;
 /// /// A connection that can wait for reading, writing and a time at once.
 /// trait Socket {
 ///     /// Reads or writes once, or waits until the deadline. Returns the number of bytes read.
+///     /// The end of the stream is an error.
 ///     fn transfer(&mut self, space: Option<&mut [u8]>, unsent: &mut Vec<u8>, deadline: Option<Duration>)
 ///     -> io::Result<usize>;
 ///     fn now(&self) -> Duration;
@@ -67,8 +69,9 @@ use core::time::Duration;
 /// }
 /// ```
 ///
-/// This loop keeps a connection within its [limits](SessionLimits), whatever the peer does. If your own program
-/// is too busy for more events, call [`pause_reading`](Self::pause_reading) and continue the loop.
+/// This loop keeps a connection within its [limits](SessionLimits), whatever the peer does. They do not cover the
+/// messages that you keep or deliver. If your own program is too busy for more events, call
+/// [`pause_reading`](Self::pause_reading) and continue the loop.
 pub trait Session {
     /// The receive buffer. It is a separate value, so that you can answer an event that borrows from it.
     type Input;
