@@ -134,8 +134,11 @@ impl Peer<Output> for Client<'_> {
                 output.ack(put, status);
             }
             BrokerEvent::Confirm(handle, guid) => {
-                if let Some(key) = self.opened.get(&handle).and_then(|opened| opened.consumer.as_ref()) {
-                    lock(self.queues).confirm(key, &guid.0);
+                let Some(opened) = self.opened.get(&handle) else { return };
+                let mut queues = lock(self.queues);
+                // As in the official broker, a client can confirm what it got on an earlier connection.
+                if !opened.consumer.as_ref().is_some_and(|key| queues.confirm(key, &guid.0)) {
+                    queues.delete_message(&opened.queue, &opened.app, &guid.0);
                 }
             }
             BrokerEvent::Close(handle) => {

@@ -224,6 +224,16 @@ impl Queues {
         true
     }
 
+    /// Deletes a message that waits, or that any consumer has. This searches the whole application.
+    pub fn delete_message(&mut self, queue: &str, app: &str, id: &Id) {
+        let Some(app) = self.queues.get_mut(queue).and_then(|queue| queue.apps.get_mut(app)) else { return };
+        let stored = app.take_anywhere(id);
+        app.deliver();
+        if let Some(stored) = stored {
+            self.bytes -= stored.message.len() + OVERHEAD;
+        }
+    }
+
     /// Takes back a message that was not sent to its consumer. This does not count as a delivery.
     pub fn take_unsent(&mut self, key: &ConsumerKey, id: &Id) {
         if let Some(app) = self.app(key) {

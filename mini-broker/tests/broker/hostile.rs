@@ -176,6 +176,22 @@ fn a_client_can_send_many_messages_before_it_reads() {
 }
 
 #[test]
+fn a_confirmation_on_a_later_connection_deletes_the_message() {
+    let broker = Broker::start();
+    bmq::produce(&broker, "late", b"first");
+    bmq::produce(&broker, "late", b"second");
+    let take = |_: &mut Output, event: ClientEvent<'_>| match event {
+        ClientEvent::Delivered(unconfirmed, message) => {
+            Some((unconfirmed, message.plain_payload().unwrap().to_vec()))
+        }
+        _ => None,
+    };
+    let (first, _) = bmq::run(&broker, "late", QueueFlags::READ, |_, _| (), take);
+    let (_, next) = bmq::run(&broker, "late", QueueFlags::READ, |output, _| output.confirm(first), take);
+    assert_eq!(next, b"second");
+}
+
+#[test]
 fn a_thousand_idle_connections_need_little_memory() {
     let broker = Broker::start();
     check(&broker);
