@@ -65,14 +65,26 @@ mod table {
         !bytewise(single, register, rest)
     }
 
-    // Pages download the WebAssembly module, and 15 more tables are 15 KiB that do not compress.
     #[cfg(target_family = "wasm")]
-    static TABLE: crc::Crc<u32, crc::Table<1>> = crc::Crc::<u32, crc::Table<1>>::new(&crc::CRC_32_ISCSI);
+    pub(super) use append_by_eight as append;
 
-    #[cfg(target_family = "wasm")]
-    pub(super) fn append(crc: u32, bytes: &[u8]) -> u32 {
-        let [table] = TABLE.table();
-        !bytewise(table, !crc, bytes)
+    /// Uses half of the tables, because pages download them, and they do not compress.
+    #[cfg(any(test, target_family = "wasm"))]
+    pub(super) fn append_by_eight(crc: u32, bytes: &[u8]) -> u32 {
+        static TABLES: [[u32; 256]; 8] = {
+            let [a, b, c, d, e, f, g, h, ..] =
+                *crc::Crc::<u32, crc::Table<16>>::new(&crc::CRC_32_ISCSI).table();
+            [a, b, c, d, e, f, g, h]
+        };
+        let [t0, t1, t2, t3, t4, t5, t6, t7] = &TABLES;
+        let (blocks, rest) = bytes.as_chunks::<8>();
+        let mut register = !crc;
+        for &[a, b, c, d, e, f, g, h] in blocks {
+            let [a, b, c, d] = (u32::from_le_bytes([a, b, c, d]) ^ register).to_le_bytes();
+            let last = entry(t3, e) ^ entry(t2, f) ^ entry(t1, g) ^ entry(t0, h);
+            register = last ^ entry(t7, a) ^ entry(t6, b) ^ entry(t5, c) ^ entry(t4, d);
+        }
+        !bytewise(t0, register, rest)
     }
 
     fn bytewise(table: &[u32; 256], register: u32, bytes: &[u8]) -> u32 {
@@ -94,7 +106,7 @@ mod tests {
     use std::vec::Vec;
 
     #[allow(unused_qualifications, reason = "without `crc-hardware` both are the table")]
-    const BACKENDS: [fn(u32, &[u8]) -> u32; 2] = [crc32c_append, table::append];
+    const BACKENDS: [fn(u32, &[u8]) -> u32; 3] = [crc32c_append, table::append, table::append_by_eight];
 
     /// The definition, bit by bit.
     fn definition(bytes: &[u8]) -> u32 {

@@ -53,7 +53,7 @@ const EXEMPT = [
 ];
 
 export default defineConfig(
-  globalIgnores(["npm/dist", "npm/wasm", ...EXEMPT]),
+  globalIgnores(["npm/dist", "npm/src/generated", "npm/wasm", ...EXEMPT]),
   js.configs.recommended,
   typescript.configs.strict,
   { languageOptions: { globals: { ...globals.node, ...globals.browser } } },

@@ -1,8 +1,14 @@
 /** Bytes as input: a buffer, or any view of one, such as a `Uint8Array`, a `DataView` or Node's `Buffer`. */
 export type Bytes = ArrayBufferLike | ArrayBufferView;
 
+/**
+ * Bytes as output: a `Uint8Array<ArrayBuffer>`, as `WebSocket.send` and `Blob` need it. This form also
+ * compiles with TypeScript before 5.7.
+ */
+export type OwnBytes = ReturnType<Uint8Array["slice"]>;
+
 /** Returns the name of a value's type. Unlike `instanceof`, this also works for values from another frame. */
-function kindOf(value: unknown): string {
+export function kindOf(value: unknown): string {
   return Object.prototype.toString.call(value).slice("[object ".length, -1);
 }
 
@@ -28,4 +34,16 @@ export function bytesIn(bytes: Bytes): Uint8Array {
   const kind = kindOf(bytes);
   const advice = kind in ADVICE ? `; ${ADVICE[kind]}` : "";
   throw new TypeError(`bytes must be a Uint8Array, an ArrayBuffer or another view of one, not ${kind}${advice}`);
+}
+
+/** Keeps a byte order mark, which is a part of the text. */
+const decoder = /* @__PURE__ */ new TextDecoder("utf-8", { fatal: true, ignoreBOM: true });
+
+/** Returns the text of bytes, or undefined if they are not UTF-8. */
+export function textOf(bytes: Uint8Array): string | undefined {
+  try {
+    return decoder.decode(bytes);
+  } catch {
+    return undefined;
+  }
 }

@@ -1,6 +1,7 @@
-import { bytesIn, type Bytes } from "./bytes.js";
+import { bytesIn, type Bytes, type OwnBytes } from "./bytes.js";
 import { explanationOf, lineOf, optionsOf } from "./codec.js";
 import { parse, stringify, type Json } from "./json.js";
+import { convertMember } from "./lines.js";
 import { wasm } from "./module.js";
 import type { Explanation, Line, Options, ProtocolName } from "./types.js";
 import type * as bindings from "../wasm/broker_codecs.js";
@@ -161,18 +162,18 @@ export class Capture {
    * Returns the bytes of a frame for display, including edits. Bytes that may be a credential are replaced by `*`,
    * unless the option `showSecrets` is set.
    */
-  bytes(index: number): Uint8Array {
-    return this.#capture.bytes(index);
+  bytes(index: number): OwnBytes {
+    return this.#capture.bytes(index) as OwnBytes;
   }
 
   /** Like `bytes`, but without edits. */
-  original(index: number): Uint8Array {
-    return this.#capture.original(index);
+  original(index: number): OwnBytes {
+    return this.#capture.original(index) as OwnBytes;
   }
 
   /** Returns the bytes of a frame for saving, including edits and credentials. */
-  saved(index: number): Uint8Array {
-    return this.#capture.saved(index);
+  saved(index: number): OwnBytes {
+    return this.#capture.saved(index) as OwnBytes;
   }
 
   /** Returns the fields of a frame with their bytes. The rest of a stream after a fatal error has none. */
@@ -187,7 +188,8 @@ export class Capture {
 
   /** Replaces a member of a frame's line, and encodes the frame again. Throws an error if the new line is invalid. */
   edit(index: number, path: Path, value: Json): void {
-    this.#capture.edit(index, stringify(path), stringify(value));
+    const json = typeof value === "object" ? convertMember(this.line(index), path, value) : value;
+    this.#capture.edit(index, stringify(path), stringify(json));
   }
 
   /** Undoes the edits of a frame. */

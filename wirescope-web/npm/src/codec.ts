@@ -1,5 +1,6 @@
-import { bytesIn, type Bytes } from "./bytes.js";
+import { bytesIn, type Bytes, type OwnBytes } from "./bytes.js";
 import { parse, stringify, type Json } from "./json.js";
+import { convertLine } from "./lines.js";
 import { wasm } from "./module.js";
 import { withOpcode } from "./opcodes.js";
 import type { Draft, Explanation, Field, LineOf, Options, ProtocolName } from "./types.js";
@@ -24,7 +25,7 @@ export function lineOf<L>(text: string): L {
 
 /** Returns the JSON text of a line: the original text, unless the object was changed. */
 function textOf(line: object): string {
-  const now = stringify(line);
+  const now = stringify(convertLine(line));
   const text = texts.get(line);
   return text !== undefined && stringify(parse(text)) === now ? text : now;
 }
@@ -88,14 +89,14 @@ export class StreamEncoder<P extends ProtocolName> {
   }
 
   /** Returns the frame of a line. Throws an error that names the member that is wrong. */
-  encode(line: LineDraft<P>): Uint8Array {
+  encode(line: LineDraft<P>): OwnBytes {
     const given = objectIn(line);
     const { protocol } = given as { protocol?: string };
     if (protocol !== undefined && protocol !== this.#protocol) {
       throw new Error(`protocol: the line is of ${protocol}, the encoder of ${this.#protocol}`);
     }
     const named = protocol === undefined ? { protocol: this.#protocol, ...given } : given;
-    return this.#encoder.encode(textOf(this.#protocol === "fila" ? withOpcode(named) : named));
+    return this.#encoder.encode(textOf(this.#protocol === "fila" ? withOpcode(named) : named)) as OwnBytes;
   }
 }
 
@@ -121,7 +122,7 @@ export class Codec<P extends ProtocolName = ProtocolName> {
   }
 
   /** Encodes one line, or the lines of a stream. Throws an error that names the member that is wrong. */
-  encode(lines: LineDraft<P> | Iterable<LineDraft<P>>): Uint8Array {
+  encode(lines: LineDraft<P> | Iterable<LineDraft<P>>): OwnBytes {
     const encoder = this.encoder();
     if (!(Symbol.iterator in objectIn(lines))) return encoder.encode(lines as LineDraft<P>);
     const frames: Uint8Array[] = [];
@@ -166,7 +167,7 @@ export function explanationOf(text: string): Explanation {
   return error === undefined ? { fields: roots } : { fields: roots, error };
 }
 
-function concat(parts: Uint8Array[]): Uint8Array {
+function concat(parts: Uint8Array[]): OwnBytes {
   const all = new Uint8Array(parts.reduce((length, part) => length + part.length, 0));
   let at = 0;
   for (const part of parts) {

@@ -11,8 +11,9 @@
 
 import { Codec, detect } from "./codec.js";
 import { start } from "./module.js";
+import { loader, packaged, type Source } from "./source.js";
 
-export type { Bytes } from "./bytes.js";
+export type { Bytes, OwnBytes } from "./bytes.js";
 export { Codec, StreamDecoder, StreamEncoder, detect } from "./codec.js";
 export type { LineDraft } from "./codec.js";
 export { Capture, Mark } from "./capture.js";
@@ -21,6 +22,7 @@ export { fromHex, parse, stringify, toHex } from "./json.js";
 export type { Integer, Json, JsonObject } from "./json.js";
 export { locate, pointer } from "./locate.js";
 export type { Range } from "./locate.js";
+export type { Source } from "./source.js";
 export type * from "./types.js";
 export type { Bmq, Fila, FilaDeployed, FilaDeployedMessages, FilaMessages } from "../wasm/messages.js";
 
@@ -32,37 +34,15 @@ export interface Codecs {
   detect: typeof detect;
 }
 
-/** Where the WebAssembly module comes from: its bytes, the compiled module, its address, or a response with it. */
-export type Source = BufferSource | WebAssembly.Module | URL | string | Response;
-
-let loaded: Promise<unknown> | undefined;
+const startOnce = /* @__PURE__ */ loader("broker_codecs.wasm", async (source) => {
+  return start(source ?? (await packaged(new URL("../wasm/broker_codecs_bg.wasm", import.meta.url))));
+});
 
 /**
  * Loads the WebAssembly module, once. By default, that is the file in the package. Call this before you use anything else of
  * the package.
  */
 export async function load(source?: Source): Promise<Codecs> {
-  loaded ??= (async () => start(source ?? (await packaged())))();
-  try {
-    await loaded;
-  } catch (error) {
-    loaded = undefined;
-    const advice = "pass the bytes or the address of broker-codecs/broker_codecs.wasm to load()";
-    throw new Error(`cannot load the WebAssembly module (${String(error)}); ${advice}`, { cause: error });
-  }
+  await startOnce(source);
   return { bmq: new Codec("bmq"), fila: new Codec("fila"), mx: new Codec("mx"), detect };
-}
-
-/** The part of Node's `process` that is used here. */
-interface Process {
-  getBuiltinModule?(name: "node:fs"): { promises: { readFile(url: URL): Promise<Uint8Array<ArrayBuffer>> } };
-}
-
-/** The module in the package: its address, or its bytes in Node, whose `fetch` reads no files. */
-async function packaged(): Promise<URL | BufferSource> {
-  const url = new URL("../wasm/broker_codecs_bg.wasm", import.meta.url);
-  // Not an import: bundlers for browsers would refuse it.
-  const { process } = globalThis as { process?: Process };
-  const fs = url.protocol === "file:" ? process?.getBuiltinModule?.("node:fs") : undefined;
-  return fs === undefined ? url : fs.promises.readFile(url);
 }

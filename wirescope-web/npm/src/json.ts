@@ -1,6 +1,6 @@
 /** JSON without rounded integers: integers that a number cannot represent exactly are bigints. */
 
-import { bytesIn, isBytes, type Bytes } from "./bytes.js";
+import { bytesIn, isBytes, type Bytes, type OwnBytes } from "./bytes.js";
 
 /** An integer: a number if that is exact, or else a bigint. `JSON.stringify` writes a decoded bigint as a string. */
 export type Integer = number | bigint;
@@ -82,11 +82,19 @@ function endOfString(text: string, start: number): number {
   }
 }
 
+/** Returns the result of a value's `toJSON` method, or the value. Bytes and decoded bigints stay as they are. */
+export function jsonOf(value: unknown): unknown {
+  if (typeof value !== "object" || value === null) return value;
+  const { toJSON } = value as { toJSON?: unknown };
+  return typeof toJSON === "function" && toJSON !== withDigits && !isBytes(value) ? toJSON.call(value, "") : value;
+}
+
 /**
  * Converts a value to JSON text. Bytes become hexadecimal text. Like in `JSON.stringify`, undefined members are left
- * out.
+ * out, and `toJSON` methods are used.
  */
-export function stringify(value: unknown): string {
+export function stringify(given: unknown): string {
+  const value = jsonOf(given);
   switch (typeof value) {
     case "bigint":
       return value.toString();
@@ -120,7 +128,7 @@ export function toHex(bytes: Bytes | Iterable<number>): string {
 }
 
 /** Converts hexadecimal text to bytes. White space is ignored. */
-export function fromHex(text: string): Uint8Array {
+export function fromHex(text: string): OwnBytes {
   const digits = text.replace(/\s+/g, "");
   if (digits.length % 2 !== 0 || /[^0-9a-f]/i.test(digits)) throw new SyntaxError("not hexadecimal text");
   const bytes = new Uint8Array(digits.length / 2);

@@ -1,4 +1,4 @@
-//! Builds the WebAssembly module, the npm package and the page.
+//! Builds the WebAssembly modules, the npm package and the page.
 
 use std::env;
 use std::fs;
@@ -12,8 +12,15 @@ use crate::no_panic::gzipped;
 use crate::toolchain::{self, WASM};
 use crate::workspace::Workspace;
 
-/// The maximum size of the module after gzip, in bytes.
-const MAX_GZIPPED: usize = 400 * 1024;
+/// The maximum size of the inspector's module after gzip, in bytes. A test of the package limits the others,
+/// together with their JavaScript.
+const MAX_GZIPPED: usize = 480 * 1024;
+
+/// The name of the inspector's module in the package.
+const INSPECTOR: &str = "broker_codecs_bg";
+
+/// The codecs that have a module of their own.
+const CODECS: [&str; 3] = ["bmq", "fila", "mx"];
 
 /// The WebAssembly features of browsers since 2022, which rustc uses.
 const FEATURES: [&str; 6] = [
@@ -25,30 +32,50 @@ const FEATURES: [&str; 6] = [
     "--enable-sign-ext",
 ];
 
-/// Compiles the module. Panic messages contain no paths of this machine.
+/// Compiles the inspector's module.
 pub(super) fn module(ws: &Workspace) -> Result<PathBuf> {
+    Ok(compile(ws, "-p wirescope-web", "web")?.join("wirescope_web.wasm"))
+}
+
+/// Compiles packages, and returns the folder of their modules. Panic messages contain no paths of this machine.
+fn compile(ws: &Workspace, packages: &str, profile: &str) -> Result<PathBuf> {
     toolchain::ensure_target(ws, WASM)?;
-    let cmd = ws.cmd("cargo build -p wirescope-web --lib --profile web --target").arg(WASM);
+    let cmd = ws.cmd(&format!("cargo build {packages} --lib --profile {profile} --target {WASM}"));
     let home = env::var_os("CARGO_HOME").map(PathBuf::from).or_else(|| Some(env::home_dir()?.join(".cargo")));
     let flags = home.map_or_else(String::new, |home| {
         format!("--remap-path-prefix={}=", home.join("registry/src").display())
     });
     cmd.hidden_env("CARGO_TARGET_WASM32_UNKNOWN_UNKNOWN_RUSTFLAGS", flags).run()?;
-    Ok(ws.target.join(WASM).join("web/wirescope_web.wasm"))
+    Ok(ws.target.join(WASM).join(profile))
 }
 
-/// Creates the folders `wasm` and `dist` of the package from the module and the TypeScript sources.
-pub(super) fn package(ws: &Workspace, node: &Node, module: &Path) -> Result<()> {
+/// Returns the file of a module in the package.
+fn packaged(ws: &Workspace, name: &str) -> PathBuf {
+    ws.root.join(FOLDER).join(format!("npm/wasm/{name}.wasm"))
+}
+
+/// Returns true if the package has the inspector's module of an earlier build.
+pub(super) fn has_inspector(ws: &Workspace) -> bool {
+    packaged(ws, INSPECTOR).exists()
+}
+
+/// Creates the folders `wasm` and `dist` of the package. Without `inspector`, that module stays as it is.
+pub(super) fn package(ws: &Workspace, node: &Node, inspector: Option<&Path>) -> Result<()> {
     let package = ws.root.join(FOLDER).join("npm");
-    let folder = package.join("wasm");
-    for made in [&folder, &package.join("dist")] {
-        if made.exists() {
-            fs::remove_dir_all(made).with_context(|| format!("cannot remove {}", made.display()))?;
-        }
+    let tables = ws.target.join("web-tables.json");
+    let bindgen = ws.cmd("cargo run --quiet -p web-bindgen --").arg(&tables);
+    remove(&package.join("dist"))?;
+    remove(&package.join("src/generated"))?;
+    if let Some(module) = inspector {
+        let folder = package.join("wasm");
+        remove(&folder)?;
+        bindgen.arg(module).arg(&folder).run()?;
+        optimise(ws, node, &packaged(ws, INSPECTOR))?;
+    } else {
+        bindgen.run()?;
     }
-    ws.cmd("cargo run --quiet -p web-bindgen --").arg(module).arg(&folder).run()?;
-    let wasm = folder.join("broker_codecs_bg.wasm");
-    optimise(ws, node, &wasm)?;
+    codecs(ws, node)?;
+    node.cmd(ws, "node npm/generate.mjs").arg(&tables).run()?;
     node.cmd(ws, "tsc --project npm").run()?;
     for name in ["LICENSE-MIT", "LICENSE-APACHE"] {
         let from = ws.root.join(name);
@@ -57,7 +84,25 @@ pub(super) fn package(ws: &Workspace, node: &Node, module: &Path) -> Result<()> 
     Ok(())
 }
 
-/// Makes the module smaller after gzip. Passes such as -Oz make it smaller before gzip, but a sixth larger
+fn remove(folder: &Path) -> Result<()> {
+    if folder.exists() {
+        fs::remove_dir_all(folder).with_context(|| format!("cannot remove {}", folder.display()))?;
+    }
+    Ok(())
+}
+
+/// Compiles the modules of the single codecs into the package.
+fn codecs(ws: &Workspace, node: &Node) -> Result<()> {
+    let folder = compile(ws, &CODECS.map(|name| format!("-p web-{name}")).join(" "), "web-codecs")?;
+    for name in CODECS {
+        let cmd =
+            node.cmd(ws, &format!("wasm-opt -O2 --strip-debug --strip-producers {}", FEATURES.join(" ")));
+        cmd.arg(folder.join(format!("web_{name}.wasm"))).arg("-o").arg(packaged(ws, name)).run()?;
+    }
+    Ok(())
+}
+
+/// Makes the inspector's module smaller after gzip. Passes such as -Oz make it smaller before gzip, but a sixth larger
 /// after it, because they transform similar code in different ways. Sorting the functions by name places
 /// similar ones next to each other, which saves a twentieth.
 fn optimise(ws: &Workspace, node: &Node, wasm: &Path) -> Result<()> {
@@ -93,9 +138,9 @@ pub(super) fn page(ws: &Workspace, node: &Node) -> Result<PathBuf> {
     Ok(page)
 }
 
-/// Checks the size of the built module. Only the tests do this, because it depends on the compiler.
+/// Checks the size of the inspector's module. Only the tests do this, because it depends on the compiler.
 pub(super) fn check_size(ws: &Workspace) -> Result<()> {
-    let wasm = ws.root.join(FOLDER).join("npm/wasm/broker_codecs_bg.wasm");
+    let wasm = packaged(ws, INSPECTOR);
     let bytes = fs::read(&wasm).with_context(|| format!("cannot read {}", wasm.display()))?;
     let size = gzipped(&bytes)?;
     println!("the module has {} bytes, {size} gzipped, of at most {MAX_GZIPPED}", bytes.len());

@@ -18,29 +18,54 @@ use node::Node;
 /// The folder of the crate, the package and the page.
 const FOLDER: &str = "wirescope-web";
 
+/// The folder with the tests of the single codecs.
+const ENTRY_TESTS: &str = "npm/test/entries";
+
+/// The command that runs test files.
+const TEST: &str = "node --test --test-reporter=spec";
+
 /// The names of the browser's program on different systems.
 const BROWSERS: [&str; 3] = ["chromium", "chromium-browser", "google-chrome"];
 
 /// Options of `web`.
 #[derive(clap::Args)]
 pub(crate) struct Args {
-    /// List the largest functions of the WebAssembly module
+    /// List the largest functions of the inspector's WebAssembly module
     #[arg(long)]
     sizes: bool,
+    /// Build and test only the entries of the single codecs; keep the inspector's module of the last build
+    #[arg(long, conflicts_with = "sizes")]
+    codecs: bool,
+    /// Build only the package, and compare the speed of the single codecs with plain JavaScript
+    #[arg(long, conflicts_with = "sizes")]
+    bench: bool,
 }
 
 /// Builds the package and the page, and prints their paths.
 pub(crate) fn run(ws: &Workspace, args: &Args) -> Result<()> {
     let node = Node::ensure(ws)?;
+    if args.codecs || args.bench {
+        return run_codecs(ws, &node, args);
+    }
     let module = build::module(ws)?;
     if args.sizes {
         sizes::print(&module)?;
     }
-    build::package(ws, &node, &module)?;
+    build::package(ws, &node, Some(&module))?;
     let page = build::page(ws, &node)?;
     let archive = build::archive(ws, &node)?;
     println!("the package: {}\nthe page:    {}", archive.display(), page.display());
     Ok(())
+}
+
+/// Builds the package, and tests or measures the single codecs. Both compare them with the inspector.
+fn run_codecs(ws: &Workspace, node: &Node, args: &Args) -> Result<()> {
+    let inspector = if args.codecs && build::has_inspector(ws) { None } else { Some(build::module(ws)?) };
+    build::package(ws, node, inspector.as_deref())?;
+    if args.bench {
+        return node.cmd(ws, "node npm/bench/main.mjs").run();
+    }
+    node.cmd(ws, TEST).args(tests(&ws.root.join(FOLDER).join(ENTRY_TESTS))?).run()
 }
 
 /// Takes a screenshot of the page with a capture.
@@ -48,7 +73,7 @@ pub(crate) fn picture(ws: &Workspace, to: &Path) -> Result<()> {
     let browser = browser(ws).context("Chromium is needed; on Debian: apt-get install chromium")?;
     let node = Node::ensure(ws)?;
     let module = build::module(ws)?;
-    build::package(ws, &node, &module)?;
+    build::package(ws, &node, Some(&module))?;
     let page = build::page(ws, &node)?;
     node.cmd(ws, "node page/test/picture.mjs")
         .arg(to)
@@ -71,16 +96,17 @@ pub(crate) fn lint(ws: &Workspace) -> Result<()> {
 pub(crate) fn check(ws: &Workspace) -> Result<()> {
     let (test, _) = prepare(ws, "npm/test")?;
     build::check_size(ws)?;
-    test.run()
+    test.args(tests(&ws.root.join(FOLDER).join(ENTRY_TESTS))?).run()
 }
 
-/// The step `page`: tests the page in a browser.
+/// The step `page`: tests the page and the single codecs in a browser.
 pub(crate) fn check_page(ws: &Workspace) -> Result<()> {
     let browser = browser(ws).context("Chromium is needed")?;
     let (test, page) = prepare(ws, "page/test")?;
     let shots = ws.target.join("web-screenshots");
     fs::create_dir_all(&shots).with_context(|| format!("cannot make {}", shots.display()))?;
     println!("pictures go to {}", shots.display());
+    let test = test.args(tests(&ws.root.join(FOLDER).join("npm/test/browser"))?);
     test.hidden_env("BROWSER", browser).hidden_env("PAGE", &page).hidden_env("SCREENSHOTS", &shots).run()
 }
 
@@ -92,13 +118,13 @@ fn prepare(ws: &Workspace, folder: &str) -> Result<(Cmd, PathBuf)> {
     let page = match PAGE.get() {
         Some(page) => page,
         None => {
-            build::package(ws, &node, &build::module(ws)?)?;
+            build::package(ws, &node, Some(&build::module(ws)?))?;
             steps::build_programs(ws)?;
             let page = build::page(ws, &node)?;
             PAGE.get_or_init(|| page)
         }
     };
-    let cmd = node.cmd(ws, "node --test --test-reporter=spec");
+    let cmd = node.cmd(ws, TEST);
     let cmd = cmd.hidden_env("WIRESCOPE", ws.target.join("debug/wirescope"));
     Ok((cmd.args(tests(&ws.root.join(FOLDER).join(folder))?), page.clone()))
 }

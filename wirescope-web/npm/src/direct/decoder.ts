@@ -1,0 +1,108 @@
+/** Decodes a stream in chunks. The module finds the frames; this class keeps the incomplete one. */
+
+import { bytesIn, type Bytes, type OwnBytes } from "../bytes.js";
+import type { Module } from "./module.js";
+import { END, FAULT, NOTHING, Tape } from "./tape.js";
+import type { Decoder, Malformed } from "./types.js";
+
+/** The most bytes that the module gets at once, unless a frame is longer. Its memory never shrinks. */
+const WINDOW = 1 << 20;
+
+/** What the decoders of all protocols share. */
+export abstract class StreamDecoder<Frame> implements Decoder<Frame | Malformed> {
+  protected readonly module: Module;
+  /** The start of the next frame is in the first `#kept` bytes. */
+  #pending = NOTHING;
+  #kept = 0;
+  /** The number of bytes that the next frame has at least, or 0. */
+  #needed = 0;
+  #offset = 0;
+  #isBroken = false;
+  #isFinished = false;
+
+  constructor(module: Module) {
+    this.module = module;
+  }
+
+  /** Calls the module's `decode`. */
+  protected abstract call(length: number, isLast: number): number;
+
+  /** Reads a frame from the tape, and appends it. */
+  protected abstract read(tape: Tape, frames: (Frame | Malformed)[]): void;
+
+  /** Takes over the state that a call returned. */
+  protected resume?(tape: Tape): void;
+
+  get isBroken(): boolean {
+    return this.#isBroken;
+  }
+
+  feed(chunk: Bytes): (Frame | Malformed)[] {
+    if (this.#isFinished) throw new Error("the stream was finished; create a new decoder");
+    let bytes = (chunk instanceof Uint8Array ? chunk : bytesIn(chunk)) as OwnBytes;
+    let { buffer } = bytes;
+    // Another thread could change shared memory after the module has checked it.
+    if (!(buffer instanceof ArrayBuffer)) ({ buffer } = bytes = new Uint8Array(bytes));
+    const frames: (Frame | Malformed)[] = [];
+    for (let at = 0; at < bytes.length && !this.#isBroken; ) {
+      const left = bytes.length - at;
+      if (this.#kept > 0 || left < this.#needed) {
+        const length = Math.min(left, this.#needed - this.#kept);
+        this.#keep(bytes.subarray(at, at + length));
+        at += length;
+        if (this.#kept === this.#needed) this.#decodePending(0, frames);
+      } else {
+        const length = Math.min(left, Math.max(WINDOW, this.#needed));
+        const window = length === bytes.length ? bytes : bytes.subarray(at, at + length);
+        at += this.#decode(window, buffer, 0, frames);
+      }
+    }
+    return frames;
+  }
+
+  finish(): (Frame | Malformed)[] {
+    const frames: (Frame | Malformed)[] = [];
+    if (!this.#isFinished && !this.#isBroken) this.#decodePending(1, frames);
+    this.#isFinished = true;
+    return frames;
+  }
+
+  /** The buffer grows with the received bytes, not with the length that a frame declares. */
+  #keep(bytes: Uint8Array): void {
+    const kept = this.#kept + bytes.length;
+    if (kept > this.#pending.length) {
+      const grown = new Uint8Array(Math.min(this.#needed, Math.max(4 * kept, 4096)));
+      grown.set(this.#pending);
+      this.#pending = grown;
+    }
+    this.#pending.set(bytes, this.#kept);
+    this.#kept = kept;
+  }
+
+  #decodePending(isLast: number, frames: (Frame | Malformed)[]): void {
+    const pending = this.#pending.subarray(0, this.#kept);
+    if (this.#decode(pending, pending.buffer, isLast, frames) === 0 && !this.#isBroken) return;
+    // The frame has views of this buffer, so the next one needs its own.
+    this.#pending = NOTHING;
+    this.#kept = 0;
+  }
+
+  /** Appends the complete frames at the start of `bytes`, and returns their length. */
+  #decode(bytes: OwnBytes, buffer: ArrayBuffer, isLast: number, frames: (Frame | Malformed)[]): number {
+    const { module } = this;
+    module.uses++;
+    module.reserve(bytes.length);
+    module.input.set(bytes);
+    const tape = new Tape(module, this.call(bytes.length, isLast), bytes, buffer);
+    tape.offset = this.#offset;
+    for (let tag = tape.next(); tag !== END; tag = tape.next()) {
+      if (tag === FAULT) frames.push(tape.malformed());
+      else this.read(tape, frames);
+    }
+    this.resume?.(tape);
+    this.#isBroken = tape.hasFatal;
+    this.#offset += tape.result(0);
+    this.#needed = tape.result(1);
+    return tape.result(0);
+  }
+}

@@ -1,0 +1,132 @@
+// Errors, limits and memory in streams.
+
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { setImmediate } from "node:timers/promises";
+import { setFlagsFromString } from "node:v8";
+import { runInNewContext } from "node:vm";
+import { decode } from "./compare.mjs";
+import { streams } from "./streams.mjs";
+
+/** Loads an entry, and finds the memory of its module, which the package does not export. */
+async function loadWatched(protocol) {
+  const { instantiate } = WebAssembly;
+  let instance;
+  WebAssembly.instantiate = async (module) => (instance = await instantiate(module));
+  const codec = await (await import(`broker-codecs/${protocol}`)).load();
+  WebAssembly.instantiate = instantiate;
+  return { ...codec, memory: () => instance.exports.memory.buffer.byteLength };
+}
+
+const codecs = { bmq: await loadWatched("bmq"), fila: await loadWatched("fila"), mx: await loadWatched("mx") };
+const { bmq, fila, mx } = codecs;
+
+const filled = (length, byte) => new Uint8Array(length).fill(byte);
+const push = (...messages) => bmq.encode({ type: "PUSH", messages: messages.map((more) => ({ queueId: 1, ...more })) });
+const parts = (payload) => fila.encode({ type: "Enqueue", request_id: 1, messages: [{ queue: "q", payload }] }, { maxFrame: 1000 });
+
+test("memory does not grow over a long stream, or with decoders that are dropped", () => {
+  const chunks = {
+    bmq: Buffer.concat([push({ payload: filled(100, 1) }, { payload: filled(5000, 2), compression: "ZLIB" })]),
+    fila: parts(filled(5000, 3)),
+    mx: mx.encode({ type: "EVENT", event: "E", payload: { text: "x".repeat(5000) } }),
+  };
+  for (const [protocol, chunk] of Object.entries(chunks)) {
+    const codec = codecs[protocol];
+    const decoder = codec.decoder();
+    const run = (rounds) => {
+      for (let round = 0; round < rounds; round++) {
+        assert.equal(decoder.feed(chunk.subarray(0, 77)).length + decoder.feed(chunk.subarray(77)).length, 1);
+        codec.decoder().feed(chunk.subarray(0, 77));
+      }
+      return codec.memory();
+    };
+    const before = run(10);
+    assert.equal(run(5000), before, protocol);
+  }
+});
+
+test("the garbage collector frees the unfinished messages of a dropped Fila decoder", async () => {
+  setFlagsFromString("--expose-gc");
+  const collect = runInNewContext("gc");
+  const unfinished = parts(filled(1 << 20, 1)).subarray(0, -1);
+  const before = fila.memory();
+  for (let round = 0; round < 60; round++) {
+    fila.decoder().feed(unfinished);
+    await setImmediate();
+    collect();
+    await setImmediate();
+  }
+  assert.ok(fila.memory() - before < 30 << 20, `${fila.memory() - before} bytes`);
+});
+
+test("a long chunk of short frames does not enlarge the module", () => {
+  const event = push({ payload: filled(1000, 1) });
+  const before = bmq.memory();
+  assert.equal(bmq.decoder().feed(Buffer.concat(Array(20_000).fill(event))).length, 20_000);
+  assert.ok(bmq.memory() - before < 4 << 20);
+});
+
+test("payloads stay valid after later calls, also if the memory grows", () => {
+  const bytes = Buffer.concat([1, 2, 3].map((byte) => push({ payload: filled(2000, byte), compression: byte === 2 ? "ZLIB" : "NONE" })));
+  const kept = [bytes.length, 700].flatMap((length) => decode(bmq, bytes, {}, () => length));
+  const long = filled(20 << 20, 9);
+  assert.deepEqual(decode(bmq, push({ payload: long }), {}, () => 3 << 20)[0].messages[0].payload, long);
+  assert.deepEqual(kept.map(({ messages }) => messages[0].payload), [1, 2, 3, 1, 2, 3].map((byte) => filled(2000, byte)));
+  assert.equal(kept[0].messages[0].payload.buffer, bytes.buffer);
+});
+
+test("a malformed message costs neither its event nor the stream", () => {
+  const messages = [1, 2, 3].map((queueId) => ({ queueId, payload: filled(3, queueId) }));
+  const good = bmq.encode({ type: "PUT", messages });
+  const bad = good.with(8 + 40 + 36, 0);
+  const [, event, { offset, item, error }, next] = decode(bmq, Buffer.concat([good, bad, good]));
+  assert.deepEqual(event.messages.map(({ queueId }) => queueId), [1, 3]);
+  assert.deepEqual([offset, item, error.reason, error.field, error.offset, error.fatal], [good.length, 1, "checksum", "crc32c", 76, false]);
+  assert.equal(next.messages.length, 3);
+});
+
+test("a wrong length ends its own stream only", () => {
+  const ping = fila.encode({ type: "Ping", request_id: 1 });
+  const [broken, other] = [fila.decoder(), fila.decoder()];
+  assert.deepEqual(other.feed(ping.subarray(0, 5)), []);
+  const frames = broken.feed(Uint8Array.of(...ping, 0, 0, 0, 1, ...ping));
+  assert.deepEqual([frames.length, frames[1].offset, frames[1].error.reason, broken.isBroken], [2, 10, "length_too_small", true]);
+  assert.deepEqual([...broken.feed(ping), ...broken.finish()], []);
+  assert.throws(() => broken.feed(ping), /was finished/);
+  assert.deepEqual(other.feed(ping.subarray(5)), [frames[0]]);
+});
+
+test("limits apply", () => {
+  const reasons = (...args) => decode(...args).map((frame) => frame.error?.reason ?? frame.type);
+  const compressed = { payload: filled(5000, 0), compression: "ZLIB" };
+  const two = push(compressed, compressed);
+  assert.deepEqual(reasons(bmq, Buffer.concat([two, push(compressed)]), { maxInflated: 8000 }), ["PUSH", "too_long", "PUSH"]);
+  assert.deepEqual(reasons(bmq, two, { maxFrame: 16 }), ["frame_too_large"]);
+  assert.deepEqual(reasons(fila, parts(filled(5000, 0)), { maxMessage: 2000 }), ["message_too_large"]);
+  assert.deepEqual(reasons(fila, parts(filled(5000, 0)).subarray(0, 1004)), ["eof_in_continuation"]);
+  assert.deepEqual(reasons(mx, Uint8Array.of(0, 0, 0, 9), { maxFrame: 8 }), ["frame_too_large"]);
+  assert.throws(() => mx.decoder({ maxFrame: 0 }), /maxFrame: must be an integer/);
+});
+
+test("chunks can be any bytes, and nothing else", () => {
+  const event = push({ payload: filled(4, 1) });
+  const shared = new Uint8Array(new SharedArrayBuffer(event.length));
+  shared.set(event);
+  for (const chunk of [event.buffer, new DataView(event.buffer), shared, runInNewContext(`Uint8Array.of(${event})`)]) {
+    assert.deepEqual(bmq.decoder().feed(chunk), bmq.decoder().feed(event));
+  }
+  assert.throws(() => bmq.decoder().feed(new Blob([])), /await blob.arrayBuffer/);
+});
+
+test("damaged fixtures never throw", () => {
+  let seed = 1;
+  const random = (below) => (seed = (seed * 48_271) % 0x7fff_ffff) % below;
+  for (const { protocol, bytes, options } of streams.filter(({ bytes }) => bytes.length > 0 && bytes.length < 5000)) {
+    for (let round = 0; round < 30; round++) {
+      const damaged = Uint8Array.from(bytes);
+      damaged[random(bytes.length)] ^= 1 << random(8);
+      for (const frame of decode(codecs[protocol], damaged, options)) assert.notEqual(frame.type, undefined);
+    }
+  }
+});

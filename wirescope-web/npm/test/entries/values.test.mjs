@@ -1,0 +1,118 @@
+// Every value gives the right bytes, or an error that names its member.
+
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { inflateSync } from "node:zlib";
+import { load as loadInspector } from "broker-codecs";
+import { load as loadBmq } from "broker-codecs/bmq";
+import { load as loadFila } from "broker-codecs/fila";
+import { load as loadMx } from "broker-codecs/mx";
+import { decode } from "./compare.mjs";
+
+const [inspector, bmq, fila, mx] = await Promise.all([loadInspector(), loadBmq(), loadFila(), loadMx()]);
+const GUID = "40000000000000711162E23AD5B4A14A";
+const payload = Uint8Array.of(1, 2, 3, 4);
+
+const put = (more, options) => bmq.encode({ type: "PUT", messages: [{ queueId: 1, guid: GUID, payload, ...more }] }, options);
+const enqueue = (more) => fila.encode({ type: "Enqueue", request_id: 1, messages: [{ queue: "orders", payload, ...more }] });
+const control = (control) => bmq.encode({ type: "CONTROL", control });
+const publish = (message) => mx.encode({ type: "COMMAND", command: "PUBLISH", requestId: "1", payload: { message } });
+const property = (type, value) => put({ properties: [{ name: "p", type, value }] });
+const first = (codec, bytes) => decode(codec, bytes)[0];
+
+test("all forms of a value give the same bytes", () => {
+  const { buffer } = Uint8Array.of(9, 9, ...payload);
+  for (const bytes of [payload.buffer, Buffer.from(payload), new DataView(buffer, 2), new Uint16Array(buffer, 2)]) {
+    assert.deepEqual(put({ payload: bytes }), put());
+    assert.deepEqual(enqueue({ payload: bytes }), enqueue());
+  }
+  for (const guid of [Buffer.from(GUID, "hex"), GUID.toLowerCase()]) assert.deepEqual(put({ guid }), put());
+  assert.deepEqual(put({ queueId: 1n, other: 7 }), put());
+  assert.deepEqual(property("STRING", Buffer.from("hi")), property("STRING", "hi"));
+  assert.deepEqual(enqueue({ queue: Buffer.from("orders") }), enqueue());
+  assert.deepEqual(enqueue({ delay_ms: 2n ** 40n }), enqueue({ delay_ms: 2 ** 40 }));
+  for (const headers of [{ a: "b" }, new Map([["a", "b"]])]) assert.deepEqual(enqueue({ headers }), enqueue({ headers: [["a", "b"]] }));
+  assert.deepEqual(control({ rId: 1, adminCommand: { command: Buffer.from("help") } }), control({ rId: 1, adminCommand: { command: "help" } }));
+  assert.deepEqual(publish({ at: new Date(0) }), publish({ at: "1970-01-01T00:00:00.000Z" }));
+});
+
+test("extreme values survive", () => {
+  for (const queue of ["", "\ufeffa", "é", "a😀".repeat(100), "x".repeat(65_535), "Aa", "BB"]) {
+    assert.equal(first(fila, enqueue({ queue })).messages[0].queue, queue);
+  }
+  assert.equal(first(fila, enqueue({ delay_ms: 2n ** 64n - 1n })).messages[0].delay_ms, 2n ** 64n - 1n);
+  const values = [["INT64", -(2n ** 63n)], ["INT64", -5], ["INT32", -(2 ** 31)], ["SHORT", -1], ["CHAR", 255], ["BOOL", false], ["STRING", Uint8Array.of(0xff)]];
+  for (const [type, value] of values) assert.deepEqual(first(bmq, property(type, value)).messages[0].properties, [{ name: "p", type, value }]);
+  assert.match(Buffer.from(publish(2n ** 64n)).toString(), /"message":18446744073709551616}/);
+});
+
+test("wrong values are refused with their member", () => {
+  const stream = (info) => control({ rId: 1, configureStream: { streamParameters: { subscriptions: [{ consumers: [info] }] } } });
+  const cases = [
+    [() => put({ payload: "1234" }), /^messages\[0\].payload: must be bytes; use new TextEncoder/],
+    [() => put({ payload: [1] }), /payload: must be bytes, not Array/],
+    [() => put({ payload: new Uint8Array() }), /^messages\[0\]: .*payload must not be empty/],
+    [() => put({ queueId: undefined }), /queueId: is missing/],
+    ...[-1, 1.5, 2 ** 32, NaN, "1"].map((queueId) => [() => put({ queueId }), /queueId: must be an integer/]),
+    ...["40", "G".repeat(32), "İ".repeat(32), new Uint8Array(15)].map((guid) => [() => put({ guid }), /guid: must have/]),
+    [() => put({ propertys: [] }), /propertys: unknown member; did you mean properties\?/],
+    [() => put({ flags: ["ACK"] }), /flags: must be one of ACK_REQUESTED/],
+    [() => put({ compression: 2 }), /compression: must be NONE or ZLIB/],
+    [() => put({ correlationId: 2 ** 24 }), /correlationId: must be at most/],
+    [() => put({ subscriptions: [{ id: 1, rda: { counter: 64 } }] }), /rda.counter: must be at most 63/],
+    [() => put({}, { dialekt: "node-sdk" }), /dialekt: unknown option/],
+    [() => property("SHORT", 32_768), /properties\[0\].value: must be an integer from -32768 to 32767/],
+    [() => property("INT64", 2 ** 60), /value: .* use a bigint/],
+    [() => property("STRING", "\ud800"), /value: contains half of a surrogate pair/],
+    [() => bmq.encode({ type: "PUT" }), /messages: is missing/],
+    [() => bmq.encode({ type: "malformed" }), /type: must be one of/],
+    [() => stream({ maxUnconfirmedMessage: 10 }), /consumers\[0\].maxUnconfirmedMessage: .*did you mean maxUnconfirmedMessages/],
+    [() => stream({ consumerPriority: 2 ** 31 }), /consumerPriority/],
+    [() => control({ rId: 1, status: { category: "E_WRONG" } }), /category/],
+    [() => control({ rId: 1, disconnect: {}, status: {} }), /cannot be set together/],
+    [() => control({ rId: 1 }), /no known variant/],
+    [() => bmq.encode({ type: "AUTHENTICATION", control: { authenticationRequest: { data: "1234" } } }), /data: must be bytes/],
+    [() => enqueue({ queue: Uint8Array.of(0xff) }), /EnqueueMessage.queue .*not UTF-8/],
+    [() => enqueue({ queue: "x".repeat(65_536) }), /messages\[0\].queue: 65536 bytes, at most 65535/],
+    [() => enqueue({ headers: { a: 1 } }), /headers\[0\]\[1\]: must be a string or bytes, not Number/],
+    [() => enqueue({ headers: new Set() }), /headers: must be an array, not Set/],
+    [() => enqueue({ delayMs: 5 }), /did you mean delay_ms/],
+    [() => fila.encode({ type: "Ping", requestId: 1 }), /did you mean request_id/],
+    [() => fila.encode({ type: "Handshake", request_id: 1, protocol_version: 1, client_capabilities: 0 }), /must be 0 for a handshake/],
+    [() => fila.encode({ type: "Credit", layout: "deployed", request_id: 1 }), /type: .* deployed layout/],
+    [() => publish(Buffer.from("hi")), /^payload.message: JSON has no bytes/],
+    [() => publish([new Map()]), /^payload.message\[0\]: must be JSON, not Map/],
+    [() => publish(NaN), /^payload.message: NaN is not JSON/],
+    [() => mx.encode({ type: "COMMAND", command: "PURGE", requestId: "1", payload: {} }), /COMMAND.command/],
+  ];
+  for (const [encode, message] of cases) assert.throws(encode, { name: "TypeError", message });
+});
+
+test("a getter that uses the codec cannot damage a frame", () => {
+  const message = {
+    queueId: 1,
+    get payload() {
+      return put();
+    },
+  };
+  assert.throws(() => bmq.encode({ type: "PUT", messages: [message] }), /a getter of the frame used the codec/);
+});
+
+test("compressed messages are zlib streams, and the inspector reads them in both dialects", () => {
+  const long = Buffer.from("abc".repeat(2000));
+  const bytes = put({ payload: long, compression: "ZLIB" });
+  assert.deepEqual(inflateSync(bytes.subarray(44, -bytes.at(-1))), long);
+  for (const dialect of ["official", "node-sdk"]) {
+    const properties = [{ name: "a", type: "INT32", value: 1 }, { name: "b", type: "STRING", value: "x" }];
+    const [line] = inspector.bmq.decode(put({ payload: long, compression: "ZLIB", properties }, { dialect }));
+    const [message] = line.message.messages;
+    assert.deepEqual(message, { ...message, compression: "ZLIB", dialect, properties, payload: long.toString("hex") });
+  }
+});
+
+test("Fila splits a message that is longer than the peer accepts", () => {
+  const frame = { type: "Enqueue", request_id: 1, messages: [{ queue: "orders", payload: new Uint8Array(200).fill(7) }] };
+  const lines = inspector.fila.decode(fila.encode(frame, { maxFrame: 64 }));
+  assert.deepEqual(lines.map(({ length }) => length), [68, 68, 68, 58]);
+  assert.deepEqual(lines.at(-1).message, inspector.fila.decode(fila.encode(frame))[0].message);
+});
