@@ -50,7 +50,7 @@ export function convert(value: unknown, shape: Shape, at: Step, isLine: boolean)
 }
 
 function converted(given: unknown, shape: Shape, isLine: boolean): unknown {
-  if (typeof given === "object" && isBytes(given)) return fromBytes(bytesIn(given), shape);
+  if (typeof given === "object" && isBytes(given)) return fromBytes(bytesIn(given), shape, isLine);
   const value = jsonOf(given);
   if (value === undefined || value === null) return value;
   if (shape === "bytes" && !isLine) throw wrongType(value, "bytes", "");
@@ -82,7 +82,7 @@ function fromObject(value: object, { shapes, names, selections }: Members, isLin
   return Object.fromEntries(entries);
 }
 
-function fromBytes(bytes: Uint8Array, shape: Shape): unknown {
+function fromBytes(bytes: Uint8Array, shape: Shape, isLine: boolean): unknown {
   switch (shape) {
     case "bytes":
       return toHex(bytes);
@@ -98,6 +98,7 @@ function fromBytes(bytes: Uint8Array, shape: Shape): unknown {
       if (bytes.length !== 16) throw new MemberError("", `must have 16 bytes, not ${bytes.length}`);
       return toHex(bytes).toUpperCase();
     case "json":
+      if (isLine) return toHex(bytes);
       throw new MemberError("", "JSON has no bytes; convert them to text, for example with TextDecoder");
     default:
       throw new MemberError("", "must not be bytes");

@@ -28,6 +28,10 @@ test("bytes for text are its UTF-8", () => {
   assert.deepEqual(publish(1, hi), publish(1, "hi"));
 });
 
+test("bytes inside a MessageX payload are hexadecimal text", () => {
+  assert.deepEqual(publish(Buffer.from("hi")), publish("6869"));
+});
+
 test("ids can be 16 bytes", () => {
   assert.deepEqual(put({ guid: Buffer.from(GUID, "hex") }), put());
   assert.deepEqual(ack(Buffer.from(GUID, "hex")), ack("40000000-0000-0071-1162-e23ad5b4a14a"));
@@ -46,7 +50,6 @@ test("other values are refused with their member", () => {
     [() => put({ guid: Buffer.of(1) }), /guid: must have 16 bytes/],
     [() => put({ queueId: Buffer.of(0x12) }), /queueId: must not be bytes/],
     [() => property("INT64", Buffer.of(0x12)), /value: must not be bytes/],
-    [() => publish(Buffer.from("hi")), /^message.payload.message: JSON has no bytes/],
     [() => publish(new Set([1])), /message.payload.message: must be JSON, not Set/],
     [() => put({ propertys: [] }), /propertys: unknown member; did you mean properties\?/],
     [() => control({ rId: 1, configureStream: { streamParameters: { subscriptions: [{ consumers: [consumer] }] } } }), /did you mean maxUnconfirmedMessages/],

@@ -84,6 +84,7 @@ pub(super) fn package(ws: &Workspace, node: &Node, inspector: Option<&Path>) -> 
     Ok(())
 }
 
+/// Removes a folder, if it exists.
 fn remove(folder: &Path) -> Result<()> {
     if folder.exists() {
         fs::remove_dir_all(folder).with_context(|| format!("cannot remove {}", folder.display()))?;
@@ -102,9 +103,9 @@ fn codecs(ws: &Workspace, node: &Node) -> Result<()> {
     Ok(())
 }
 
-/// Makes the inspector's module smaller after gzip. Passes such as -Oz make it smaller before gzip, but a sixth larger
-/// after it, because they transform similar code in different ways. Sorting the functions by name places
-/// similar ones next to each other, which saves a twentieth.
+/// Makes the inspector's module smaller after gzip. Passes such as -Oz make it smaller before gzip, but a
+/// sixth larger after it, because they transform similar code in different ways. Sorting the functions by
+/// name places similar ones next to each other, which saves a twentieth.
 fn optimise(ws: &Workspace, node: &Node, wasm: &Path) -> Result<()> {
     let passes = [
         "-g --duplicate-function-elimination --precompute --remove-unused-brs --merge-blocks \

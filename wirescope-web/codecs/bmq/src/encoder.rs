@@ -86,8 +86,7 @@ where
     K: Kind + for<'n> Build<New<'n> = NewMessage<'n, K>>,
 {
     let queue_id = values.u32();
-    let guid = MessageGuid(values.array());
-    let guid = correlation_id(values)?.map_or(guid, MessageGuid::from);
+    let guid = guid(values)?;
     let mut flags = values.u8();
     // The properties may have been edited, so they decide about their flag. An implicit PUSH has none.
     if u32::from(flags) & K::IMPLICIT_PAYLOAD == 0 {
@@ -116,6 +115,16 @@ where
         }
         _ => Err(Fault::bad_value(&"compression: must be NONE or ZLIB")),
     }
+}
+
+/// Reads a GUID and a correlation id. They share one field, so they must not contradict each other.
+fn guid(values: &mut Values<'_>) -> Result<MessageGuid, Fault> {
+    let given = MessageGuid(values.array());
+    let guid = correlation_id(values)?.map_or(given, MessageGuid::from);
+    if given != guid && given.0 != [0; 16] {
+        return Err(Fault::bad_value(&"correlationId: cannot be set together with another guid"));
+    }
+    Ok(guid)
 }
 
 fn correlation_id(values: &mut Values<'_>) -> Result<Option<CorrelationId>, Fault> {

@@ -65,7 +65,7 @@ export interface NewMessage<Flag> {
   queueId: number;
   /** 32 hexadecimal digits, or 16 bytes. Default: all 0. */
   guid?: string | Bytes | undefined;
-  /** Replaces the GUID, unless it is 0. */
+  /** Takes the place of the GUID, unless it is 0. Do not set both. */
   correlationId?: number | undefined;
   /** `MESSAGE_PROPERTIES` is set if there are properties. */
   flags?: readonly (Flag | number)[] | undefined;

@@ -73,6 +73,13 @@ function found(frames) {
   });
 }
 
+/** Returns true if Fila's specification forbids the request id of a frame. The deployed layout has no rules. */
+function hasForbiddenId({ type, layout, request_id: id }) {
+  if (layout !== "specified" || typeof type === "number" || type === "Error" || type === "Disconnect") return false;
+  if (type.startsWith("Handshake")) return id !== 0;
+  return id === 0 || (type === "Ping" || type === "Pong" ? id === 2 ** 31 : id >= 2 ** 31);
+}
+
 for (const protocol of ["bmq", "fila", "mx"]) {
   const codec = await (await import(`broker-codecs/${protocol}`)).load();
   const own = streams.filter((stream) => stream.protocol === protocol);
@@ -106,8 +113,10 @@ for (const protocol of ["bmq", "fila", "mx"]) {
         const original = bytes.subarray(line.offset, line.offset + line.length);
         const [frame, fault] = decode(codec, original, protocol === "fila" ? { layout: line.layout ?? "specified" } : options);
         if (protocol === "mx" && (line.message.members || stringify(frame) !== original.toString("utf8", 4))) continue;
-        // The encoder refuses request ids that the specification forbids.
-        if (/^Handshake/.test(line.type) && line.request_id !== 0 && line.layout === undefined) continue;
+        if (protocol === "fila" && hasForbiddenId(frame)) {
+          assert.throws(() => codec.encode(frame), /request_id/, name);
+          continue;
+        }
         assert.equal(fault, undefined, name);
         assert.equal(plain(codec.encode(frame, options)), plain(original), `${name} at ${line.offset}`);
         count++;

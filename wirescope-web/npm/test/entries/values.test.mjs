@@ -59,6 +59,7 @@ test("wrong values are refused with their member", () => {
     [() => put({ flags: ["ACK"] }), /flags: must be one of ACK_REQUESTED/],
     [() => put({ compression: 2 }), /compression: must be NONE or ZLIB/],
     [() => put({ correlationId: 2 ** 24 }), /correlationId: must be at most/],
+    [() => put({ correlationId: 7 }), /correlationId: cannot be set together with another guid/],
     [() => put({ subscriptions: [{ id: 1, rda: { counter: 64 } }] }), /rda.counter: must be at most 63/],
     [() => put({}, { dialekt: "node-sdk" }), /dialekt: unknown option/],
     [() => property("SHORT", 32_768), /properties\[0\].value: must be an integer from -32768 to 32767/],
