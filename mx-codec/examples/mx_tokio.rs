@@ -1,5 +1,5 @@
 //! A worker with tokio. It runs each job in a task, connects again when the connection is lost, and finishes its
-//! jobs on Ctrl-C or SIGTERM.
+//! jobs on Ctrl-C or SIGTERM. Another signal ends it at once.
 //!
 //! ```sh
 //! cargo run -p mx-codec --features serde --example mx_tokio -- 127.0.0.1:5678 USER PASSWORD [COUNT]
@@ -54,7 +54,7 @@ async fn main() -> Result<()> {
     input.connection_lost(start.elapsed(), &mut output);
     let mut socket: Option<Socket> = None;
     let mut attempt = pin!(open(address, Duration::ZERO));
-    let mut signal = pin!(signal());
+    let mut next_signal = pin!(signal());
     while !output.has_ended() {
         let deadline = output.deadline().map(|deadline| start + deadline);
         let is_connected = socket.is_some();
@@ -62,7 +62,14 @@ async fn main() -> Result<()> {
         tokio::select! {
             // The timer comes last, because received bytes may contain the response that it waits for.
             biased;
-            signal = &mut signal, if !worker.is_ending => worker.is_ending = signal.map(|()| true)?,
+            received = &mut next_signal => {
+                received?;
+                if worker.is_ending {
+                    return Err("stopped before the clean end".into());
+                }
+                worker.is_ending = true;
+                next_signal.set(signal());
+            }
             Some(job) = worker.jobs.join_next() => worker.settle(job?, &mut output),
             stream = &mut attempt, if !is_connected => result = stream.map(|stream| {
                 socket = Some(Socket { stream, unwritten: Cursor::default() });
@@ -159,6 +166,7 @@ impl Worker {
                 }
                 // Repeating a `PUBLISH` can cause a duplicate, unless `was_never_sent` is true.
                 Ok(Some(ClientEvent::Unanswered(id))) if self.command == Some(id) => self.command = None,
+                Ok(Some(ClientEvent::Unanswered(_))) => eprintln!("not settled, a message may arrive again"),
                 // The password may be right: the broker's database is away.
                 Ok(Some(ClientEvent::Refused(failure))) if failure.code == names::ERR_AUTH_INTERNAL => {
                     return Ok(Err(io::Error::other(Error::from(failure))));

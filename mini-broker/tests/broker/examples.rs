@@ -29,12 +29,18 @@ async fn unreliable(broker: SocketAddr) -> String {
     address
 }
 
-/// Runs an example of another crate, which `cargo test --all-features` builds. Returns the number of
-/// messages that it received. After a lost connection, some may arrive twice.
-async fn run(example: &str, arguments: &[&str]) -> usize {
+/// Returns the command for an example of another crate, which `cargo test --all-features` builds.
+fn command(example: &str, arguments: &[&str]) -> Command {
     let folder = Path::new(env!("CARGO_BIN_EXE_mini-broker")).with_file_name("examples");
     let mut command = Command::new(folder.join(example));
     command.args(arguments).env_remove("FILA_API_KEY");
+    command
+}
+
+/// Runs an example. Returns the number of messages that it received. After a lost connection, some may
+/// arrive twice.
+async fn run(example: &str, arguments: &[&str]) -> usize {
+    let mut command = command(example, arguments);
     let output = spawn_blocking(move || command.output()).await.unwrap().expect("the example is not built");
     assert!(output.status.success(), "{}", String::from_utf8_lossy(&output.stderr));
     let printed = String::from_utf8(output.stdout).unwrap();
@@ -55,6 +61,26 @@ async fn the_messagex_example_survives_lost_connections() {
     let broker = MiniBroker::start().unwrap();
     let address = unreliable(broker.mx_address()).await;
     assert!(run("mx_tokio", &[&address, "ada", "x"]).await >= 1000);
+}
+
+#[cfg(unix)]
+#[test]
+#[ignore = "needs the built examples: cargo xtask test --only programs"]
+fn a_second_signal_ends_the_messagex_example_while_the_broker_is_silent() {
+    let listener = std::net::TcpListener::bind("127.0.0.1:0").unwrap();
+    let address = listener.local_addr().unwrap().to_string();
+    let mut worker = command("mx_tokio", &[&address, "ada", "x"])
+        .stderr(std::process::Stdio::piped())
+        .spawn()
+        .expect("the example is not built");
+    // The worker handles signals before it connects.
+    let _connection = listener.accept().unwrap();
+    while worker.try_wait().unwrap().is_none() {
+        Command::new("sh").args(["-c", &format!("kill {}", worker.id())]).status().unwrap();
+        std::thread::sleep(std::time::Duration::from_millis(50));
+    }
+    let output = worker.wait_with_output().unwrap();
+    assert!(String::from_utf8_lossy(&output.stderr).contains("stopped before the clean end"), "{output:?}");
 }
 
 #[test]
