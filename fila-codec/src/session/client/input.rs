@@ -119,6 +119,7 @@ impl Input {
     /// Transmitted requests are reported as [`Unanswered`](ClientEvent::Unanswered) or [`NotSettled`](ClientEvent::NotSettled). The
     /// others wait, as do new requests and settlements, however many attempts fail. Their timeouts begin when a server accepts the
     /// connection. The session transmits nothing, wants no input and runs no timer.
+    /// A server that refuses the handshake is not a failed attempt: everything that waits is then reported.
     ///
     /// After [`Output::disconnect`], the session ends instead, and reports all requests.
     pub fn connection_lost(&mut self, now: Duration, output: &mut Output) {
