@@ -15,10 +15,10 @@ const LIBRARIES: &[&str] =
 /// The small program. It prints `hello`.
 const PROGRAM: &str = "bmq-tokio/examples/hello.rs";
 
-/// Packages the workspace, and uses the result. The git URL gives the last commit.
+/// Packages the default members, and uses the result. The git URL gives the last commit.
 pub(crate) fn check(ws: &Workspace) -> Result<()> {
     // Using the archives verifies them.
-    ws.cmd("cargo package --quiet --workspace --allow-dirty --no-verify").run()?;
+    ws.cmd("cargo package --quiet --allow-dirty --no-verify").run()?;
     let version = ws.manifest["workspace"]["package"]["version"].as_str().context("no workspace version")?;
 
     let folder = tempfile::tempdir()?;
