@@ -1,4 +1,4 @@
-//! The state of a queue behind its handles, and its end.
+//! The state that the handles of a queue share, and its end.
 
 use std::collections::VecDeque;
 use std::mem;

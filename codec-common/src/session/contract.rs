@@ -69,8 +69,8 @@ use core::time::Duration;
 /// }
 /// ```
 ///
-/// This loop keeps a connection within its [limits](SessionLimits), whatever the peer does. They do not cover the
-/// messages that you keep or deliver. If your own program is too busy for more events, call
+/// This loop keeps a connection within its [limits](SessionLimits). They do not cover the messages that you
+/// keep or deliver, or the settlements that you have not answered. If your own program is too busy for more events, call
 /// [`pause_reading`](Self::pause_reading) and continue the loop.
 pub trait Session {
     /// The receive buffer. It is a separate value, so that you can answer an event that borrows from it.

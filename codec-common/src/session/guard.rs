@@ -1,4 +1,4 @@
-//! The state behind the contract, which all sessions share.
+//! The state with which all sessions keep the contract.
 
 use super::{Fill, Heartbeat, SessionLimits};
 use crate::frame::{FrameDecoder, FrameHeader};

@@ -44,7 +44,8 @@ crate::limits::limits! {
     max_unsent, with_max_unsent: usize = 256 << 20;
 
     /// The maximum number of requests that wait for an answer. A server refuses further ones, and a client is
-    /// full. Messages can still be settled. Default 100,000.
+    /// full. Messages can still be settled. Default 100,000. The BlazingMQ and MessageX clients accept more
+    /// messages than that unless you change the limit.
     max_requests, with_max_requests: usize = 100_000;
 
     /// The maximum number of subscriptions of a connection, and that of its open queues. Further ones are

@@ -1,4 +1,4 @@
-//! The six sessions behind one interface. The other side of the same protocol only supplies valid bytes.
+//! One interface for the six sessions. The other side of the same protocol only supplies valid bytes.
 
 use std::io::Read;
 use std::time::Duration;

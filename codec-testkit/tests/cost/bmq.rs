@@ -42,7 +42,7 @@ pub fn subjects() -> Vec<Subject> {
                     schema_event(&mut event, event_type, encoding, &body).unwrap();
                     event
                 };
-                // Only these leave something behind that later events could pay for.
+                // Only these store state that could make later events expensive.
                 let writer: Writer = match (name, encoding) {
                     ("openQueue" | "configureStream", EncodingType::BER) => {
                         Box::new(move |sizes| sizes.list(write).concat())

@@ -29,7 +29,7 @@ pub fn subjects() -> Vec<Subject> {
                 subjects.push(Subject {
                     name: format!("{layout} {} to a {side}", info.name),
                     receiver: Box::new(move || receiver(layout, is_ready)),
-                    // Only these leave something behind that later frames could pay for.
+                    // Only these store state that could make later frames expensive.
                     writer: match info.name {
                         "Consume" | "Delivery" => Box::new(move |sizes| sizes.list(write).concat()),
                         _ => Box::new(write),

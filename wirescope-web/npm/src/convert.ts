@@ -24,7 +24,7 @@ export type Shape =
 export class Members {
   readonly shapes: ReadonlyMap<string, Shape>;
   readonly names: Names;
-  /** The members of which only one may be set. */
+  /** Members that exclude each other. */
   readonly selections: readonly string[];
 
   constructor(shapes: Record<string, Shape>, selections: readonly string[] = []) {
