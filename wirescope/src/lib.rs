@@ -9,6 +9,7 @@
 //! | explain each byte of a frame | [`spans`] |
 //! | select lines | [`filter::Filter`] |
 //! | find the request of a response | [`pairing::Pairing`] |
+//! | tell what became of each message | [`messages::Ledger`] |
 //! | count frames and measure latencies | [`stats::Stats`] |
 //! | convert a message for another broker, as the bridge gobridge does | [`map`] |
 //! | generate valid frames, or a Wireshark dissector | [`generate::Generator`], [`dissector::lua`] |
@@ -39,6 +40,7 @@ pub mod filter;
 pub mod generate;
 mod input;
 pub mod map;
+pub mod messages;
 mod model;
 mod output;
 pub mod pairing;

@@ -10,12 +10,13 @@ use crate::core_rules::sources;
 use crate::workspace::Workspace;
 
 /// The folders of `wirescope/src`, from the lowest layer to the highest.
-const LAYERS: [&[&str]; 7] = [
+const LAYERS: [&[&str]; 8] = [
     &["text"],
     &["model"],
     &["sink"],
     &["protocol"],
     &["input", "pairing", "filter", "output"],
+    &["messages"],
     &["stats", "generate", "dissector", "map"],
     &["cli"],
 ];

@@ -4,6 +4,7 @@ use super::completions::CompletionsArgs;
 use super::dissector::DissectorArgs;
 use super::generate::GenerateArgs;
 use super::man::ManArgs;
+use super::messages::{ClientsArgs, MessagesArgs};
 use super::select::FilterArgs;
 use crate::map::Side;
 use crate::protocol::Protocol;
@@ -48,6 +49,17 @@ pub(super) enum Command {
     /// Show the bytes of each frame next to their fields
     #[command(after_help = "Example: wirescope explain --type ack FILE")]
     Explain(ExplainArgs),
+    /// Show a row for each message: its producer, the broker's answer, its deliveries and its fate
+    ///
+    /// The rows follow when the input has ended, or after Ctrl-C. Filters and --limit apply to the rows.
+    /// docs/messages.md explains them.
+    #[command(after_help = "Example: wirescope messages --where 'fate = unconfirmed' FILE")]
+    Messages(MessagesArgs),
+    /// Show each connection and its consumers: their windows, unconfirmed messages and times to confirm
+    ///
+    /// docs/messages.md explains every number.
+    #[command(after_help = "Example: wirescope clients FILE")]
+    Clients(ClientsArgs),
     /// Count frames, messages, bytes and errors, and measure latencies
     ///
     /// Filters select the frames that are counted. Latencies always include all requests and responses.
@@ -261,7 +273,7 @@ impl From<SideArg> for Side {
 pub(super) struct InputArgs {
     /// Packet captures, raw streams or hex dumps, also compressed with gzip or zstd; - or none for a pipe
     ///
-    /// Several captures are read as one, in the order of their times: connections continue from file to file.
+    /// Several captures are read as one, with their packets merged by time: connections continue from file to file.
     #[arg(value_name = "FILE", conflicts_with_all = ["c2s", "s2c"])]
     pub(super) files: Vec<PathBuf>,
     /// Keep reading while the file grows. Not for `stats`

@@ -92,6 +92,10 @@ impl Show for List {
         writeln!(out)
     }
 
+    fn shows_first_message(&self) -> bool {
+        true
+    }
+
     fn learn_queue(&mut self, facts: &Facts) {
         let opened = facts.opened.map(|(id, uri)| (id, short_queue(&facts[uri])));
         if let Some((id, name)) = opened.filter(|(_, name)| !name.is_empty()) {

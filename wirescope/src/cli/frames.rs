@@ -9,9 +9,9 @@ use crate::input::Event;
 use crate::model::{Facts, Fault};
 use crate::stats::Stats;
 use crate::text::plain::count;
-use crate::{Direction, Note, Options};
-use std::io::{self, BufRead, IsTerminal};
-use std::path::Path;
+use crate::{Note, Options};
+use std::collections::HashSet;
+use std::io;
 
 /// Shows the selected frames.
 pub(super) fn show(args: &InputArgs, selection: Selection, show: &mut dyn Show) -> Result<Outcome, Failure> {
@@ -38,27 +38,16 @@ fn run<'s>(
 ) -> Result<Frames<'s>, Failure> {
     let options = needed(args.options(), &selection, show.as_deref());
     let mut frames = Frames::new(&args.read, selection, show);
-    if args.c2s.is_none() && args.s2c.is_none() {
-        if args.files.is_empty() && (io::stdin().is_terminal() || io::stdin().lock().fill_buf()?.is_empty()) {
-            return Err(Failure::Usage("no input: name a FILE, or pipe one in".into()));
-        }
-        let files = if args.files.is_empty() { &["-".into()] } else { &args.files[..] };
-        let mut input = Input::open(files, None, args, &options)?;
+    let mut inputs = Input::all(args, &options)?;
+    if args.c2s.is_some() || args.s2c.is_some() {
+        in_turn(inputs, &mut frames)?;
+    } else if let Some(input) = inputs.first_mut() {
         frames.has_files = args.files.len() > 1;
         while !frames.is_full() && input.read_on(&mut |file, event| frames.take(file, event))? {
             // The next read may wait for a pipe.
             frames.flush()?;
         }
         frames.is_damaged |= input.is_damaged;
-    } else {
-        if [&args.c2s, &args.s2c].into_iter().all(|path| path.as_deref() == Some(Path::new("-"))) {
-            return Err(Failure::Usage("--c2s and --s2c cannot both read standard input".into()));
-        }
-        let both = [(&args.c2s, Direction::ClientToServer), (&args.s2c, Direction::ServerToClient)];
-        let inputs = both.into_iter().filter_map(|(file, direction)| {
-            file.as_ref().map(|file| Input::open(std::slice::from_ref(file), Some(direction), args, &options))
-        });
-        in_turn(inputs.collect::<Result<_, _>>()?, &mut frames)?;
     }
     frames.flush()?;
     Ok(frames)
@@ -97,11 +86,17 @@ pub(super) struct Frames<'s> {
     file: String,
     /// True if the name of the file has not been shown.
     is_new_file: bool,
+    /// The files that got a heading, or `None` since their frames alternate.
+    headed: Option<HashSet<String>>,
+    /// The number of conditions that apply to single messages.
+    conditions: usize,
+    /// True until a note says that several conditions can match different messages.
+    watches_batches: bool,
     frames: u64,
     errors: u64,
     findings: u64,
     /// True if the input itself is damaged.
-    is_damaged: bool,
+    pub(super) is_damaged: bool,
     /// True until a note says that the name of a queue is unknown.
     watches_queues: bool,
     /// The options for the limits that frames have reached.
@@ -115,6 +110,9 @@ impl<'s> Frames<'s> {
         counts.pairing_mut().set_limit(args.max_pending);
         Self {
             watches_queues: selection.needs_queues() && !args.quiet,
+            headed: Some(HashSet::new()),
+            conditions: selection.conditions_on_messages(),
+            watches_batches: selection.conditions_on_messages() > 1 && !args.quiet,
             limits: Vec::new(),
             selection,
             show,
@@ -145,8 +143,30 @@ impl<'s> Frames<'s> {
         match event {
             Event::Frame(frame) => self.frame(frame.facts, Selected::Frame(frame, Vec::new())),
             Event::Note(note) => return Some(note),
+            Event::Link(_) | Event::File(_) => {}
         }
         None
+    }
+
+    /// Only counts the errors of an event, for the [`outcome`](Self::outcome). Notes are returned.
+    pub(super) fn check_only(&mut self, event: Event<'_>) -> Option<Note> {
+        match event {
+            Event::Frame(frame) => self.tally(frame.facts),
+            Event::Note(note) => return Some(note),
+            Event::Link(_) | Event::File(_) => {}
+        }
+        None
+    }
+
+    fn tally(&mut self, facts: &Facts) {
+        self.frames += 1;
+        self.errors += u64::from(facts.error.is_some());
+        self.findings += facts.findings.len() as u64;
+        if let Some(option) = facts.error.as_ref().and_then(limit_option)
+            && !self.limits.contains(&option)
+        {
+            self.limits.push(option);
+        }
     }
 
     /// Pairs a frame. If it is selected, shows or counts it.
@@ -155,17 +175,10 @@ impl<'s> Frames<'s> {
         if self.is_full() || self.failed.is_some() {
             return;
         }
-        self.frames += 1;
-        self.errors += u64::from(facts.error.is_some());
-        self.findings += facts.findings.len() as u64;
+        self.tally(facts);
         self.counts.pairing_mut().frame(facts, &mut |pair| frame.add_pair(pair));
-        let is_selected = self.selection.selects(facts, || frame.line());
+        let is_selected = self.selection.selects(facts, || &*frame.line());
         self.left -= u64::from(is_selected);
-        if let Some(option) = facts.error.as_ref().and_then(limit_option)
-            && !self.limits.contains(&option)
-        {
-            self.limits.push(option);
-        }
         if self.watches_queues
             && !is_selected
             && let Some(id) = self.selection.unknown_queue(facts)
@@ -175,12 +188,34 @@ impl<'s> Frames<'s> {
                 "the name of queue {id} is unknown, because its openQueue is not in the input; select it with --queue-id"
             );
         }
+        let is_batch = facts.items.len() > 1;
+        if self.watches_batches && is_selected && (is_batch || self.selection.tests_pairs()) {
+            self.watches_batches = false;
+            say!(
+                "each condition may match another message or property of a frame; to apply all of them to one \
+                 message, use `wirescope messages`"
+            );
+        }
         let Some(show) = &mut self.show else {
             return if is_selected { self.counts.add(facts) } else { self.counts.learn_queue(facts) };
         };
         show.learn_queue(facts);
         if is_selected {
-            let heading = if std::mem::take(&mut self.is_new_file) { show.file(&self.file) } else { Ok(()) };
+            if is_batch && self.conditions > 0 && show.shows_first_message() {
+                frame.line().focus(&mut |line| self.selection.matches(line));
+            }
+            let heading = match &mut self.headed {
+                _ if !std::mem::take(&mut self.is_new_file) => Ok(()),
+                None => Ok(()),
+                Some(headed) => {
+                    if show.names_files() || headed.insert(self.file.clone()) {
+                        show.file(&self.file)
+                    } else {
+                        self.headed = None;
+                        show.file("several files, merged by time")
+                    }
+                }
+            };
             self.failed = heading.and_then(|()| show.frame(&mut frame)).err();
         }
     }

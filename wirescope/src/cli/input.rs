@@ -7,11 +7,12 @@ use crate::input::Event;
 use crate::input::capture::first_time;
 use crate::model::Facts;
 use crate::text::plain::Plain;
-use crate::{Direction, Line, Note, NoteKind, Options, Session};
+use crate::time::Time;
+use crate::{Direction, Format, Line, Note, NoteKind, Options, Session};
 use indicatif::{ProgressBar, ProgressStyle};
 use std::collections::VecDeque;
 use std::fs::File;
-use std::io::{self, ErrorKind, IsTerminal, Read};
+use std::io::{self, BufRead, ErrorKind, IsTerminal, Read};
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
@@ -55,8 +56,8 @@ pub(super) fn unreadable(path: &Path, error: &io::Error) -> Failure {
 }
 
 /// Sorts captures by their first packets, because the names of rotated files are not in that order. Other files keep
-/// their places.
-fn in_order_of_time(files: &[PathBuf], is_quiet: bool) -> Vec<PathBuf> {
+/// their places. If all files are captures, also returns the times of these packets.
+fn in_order_of_time(files: &[PathBuf], is_quiet: bool) -> (Vec<PathBuf>, Option<Vec<Time>>) {
     let time = |path: &PathBuf| {
         // A pipe can be read only once.
         let file = File::open(Some(path).filter(|path| files.len() > 1 && path.is_file())?).ok()?;
@@ -73,13 +74,23 @@ fn in_order_of_time(files: &[PathBuf], is_quiet: bool) -> Vec<PathBuf> {
     if by_time != given && !is_quiet {
         say!("reading the captures in the order of their first packets");
     }
-    sorted
+    (sorted, (by_time.len() == files.len()).then(|| by_time.iter().map(|(time, _)| *time).collect()))
+}
+
+/// One of several captures that are read at once.
+struct Merged {
+    path: PathBuf,
+    name: String,
+    /// The open file, while it waits for its turn.
+    reader: Option<Box<dyn Read>>,
 }
 
 /// The files of an input, and the session that reads them.
 pub(super) struct Input {
     /// The files after the current one.
     files: VecDeque<PathBuf>,
+    /// The captures that are merged by time.
+    merged: Vec<Merged>,
     reader: Box<dyn Read>,
     name: String,
     buffer: Vec<u8>,
@@ -98,19 +109,52 @@ pub(super) struct Input {
 }
 
 impl Input {
+    /// Opens the inputs that the arguments name: one for all files, or one for each direction.
+    pub(super) fn all(args: &InputArgs, options: &Options) -> Result<Vec<Self>, Failure> {
+        if args.c2s.is_none() && args.s2c.is_none() {
+            if args.files.is_empty()
+                && (io::stdin().is_terminal() || io::stdin().lock().fill_buf()?.is_empty())
+            {
+                return Err(Failure::Usage("no input: name a FILE, or pipe one in".into()));
+            }
+            let files = if args.files.is_empty() { &["-".into()] } else { &args.files[..] };
+            return Ok(vec![Self::open(files, None, args, options)?]);
+        }
+        if [&args.c2s, &args.s2c].into_iter().all(|path| path.as_deref() == Some(Path::new("-"))) {
+            return Err(Failure::Usage("--c2s and --s2c cannot both read standard input".into()));
+        }
+        let both = [(&args.c2s, Direction::ClientToServer), (&args.s2c, Direction::ServerToClient)];
+        let inputs = both.into_iter().filter_map(|(file, direction)| {
+            file.as_ref().map(|file| Self::open(std::slice::from_ref(file), Some(direction), args, options))
+        });
+        inputs.collect()
+    }
+
     /// Opens files of any format, or one direction of a connection.
-    pub(super) fn open(
+    fn open(
         files: &[PathBuf],
         direction: Option<Direction>,
         args: &InputArgs,
         options: &Options,
     ) -> Result<Self, Failure> {
-        let session = match direction {
-            None => Session::new(options),
-            Some(direction) => Session::one_direction(options, direction),
+        let (mut files, starts) = in_order_of_time(files, args.read.quiet);
+        let is_capture = matches!(options.format, None | Some(Format::Pcap | Format::PcapNg));
+        let mut merged = Vec::new();
+        let session = match (direction, starts) {
+            (Some(direction), _) => Session::one_direction(options, direction),
+            (None, Some(starts)) if is_capture && !args.follow => {
+                merged.extend(files.drain(..).map(|path| Merged {
+                    name: Plain(path.display()).to_string(),
+                    path,
+                    reader: None,
+                }));
+                Session::merging_from(options, &starts)
+            }
+            (None, _) => Session::new(options),
         };
         let mut input = Self {
-            files: in_order_of_time(files, args.read.quiet).into(),
+            files: files.into(),
+            merged,
             reader: Box::new(io::empty()),
             name: String::new(),
             buffer: vec![0; if direction.is_none() { CHUNK } else { CHUNK_IN_TURN }],
@@ -155,11 +199,15 @@ impl Input {
         if self.has_ended {
             return Ok(false);
         }
-        let len = self.read();
+        let wanted = self.session.wanted_file();
+        let len = match wanted {
+            Some(index) => self.read_merged(index),
+            None => self.read(),
+        };
         if interrupt::is_requested() {
             // Whole frames may still wait for a missing packet. Unfinished ones are not malformed.
             let mut whole = |event: Event<'_>| {
-                if matches!(event, Event::Frame(frame) if !frame.facts.is_unframed) {
+                if !matches!(event, Event::Frame(frame) if frame.facts.is_unframed) {
                     give(&self.name, event);
                 }
             };
@@ -169,10 +217,21 @@ impl Input {
             return Ok(false);
         }
         let len = len?;
-        let Self { name, buffer, progress, session, is_damaged, is_dump, is_quiet, has_ended, files, .. } =
-            self;
+        let Self {
+            name,
+            buffer,
+            progress,
+            session,
+            is_damaged,
+            is_dump,
+            is_quiet,
+            has_ended,
+            files,
+            merged,
+            ..
+        } = self;
         let mut unrecognised = None;
-        let mut take = |event: Event<'_>| match give(name, event) {
+        let mut pass = |name: &str, event: Event<'_>| match give(name, event) {
             Some(note) if note.kind == NoteKind::Unrecognised => unrecognised = Some(note),
             Some(note) => {
                 *is_damaged |= note.kind.is_damage();
@@ -183,7 +242,11 @@ impl Input {
             }
             None => {}
         };
-        if len > 0 {
+        let mut take = |event: Event<'_>| match event {
+            Event::File(index) => name.clone_from(&merged[index].name),
+            event => pass(name, event),
+        };
+        if len > 0 || wanted.is_some() {
             session.read(buffer.get(..len).unwrap_or_default(), &mut take);
         } else if files.is_empty() {
             *has_ended = true;
@@ -228,6 +291,7 @@ impl Input {
                     None
                 }
                 Event::Note(note) => Some(note),
+                Event::Link(_) | Event::File(_) => None,
             })?;
         }
         let line = lines.pop_front();
@@ -235,10 +299,24 @@ impl Input {
         Ok(line)
     }
 
+    /// Reads from one of the merged files. It is open only from its first bytes to its last ones.
+    fn read_merged(&mut self, index: usize) -> Result<usize, Failure> {
+        let Merged { path, name, reader } = &mut self.merged[index];
+        self.name.clone_from(name);
+        self.reader = match reader.take() {
+            Some(reader) => reader,
+            None => unpack(open(path)?.0).map_err(|error| unreadable(path, &error))?.0,
+        };
+        let len = self.read()?;
+        let reader = std::mem::replace(&mut self.reader, Box::new(io::empty()));
+        self.merged[index].reader = (len > 0).then_some(reader);
+        Ok(len)
+    }
+
     fn read(&mut self) -> Result<usize, Failure> {
         loop {
             match self.reader.read(&mut self.buffer) {
-                Ok(0) if self.grows => std::thread::sleep(PAUSE),
+                Ok(0) if self.grows && !interrupt::is_requested() => std::thread::sleep(PAUSE),
                 Ok(len) => return Ok(len),
                 Err(error) if error.kind() == ErrorKind::Interrupted => {}
                 Err(error) => return Err(Failure::Usage(format!("cannot read {}: {error}", self.name))),

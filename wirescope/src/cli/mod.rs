@@ -15,6 +15,7 @@ mod interrupt;
 mod json_input;
 mod man;
 mod map;
+mod messages;
 mod names;
 mod output;
 mod proxy;
@@ -73,6 +74,8 @@ pub fn run() -> ExitCode {
         Command::List(args) => decode::list(args),
         Command::Decode(args) => decode::run(args),
         Command::Explain(args) => explain::run(args),
+        Command::Messages(args) => messages::messages(args),
+        Command::Clients(args) => messages::clients(args),
         Command::Stats(args) => stats::run(args),
         Command::Encode(args) => encode::run(args),
         Command::Proxy(args) => proxy::run(args),

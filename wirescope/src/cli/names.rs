@@ -29,6 +29,10 @@ pub(super) fn check(expr: &Expr) -> Result<(), String> {
         }
         Expr::Test(path, _) => {
             let mut names = path.names().take(if path.is_in_payload() { 1 } else { usize::MAX });
+            if path.is("fate") || path.first.starts_with("unanswer") || path.first.starts_with("unconfirm") {
+                let text = "frames have no such field; use `wirescope messages --where 'fate = unconfirmed'`";
+                return Err(format!("unknown field `{}`: {text}", path.first));
+            }
             let wrong = names.find(|name| !FIELDS.contains_key(name));
             wrong.map_or(Ok(()), |name| Err(unknown("field", name, FIELDS.keys().copied())))
         }

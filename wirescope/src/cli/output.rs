@@ -23,6 +23,16 @@ pub(super) trait Show {
     /// Announces that the next frames are from another file. Called only if there are several files.
     fn file(&mut self, name: &str) -> io::Result<()>;
 
+    /// Returns true if the output names the file of each frame, instead of writing headings.
+    fn names_files(&self) -> bool {
+        false
+    }
+
+    /// Returns true if the output describes a batch by its first message.
+    fn shows_first_message(&self) -> bool {
+        false
+    }
+
     /// Returns true if the output contains the member `raw`.
     fn shows_raw(&self) -> bool {
         false
@@ -46,7 +56,7 @@ impl Selected<'_> {
         }
     }
 
-    pub(super) fn line(&mut self) -> &Line {
+    pub(super) fn line(&mut self) -> &mut Line {
         match self {
             Self::Line(line) => line,
             Self::Frame(frame, pairs) => {
@@ -150,6 +160,10 @@ impl Show for Json {
     fn file(&mut self, name: &str) -> io::Result<()> {
         self.file = Some(name.to_owned());
         Ok(())
+    }
+
+    fn names_files(&self) -> bool {
+        true
     }
 
     fn shows_raw(&self) -> bool {

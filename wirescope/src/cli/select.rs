@@ -2,7 +2,7 @@
 
 use super::{Failure, names};
 use crate::Direction;
-use crate::filter::{Filter, Selection};
+use crate::filter::{Filter, NO_ANSWERS, Selection};
 use clap::{Args, ValueEnum};
 
 /// Options that select frames. A frame must match one value of each option that is given.
@@ -65,7 +65,11 @@ impl FilterArgs {
                 names::check(filter.expr())?;
                 filter.mistake().map(str::to_owned).map_or(Ok(filter), Err)
             });
-            selection.filters.push(filter.map_err(|error| Failure::Usage(format!("--where: {error}")))?);
+            let filter = filter.map_err(|error| Failure::Usage(format!("--where: {error}")))?;
+            if filter.expr().mentions("answers") {
+                say!("--where: {NO_ANSWERS}");
+            }
+            selection.filters.push(filter);
         }
         Ok(selection)
     }

@@ -83,6 +83,28 @@ pub(crate) struct Name {
     pub(super) is_shown_as_number: bool,
 }
 
+/// The members of the row of a message, except those in its payload and properties.
+pub(super) static ROW_FIELDS: LazyLock<HashMap<&str, Field>> = LazyLock::new(|| {
+    let mut all = Fields::default();
+    "conn size queueId offset".split(' ').for_each(|member| all.field(member).allow(64, false));
+    all.field("latency").allow_any_number();
+    let texts = "time queue id guid status process address app exchange routingKey payload";
+    texts.split(' ').for_each(|member| all.field(member).has_text = true);
+    "producer deliveries properties".split(' ').for_each(|member| _ = all.field(member));
+    AckStatus::ALL
+        .iter()
+        .for_each(|status| all.name("status", status.name().unwrap_or_default(), None, false));
+    for (member, words) in [
+        ("protocol", "bmq fila mx"),
+        ("fate", "refused accepted confirmed unconfirmed rejected delivered unknown"),
+        ("outcome", "confirmed unconfirmed rejected delivered unknown"),
+        ("payloadFormat", "json text binary"),
+    ] {
+        words.split(' ').for_each(|word| all.name(member, word, None, false));
+    }
+    all.0
+});
+
 #[derive(Default)]
 struct Fields(HashMap<&'static str, Field>);
 

@@ -2,6 +2,7 @@
 
 use super::compare;
 use super::expr::{Check, Expr, Path, Step, Value as Wanted};
+use crate::hex;
 use crate::model::control::{selection, type_names};
 use serde_json::{Map, Value};
 
@@ -18,11 +19,18 @@ struct Place {
 impl Expr {
     /// Returns true if the expression contains a path with this name.
     #[cfg(feature = "cli")]
-    pub(super) fn mentions(&self, name: &str) -> bool {
+    pub(crate) fn mentions(&self, name: &str) -> bool {
+        self.paths().iter().any(|(path, _)| path.names().any(|known| known == name))
+    }
+
+    /// Returns the paths of all tests, and whether each is negated.
+    pub(super) fn paths(&self) -> Vec<(&Path, bool)> {
         match self {
-            Self::Or(parts) | Self::And(parts) => parts.iter().any(|part| part.mentions(name)),
-            Self::Not(part) => part.mentions(name),
-            Self::Test(path, _) => path.names().any(|known| known == name),
+            Self::Or(parts) | Self::And(parts) => parts.iter().flat_map(Self::paths).collect(),
+            Self::Not(part) => {
+                part.paths().into_iter().map(|(path, is_negated)| (path, !is_negated)).collect()
+            }
+            Self::Test(path, _) => vec![(path, false)],
         }
     }
 
@@ -73,6 +81,15 @@ impl Path {
     }
 }
 
+/// Returns true if a payload is JSON, and a value at the end of the steps satisfies `check`.
+pub(super) fn in_payload(payload: &[u8], steps: &[Step], check: &Check) -> bool {
+    serde_json::from_slice(payload).is_ok_and(|json| in_json(&json, steps, check))
+}
+
+pub(super) fn in_json(json: &Value, steps: &[Step], check: &Check) -> bool {
+    Place { json_payloads: true }.follow(json, false, steps, check)
+}
+
 impl Place {
     /// Searches `value` for the first name of the path, at any depth.
     fn search(self, value: &Value, path: &Path, check: &Check) -> bool {
@@ -91,6 +108,9 @@ impl Place {
     fn follow(self, value: &Value, bytes: bool, steps: &[Step], check: &Check) -> bool {
         let Some((step, rest)) = steps.split_first() else { return compare::any(value, bytes, check) };
         match (step, value) {
+            (_, Value::String(digits)) if bytes => {
+                hex::decode(digits).is_some_and(|payload| in_payload(&payload, steps, check))
+            }
             (Step::Each, Value::Array(items)) => {
                 items.iter().any(|item| self.follow(item, bytes, rest, check))
             }

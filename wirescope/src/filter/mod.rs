@@ -18,13 +18,18 @@ mod error;
 mod expr;
 pub(crate) mod fields;
 mod find;
+mod message;
 mod parse;
 mod resolve;
 mod select;
 
 pub use error::FilterError;
 pub use expr::{Check, Comparison, Expr, Path, Pattern, Step, Value};
+pub use message::MessageFilter;
+pub(crate) use message::Row;
 pub use select::Selection;
+#[cfg(feature = "cli")]
+pub(crate) use select::is_queue;
 
 use crate::Line;
 use std::fmt;
@@ -32,6 +37,10 @@ use std::str::FromStr;
 
 /// The maximum nesting of parentheses and `not` in a filter.
 pub const MAX_DEPTH: usize = 64;
+
+/// Explains why `answers` does not find the requests that have no response.
+pub(crate) const NO_ANSWERS: &str = "`answers` lists only responses that were read before their request; to find \
+    messages without one, use `wirescope messages` with `fate = unconfirmed` or `not status exists`";
 
 /// A filter for lines.
 ///
@@ -70,6 +79,29 @@ impl Filter {
         self.resolved.decide(&|path, check| Some(path.any(&line.json, check))) == Some(true)
     }
 
+    /// Like [`matches`](Self::matches), but `queue` also selects BlazingMQ's frames. `uri` returns the URI of a
+    /// queue id; learn it with [`Line::opened_uri`].
+    #[must_use]
+    pub fn matches_with<'q>(&self, line: &Line, uri: &dyn Fn(u64) -> Option<&'q str>) -> bool {
+        let facts = std::cell::LazyCell::new(|| line.facts());
+        let test = |path: &Path, check: &Check| {
+            let by_queue = if path.is("queue") { select::test(path, check, &facts, uri) } else { None };
+            by_queue.or_else(|| Some(path.any(&line.json, check)))
+        };
+        self.resolved.decide(&test) == Some(true)
+    }
+
+    /// Returns the result for all frames of a type, or `None` if it depends on more.
+    #[must_use]
+    pub fn matches_type(&self, name: &str) -> Option<bool> {
+        // These frames also have the name of their control message as a type.
+        let is_known = name.starts_with(char::is_alphabetic)
+            && !matches!(name, "CONTROL" | "AUTHENTICATION" | "ELECTOR" | "CLUSTER_STATE");
+        self.resolved.decide(&|path, check| {
+            (is_known && path.is("type")).then(|| compare::any_name([name].into_iter(), check))
+        })
+    }
+
     /// Describes the first value that its member can never have, if there is one. Show this to the user, because such a
     /// test selects all frames or none.
     ///
@@ -94,7 +126,11 @@ impl Filter {
 impl From<Expr> for Filter {
     fn from(expr: Expr) -> Self {
         let mut mistake = None;
-        Self { resolved: expr.resolve(&mut mistake), expr, mistake }
+        let resolved = expr.resolve(|path| fields::FIELDS.get(path.last()), &mut mistake);
+        if expr.paths().iter().any(|(path, is_negated)| *is_negated && path.first == "answers") {
+            mistake = Some(NO_ANSWERS.into());
+        }
+        Self { resolved, expr, mistake }
     }
 }
 

@@ -2,7 +2,7 @@
 
 use super::compare;
 use super::expr::{Check, Comparison, Expr, Path, Value, is_guid};
-use super::fields::{FIELDS, Field};
+use super::fields::Field;
 use super::parse::whole_number;
 use crate::time::Time;
 use std::ops::Range;
@@ -25,17 +25,20 @@ const SIZES: [(&str, f64); 7] = [
     ("GiB", 1_073_741_824.0),
 ];
 
+/// Returns the values that the member at a path can have, if they are known.
+type FieldOf = fn(&Path) -> Option<&'static Field>;
+
 impl Expr {
     /// Returns the expression to evaluate. `mistake` describes the first value that can never match.
-    pub(super) fn resolve(&self, mistake: &mut Option<String>) -> Self {
+    pub(super) fn resolve(&self, field_of: FieldOf, mistake: &mut Option<String>) -> Self {
         match self {
-            Self::Or(parts) => Self::Or(parts.iter().map(|part| part.resolve(mistake)).collect()),
-            Self::And(parts) => Self::And(parts.iter().map(|part| part.resolve(mistake)).collect()),
-            Self::Not(part) => Self::Not(Box::new(part.resolve(mistake))),
+            Self::Or(parts) => Self::Or(parts.iter().map(|part| part.resolve(field_of, mistake)).collect()),
+            Self::And(parts) => Self::And(parts.iter().map(|part| part.resolve(field_of, mistake)).collect()),
+            Self::Not(part) => Self::Not(Box::new(part.resolve(field_of, mistake))),
             Self::Test(path, Check::Compare(how, value))
                 if *value != Value::Null && !path.is_in_payload() =>
             {
-                let Some(field) = FIELDS.get(path.last()) else { return self.clone() };
+                let Some(field) = field_of(path) else { return self.clone() };
                 let forms = forms(path, field, *how, value);
                 if forms.is_empty() {
                     let expected = expected(path.last(), field);
@@ -144,7 +147,7 @@ fn units(member: &str) -> (&'static [(&'static str, f64)], f64) {
     match member {
         "latency" => (&DURATIONS, 1e9),
         _ if ends(&["Ms", "_ms"]) => (&DURATIONS, 1e6),
-        _ if ends(&["length", "offset", "omitted", "Bytes", "_bytes", "_size"]) => (&SIZES, 1.0),
+        _ if ends(&["length", "offset", "omitted", "Bytes", "_bytes", "size"]) => (&SIZES, 1.0),
         _ => (&[], 1.0),
     }
 }

@@ -74,7 +74,8 @@ impl Selection {
 
     fn satisfies_filters<'l>(&self, facts: &Facts, line: impl FnOnce() -> &'l Line) -> bool {
         let line = LazyCell::new(line);
-        let by_facts = |path: &Path, check: &Check| self.test(path, check, facts);
+        let uri = |id| self.numbers.get(facts.origin.conn, id).map(|(_, uri)| uri.as_str());
+        let by_facts = |path: &Path, check: &Check| test(path, check, facts, &uri);
         let by_line =
             |path: &Path, check: &Check| by_facts(path, check).or_else(|| Some(path.any(&line.json, check)));
         self.filters.iter().all(|Filter { resolved, .. }| {
@@ -82,24 +83,19 @@ impl Selection {
         })
     }
 
-    /// Returns the result of a test if the facts decide it.
-    fn test(&self, path: &Path, check: &Check, facts: &Facts) -> Option<bool> {
-        if path.is("type") && facts.kind.starts_with(char::is_alphabetic) {
-            return Some(compare::any_name(types(facts), check));
-        }
-        if !path.is("queue") || path.anchored {
-            return None;
-        }
-        let mut names = queues(facts).filter_map(|queue| match queue {
-            QueueRef::Id(id) => self.numbers.get(facts.origin.conn, id).map(|(_, uri)| uri.as_str()),
-            QueueRef::Name(name) => Some(&facts[name]),
-        });
-        match facts.protocol? {
-            Protocol::Bmq => {
-                Some(names.any(|uri| compare::any_name([uri, short_queue(uri)].into_iter(), check)))
-            }
-            _ => names.any(|name| compare::any_name([name].into_iter(), check)).then_some(true),
-        }
+    /// Returns the number of conditions that apply to single messages of a frame.
+    #[cfg(feature = "cli")]
+    pub(crate) fn conditions_on_messages(&self) -> usize {
+        const OF_FRAMES: [&str; 7] = ["type", "conn", "dir", "time", "protocol", "length", "offset"];
+        let paths = self.filters.iter().flat_map(|filter| filter.expr().paths());
+        let tests = paths.filter(|(path, _)| !OF_FRAMES.iter().any(|name| path.is(name))).count();
+        tests + usize::from(!self.queues.is_empty()) + usize::from(!self.queue_ids.is_empty())
+    }
+
+    /// Returns true if both the names and the values of properties are tested.
+    #[cfg(feature = "cli")]
+    pub(crate) fn tests_pairs(&self) -> bool {
+        ["name", "value"].iter().all(|name| self.filters.iter().any(|filter| filter.expr().mentions(name)))
     }
 
     /// Returns true if frames are selected by the name of their queue.
@@ -140,6 +136,29 @@ impl Selection {
     }
 }
 
+/// Returns the result of a test if the facts decide it. `uri` returns the URI of a queue id.
+pub(super) fn test<'q>(
+    path: &Path,
+    check: &Check,
+    facts: &Facts,
+    uri: &dyn Fn(u64) -> Option<&'q str>,
+) -> Option<bool> {
+    if path.is("type") && facts.kind.starts_with(char::is_alphabetic) {
+        return Some(compare::any_name(types(facts), check));
+    }
+    if !path.is("queue") || path.anchored {
+        return None;
+    }
+    let mut names = queues(facts).filter_map(|queue| match queue {
+        QueueRef::Name(name) => Some(&facts[name]),
+        QueueRef::Id(id) => Some(uri(id)?),
+    });
+    match facts.protocol? {
+        Protocol::Bmq => Some(names.any(|uri| compare::any_name([uri, short_queue(uri)].into_iter(), check))),
+        _ => names.any(|name| compare::any_name([name].into_iter(), check)).then_some(true),
+    }
+}
+
 fn types(facts: &Facts) -> impl Iterator<Item = &str> {
     type_names(&facts.kind, facts.name().filter(|_| facts.protocol == Some(Protocol::Bmq)))
 }
@@ -156,7 +175,7 @@ fn any<T>(list: &[T], holds: impl Fn(&T) -> bool) -> bool {
 }
 
 /// Returns true if `wanted` is the URI of a queue, or the name at its end.
-fn is_queue(uri: &str, wanted: &str) -> bool {
+pub(crate) fn is_queue(uri: &str, wanted: &str) -> bool {
     let domain = uri.strip_suffix(without_query(wanted));
     domain.is_some_and(|domain| domain.is_empty() || domain.ends_with('/'))
 }

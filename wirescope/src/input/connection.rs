@@ -3,7 +3,7 @@
 use super::Context;
 use super::detect::{Held, MOST};
 use super::stream::{Part, Splitter, splitter};
-use crate::model::Origin;
+use crate::model::{Ending, Link, Origin};
 use crate::protocol::{Protocol, is_tls, secrets};
 use crate::time::Time;
 use crate::{Direction, Note, NoteKind, Options, hex};
@@ -25,6 +25,9 @@ pub(crate) struct Connection {
     pub(super) is_server_guessed: bool,
     /// The number of a connection with the same packets.
     pub(super) original: Option<u64>,
+    /// The address of the server in the other direction, if it differs.
+    pub(super) other_server: Option<SocketAddr>,
+    pub(super) ending: Option<Ending>,
 }
 
 /// The bytes that one side sent.
@@ -57,8 +60,8 @@ impl Connection {
     }
 
     /// Creates a connection from a dump of both directions, which has no addresses.
-    pub(super) fn followed(options: &Options) -> Self {
-        let origin = |dir| Origin { conn: Some(0), dir: Some(dir), time: None };
+    pub(super) fn followed(number: u64, options: &Options) -> Self {
+        let origin = |dir| Origin { conn: Some(number), dir: Some(dir), time: None };
         let side = |dir| Side {
             origin: origin(dir),
             is_seen: true,
@@ -91,6 +94,11 @@ impl Connection {
     /// Returns true if the connection is skipped because it uses TLS.
     pub(crate) const fn is_encrypted(&self) -> bool {
         self.is_encrypted
+    }
+
+    /// Returns true unless packets of both sides were captured.
+    pub(super) fn is_one_sided(&self) -> bool {
+        self.sides.iter().any(|side| !side.is_seen)
     }
 
     /// Returns the number of captured bytes.
@@ -165,6 +173,22 @@ impl Connection {
         for splitter in self.sides.iter_mut().filter_map(|side| side.splitter.as_mut()) {
             splitter.finish(cx);
         }
+        if self.sides.iter().all(|side| side.splitter.is_none()) {
+            return;
+        }
+        if let Some(server) = self.other_server {
+            let text = format!(
+                "one direction has {server} as the server, probably because of a redirect to a sidecar; joined both"
+            );
+            cx.note(Note::new(NoteKind::Format, text).of(self.origin()));
+        }
+        self.report_link(cx);
+    }
+
+    fn report_link(&self, cx: &mut Context<'_>) {
+        if let (Some(conn), Some(ends)) = (self.origin().conn, self.ends) {
+            cx.link(Link { conn, ends, ending: self.ending });
+        }
     }
 
     /// Detects the protocol if it is not known yet and there is enough data. `now` means not to wait for more.
@@ -209,10 +233,16 @@ impl Connection {
             );
             cx.note(Note::new(NoteKind::Duplicate, text).of(self.origin()));
         }
+        self.report_link(cx);
         self.set_protocol(protocol, cx.options);
-        for side in &mut self.sides {
-            let held = std::mem::take(&mut side.held);
-            held.parts().for_each(|(part, time)| side.read(part, time, cx));
+        let held: Vec<_> = self.sides.iter_mut().map(|side| std::mem::take(&mut side.held)).collect();
+        let mut parts: Vec<_> = held.iter().map(|held| held.parts().peekable()).collect();
+        // The older part comes first, so that requests precede their responses.
+        while let Some((_, side)) =
+            (0..parts.len()).filter_map(|side| Some((parts[side].peek()?.1, side))).min()
+            && let Some((part, time)) = parts[side].next()
+        {
+            self.sides[side].read(part, time, cx);
         }
     }
 

@@ -1,7 +1,7 @@
 //! The state that all streams of an input share, and the receiver of their frames.
 
 use super::stream::Search;
-use crate::model::{Facts, Fault, Origin};
+use crate::model::{Facts, Fault, Link, Origin};
 use crate::protocol::{Buffers, Decoded, FrameReader, Protocol, ReadFrame};
 use crate::{Note, Options};
 
@@ -9,6 +9,10 @@ use crate::{Note, Options};
 pub(crate) enum Event<'f> {
     Frame(&'f ReadFrame<'f>),
     Note(Note),
+    /// A connection whose protocol was detected, or that has ended.
+    Link(Link),
+    /// The next events come from this one of several merged files.
+    File(#[cfg_attr(not(feature = "cli"), expect(dead_code, reason = "only the program names files"))] usize),
 }
 
 /// The state that all streams of an input share.
@@ -44,6 +48,14 @@ pub(crate) struct Context<'c> {
 impl Context<'_> {
     pub(crate) fn note(&mut self, note: Note) {
         (self.receive)(Event::Note(note));
+    }
+
+    pub(super) fn link(&mut self, link: Link) {
+        (self.receive)(Event::Link(link));
+    }
+
+    pub(super) fn file(&mut self, index: usize) {
+        (self.receive)(Event::File(index));
     }
 
     /// Reads a frame, and passes it on. Every frame takes this way.

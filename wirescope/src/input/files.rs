@@ -1,10 +1,11 @@
 //! Passes the bytes of each file to the reader of its format.
 
-use super::capture::Capture;
+use super::capture::{Capture, Merge};
 use super::connection::Connection;
 use super::dump::Dump;
 use super::stream::Part;
 use super::{Context, format};
+use crate::time::Time;
 use crate::{Direction, Format, Note, NoteKind};
 
 /// Reads one file after the other.
@@ -23,6 +24,7 @@ enum Reader {
     /// A raw stream, and the number of bytes that must still be skipped.
     Raw(Box<Connection>, u64),
     Capture(Box<Capture>),
+    Merge(Box<Merge>),
     Dump(Box<Dump>),
     /// The file cannot be read, or the input has ended.
     None,
@@ -35,6 +37,15 @@ impl Files {
 
     pub(super) fn in_dump(direction: Option<Direction>) -> Self {
         Self { is_in_dump: true, ..Self::new(direction) }
+    }
+
+    pub(super) fn merged(starts: &[Time]) -> Self {
+        Self { reader: Reader::Merge(Box::new(Merge::new(starts))), ..Self::new(None) }
+    }
+
+    /// Returns the merged file whose bytes are needed next.
+    pub(super) fn wanted(&self) -> Option<usize> {
+        if let Reader::Merge(merge) = &self.reader { merge.wanted() } else { None }
     }
 
     pub(super) fn read(&mut self, chunk: &[u8], cx: &mut Context<'_>) {
@@ -50,6 +61,7 @@ impl Files {
                 connection.feed(direction, Part::Bytes(&chunk[skipped..]), None, cx);
             }
             Reader::Capture(capture) => capture.feed(chunk, cx),
+            Reader::Merge(merge) => merge.feed(chunk, cx),
             Reader::Dump(dump) => dump.feed(chunk, cx),
             Reader::None => {}
         }
@@ -70,6 +82,7 @@ impl Files {
             Reader::Unknown(_) => self.note(NoteKind::Format, "the input is empty", cx),
             Reader::Raw(mut connection, _) => connection.finish(cx),
             Reader::Capture(capture) => self.captures.insert(capture).end_file(cx),
+            Reader::Merge(mut merge) => merge.finish(cx),
             Reader::Dump(mut dump) => {
                 let Some(stream) = dump.finish(cx) else { return };
                 self.reader = self.raw(cx);
@@ -101,7 +114,7 @@ impl Files {
                 if chosen.is_none() {
                     self.note(NoteKind::Format, &format!("a capture of packets ({})", format.name()), cx);
                 }
-                let mut capture = self.captures.take().unwrap_or_else(|| Box::new(Capture::new()));
+                let mut capture = self.captures.take().unwrap_or_default();
                 capture.begin_file(format);
                 Reader::Capture(capture)
             }

@@ -25,6 +25,18 @@ const PACKED: [(usize, &[u8], &str); 8] = [
     (0, b"\x28\xB5\x2F\xFD", "compressed with zstd"),
 ];
 
+/// Captures that Wireshark can convert: their magic bytes, and the program that writes them.
+const FOREIGN: [(&[u8], &str); 8] = [
+    (b"GMBU", "Network Monitor"),
+    (b"RTSS", "Network Monitor"),
+    (b"snoop\0\0\0", "snoop"),
+    (b"iptrace ", "iptrace"),
+    (b"XCP\0", "NetXRay"),
+    (b"TRSNIFF data", "Sniffer"),
+    (b"\x7Fver", "OmniPeek"),
+    (b"ObserverPktBuffer", "Observer"),
+];
+
 /// Returns the format of a capture that begins with these bytes.
 pub(super) fn capture(head: &[u8]) -> Option<Format> {
     let magic = *head.first_chunk()?;
@@ -46,7 +58,8 @@ pub(super) fn detect(head: &[u8], options: &Options, end: bool) -> Option<Result
     let text = if head.len() < encoding::HEAD { head } else { &text };
     // Frames and the rows of a dump may come slowly, so they do not wait for more.
     let first_line = text.iter().position(|byte| *byte == b'\n').map(|end| &text[..end]);
-    if text.first().is_some_and(|first| *first < 4) {
+    let has_mark = matches!(head, [0xFF, 0xFE, ..] | [0xFE, 0xFF, ..] | [0xEF, 0xBB, 0xBF, ..]);
+    if !has_mark && text.first().is_some_and(|first| *first < 4) {
         return Some(Ok(Format::Raw));
     } else if first_line.is_some_and(|line| is_text(line) && dump::has_bytes(line)) {
         return Some(Ok(Format::HexDump));
@@ -57,6 +70,21 @@ pub(super) fn detect(head: &[u8], options: &Options, end: bool) -> Option<Result
         PACKED.iter().find(|(at, magic, _)| head.get(*at..).is_some_and(|rest| rest.starts_with(magic)))
     {
         return Some(Err(format!("the input is {name}; unpack it first")));
+    }
+    if let Some((_, name)) = FOREIGN.iter().find(|(magic, _)| head.starts_with(magic)) {
+        return Some(Err(format!(
+            "the input is a capture of {name}; convert it with `editcap -F pcapng IN OUT`"
+        )));
+    }
+    // Without a byte order mark, the version of pcap follows a magic number that has grown.
+    let has_grown =
+        head.first() >= Some(&0x80) && head.windows(4).take(13).skip(5).any(|at| at == [2, 0, 4, 0]);
+    if has_grown || has_mark && text.contains(&0) {
+        return Some(Err(
+            "binary data that was converted to UTF-16 or UTF-8, as `>` of PowerShell does; it cannot \
+            be repaired, so capture again with -w FILE, or redirect in cmd.exe"
+                .into(),
+        ));
     }
     // A terminal turns `\n` into `\r\n`, also in the magic number of pcapng.
     let is_capture = |at: usize| capture(&head[at..]).is_some() || head[at..].starts_with(b"\r\n\r\r\r\n");

@@ -2,6 +2,7 @@
 
 use super::files::Files;
 use super::{Event, Shared};
+use crate::time::Time;
 use crate::{Direction, Line, Note, Options};
 
 /// An item that a session yields.
@@ -14,10 +15,11 @@ pub enum Given {
 }
 
 impl Event<'_> {
-    fn given(self) -> Given {
+    pub(crate) fn give(self, give: &mut dyn FnMut(Given)) {
         match self {
-            Self::Frame(frame) => Given::Line(frame.line()),
-            Self::Note(note) => Given::Note(note),
+            Self::Frame(frame) => give(Given::Line(frame.line())),
+            Self::Note(note) => give(Given::Note(note)),
+            Self::Link(_) | Self::File(_) => {}
         }
     }
 }
@@ -63,14 +65,33 @@ impl Session {
         Self { files: Files::new(Some(direction)), ..Self::new(options) }
     }
 
+    /// Creates a session that reads several pcap or pcapng files as one, in the order of the times of their
+    /// packets. Feed it the next bytes of the [`wanted_file`](Self::wanted_file), and no bytes at the end of that file.
+    #[must_use]
+    pub fn merging(options: &Options, files: usize) -> Self {
+        Self::merging_from(options, &vec![Time(0); files])
+    }
+
+    /// Like [`merging`](Self::merging), but a file is not wanted before the time of its first packet.
+    pub(crate) fn merging_from(options: &Options, starts: &[Time]) -> Self {
+        Self { files: Files::merged(starts), ..Self::new(options) }
+    }
+
+    /// Returns the index of the file whose next bytes a [merging](Self::merging) session needs, or `None` if all
+    /// files have ended.
+    #[must_use]
+    pub fn wanted_file(&self) -> Option<usize> {
+        self.files.wanted()
+    }
+
     /// Reads the next bytes of the input.
     pub fn feed(&mut self, chunk: &[u8], give: &mut dyn FnMut(Given)) {
-        self.read(chunk, &mut |event| give(event.given()));
+        self.read(chunk, &mut |event| event.give(give));
     }
 
     /// Ends the input.
     pub fn finish(&mut self, give: &mut dyn FnMut(Given)) {
-        self.end(&mut |event| give(event.given()));
+        self.end(&mut |event| event.give(give));
     }
 
     pub(crate) fn read(&mut self, chunk: &[u8], receive: &mut dyn FnMut(Event<'_>)) {

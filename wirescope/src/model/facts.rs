@@ -70,6 +70,7 @@ pub(crate) struct Item {
     pub(crate) correlation_id: u64,
     pub(crate) wants_ack: bool,
     pub(crate) subscriptions: usize,
+    pub(crate) sub_queue_id: u32,
 }
 
 impl Item {

@@ -1,6 +1,6 @@
 //! Describes BlazingMQ events in a few words.
 
-use super::summary::{members, more, payload_of, statuses, text};
+use super::summary::{also_in, members, more, other_queues, payload_of, statuses, text};
 use crate::model::control::{OUTER, short_queue};
 use crate::sink::members::{Group, Member};
 use crate::text::plain::count;
@@ -36,12 +36,27 @@ pub(super) fn describe<'q>(
         journal_record(first, record, parts);
         return more(messages, parts);
     }
+    let id_of = |item: Member<'_>| item.object()?.get("queueId")?.number();
+    let others = other_queues(messages, id_of);
+    if first.get("status").is_some() {
+        let mut queues: Vec<_> = queue_id.into_iter().chain(others).map(|id| (id, Vec::new())).collect();
+        let mut rest = Vec::new();
+        for ack in messages.values() {
+            let known = queues.iter_mut().find(|(id, _)| Some(*id) == id_of(ack));
+            known
+                .map_or(&mut rest, |(_, all)| all)
+                .push(text(ack.object().and_then(|ack| ack.get("status"))));
+        }
+        let mut queues: Vec<_> = queues.into_iter().map(|(id, all)| (queue(id), all)).collect();
+        queues.extend((!rest.is_empty()).then(|| ("other queues".into(), rest)));
+        // The row may be truncated, so refusals come first.
+        queues.sort_by_key(|(_, all)| all.iter().all(|status| *status == "SUCCESS"));
+        let described = queues.into_iter().map(|(name, all)| format!("{name}, {}", statuses(&all)));
+        return parts.push(described.collect::<Vec<_>>().join("; "));
+    }
     match queue_id {
         Some(id) => parts.push(queue(id)),
         None => members(first, parts),
-    }
-    if first.get("status").is_some() {
-        return statuses(messages, |item| text(item.object().and_then(|ack| ack.get("status"))), parts);
     }
     let properties = first.get("properties").and_then(Member::list).map_or(0, |all| all.values().count());
     if properties > 0 {
@@ -50,6 +65,7 @@ pub(super) fn describe<'q>(
     let chunk = || Some(count(first.get("chunk")?.text()?.len() as u64 / 2, "byte", "bytes"));
     parts.extend(payload_of(first).or_else(chunk));
     more(messages, parts);
+    also_in(others.into_iter().map(queue), parts);
 }
 
 fn journal_record(message: Group<'_>, record: Group<'_>, parts: &mut Vec<String>) {

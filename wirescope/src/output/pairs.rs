@@ -30,9 +30,9 @@ pub(super) fn suffix(head: &Head<'_>) -> Option<String> {
     })
 }
 
-/// Returns the time from request to response, such as `after 195.0 us`.
+/// Returns the longest time from a request to its response, such as `after 195.0 us`.
 pub(super) fn latency(head: &Head<'_>) -> Option<String> {
-    let latency = read_latency(head.requests?.values().next()?.object()?)?;
+    let latency = head.requests?.values().filter_map(|pair| read_latency(pair.object()?)).max()?;
     Some(format!("after {}", span(latency)))
 }
 

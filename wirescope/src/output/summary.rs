@@ -8,6 +8,9 @@ use crate::text::plain::{Plain, count};
 use fila_codec::types::ErrorCode;
 use serde_json::Value;
 
+/// The maximum number of further queues of a frame that are named.
+const QUEUES: usize = 16;
+
 /// The maximum number of members of a message that are shown.
 const MEMBERS: usize = 4;
 
@@ -41,6 +44,37 @@ impl Line {
     #[must_use]
     pub fn opened_queue(&self) -> Option<(u64, &str)> {
         opened(&self.json).map(|(id, uri)| (id, short_queue(uri))).filter(|(_, name)| !name.is_empty())
+    }
+
+    /// Like [`opened_queue`](Self::opened_queue), but returns the URI without its query.
+    #[must_use]
+    pub fn opened_uri(&self) -> Option<(u64, &str)> {
+        opened(&self.json)
+    }
+
+    /// Moves the first message that `matches` to the start of its batch, so that the [`summary`](Self::summary)
+    /// shows it. `matches` gets the line with only one message at a time.
+    pub fn focus(&mut self, matches: &mut dyn FnMut(&Self) -> bool) {
+        let Some(mut all) = self.batch().map(std::mem::take) else { return };
+        let mut found = 0;
+        for (index, message) in all.iter_mut().enumerate() {
+            self.batch().into_iter().for_each(|batch| batch.push(message.take()));
+            let is_match = matches(self);
+            *message = self.batch().and_then(Vec::pop).unwrap_or_default();
+            if is_match {
+                found = index;
+                break;
+            }
+        }
+        all.get_mut(..=found).into_iter().for_each(|start| start.rotate_right(1));
+        if let Some(batch) = self.batch() {
+            *batch = all;
+        }
+    }
+
+    fn batch(&mut self) -> Option<&mut Vec<Value>> {
+        let mut members = self.json.get_mut("message")?.as_object_mut()?.iter_mut();
+        members.find(|(name, _)| matches!(name.as_str(), "messages" | "items"))?.1.as_array_mut()
     }
 }
 
@@ -84,10 +118,12 @@ fn fila(line: Group<'_>, message: Option<Group<'_>>, parts: &mut Vec<String>) {
             parts.push(text(first.get("queue")).to_owned());
             parts.extend(payload_of(first));
         }
-        Some(_) => return statuses(items, error_code, parts),
+        Some(_) => return parts.push(statuses(&items.values().map(error_code).collect::<Vec<_>>())),
         None => parts.push("empty".into()),
     }
     more(items, parts);
+    let others = other_queues(items, |item| item.object()?.get("queue")?.text());
+    also_in(others.into_iter().map(str::to_owned), parts);
 }
 
 fn error_code(result: Member<'_>) -> &str {
@@ -157,26 +193,43 @@ fn payload(len: u64, start: &[u8]) -> String {
 }
 
 /// Describes the results in a list. If they differ, each gets its count. Refusals come first, as the row may be truncated.
-pub(super) fn statuses<'m>(
-    items: Group<'m>,
-    status: impl Fn(Member<'m>) -> &'m str,
-    parts: &mut Vec<String>,
-) {
+pub(super) fn statuses(all: &[&str]) -> String {
     let mut counts: Vec<(&str, usize)> = Vec::new();
-    for status in items.values().map(status) {
-        match counts.iter_mut().find(|(known, _)| *known == status) {
+    for status in all {
+        match counts.iter_mut().find(|(known, _)| known == status) {
             Some((_, count)) => *count += 1,
             None => counts.push((status, 1)),
         }
     }
-    if let [(only, _)] = counts[..] {
-        parts.push(only.into());
-        return more(items, parts);
+    match counts[..] {
+        [(only, 1)] => return only.into(),
+        [(only, many)] => return format!("{only}, and {} more", many - 1),
+        _ => {}
     }
     if let Some(success) = counts.iter().position(|(status, _)| matches!(*status, "SUCCESS" | "Ok")) {
         counts[success..].rotate_left(1);
     }
-    parts.extend(counts.iter().map(|(status, count)| format!("{count} {status}")));
+    counts.iter().map(|(status, count)| format!("{count} {status}")).collect::<Vec<_>>().join(", ")
+}
+
+/// Returns the first queues of a list that differ from that of its first message.
+pub(super) fn other_queues<'m, Q: PartialEq>(
+    messages: Group<'m>,
+    queue: impl Fn(Member<'m>) -> Option<Q>,
+) -> Vec<Q> {
+    let mut queues = messages.values().filter_map(queue);
+    let first = queues.next();
+    let mut others = Vec::new();
+    for queue in queues {
+        if others.len() < QUEUES && Some(&queue) != first.as_ref() && !others.contains(&queue) {
+            others.push(queue);
+        }
+    }
+    others
+}
+
+pub(super) fn also_in(queues: impl Iterator<Item = String>, parts: &mut Vec<String>) {
+    parts.extend(queues.reduce(|all, queue| all + " and " + &queue).map(|all| format!("also in {all}")));
 }
 
 pub(super) fn more(messages: Group<'_>, parts: &mut Vec<String>) {

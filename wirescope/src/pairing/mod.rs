@@ -41,7 +41,7 @@ const KINDS: usize = 1_000;
 pub struct Pair {
     /// The type of the request, or the name of its command or control message.
     pub kind: String,
-    /// True if the line is a response and this is its request. Without times, a response may come before its request; this is then
+    /// True if the line is a response and this is its request. A response may be read before its request; this is then
     /// false for the line of the request.
     pub is_request: bool,
     /// Offset of the other frame in the stream of its direction.
@@ -141,9 +141,17 @@ impl Pairing {
         let is_answer = event.is_answer;
         let asker = if is_answer { at.direction.other() } else { at.direction };
         let key = Key { conn: at.conn, asker, id: event.id };
-        if let Some(other) = self.waiting.take(&key, !is_answer) {
+        // Other ids are used again, so a response that is older than a request belongs to an earlier one. A GUID
+        // pairs even if the clocks of two captures differ.
+        let is_reused = !matches!(key.id, Id::Put(..) | Id::Push(..));
+        while let Some(other) = self.waiting.take(&key, !is_answer) {
+            if !is_answer && is_reused && other.time.is_some() && other.time < at.time {
+                #[cfg(feature = "stats")]
+                self.summing.leave(at.conn, &other);
+                continue;
+            }
             let latency = match (other.time, at.time) {
-                (Some(then), Some(now)) => Some(now.since(then)),
+                (Some(then), Some(now)) => Some(if is_answer { now.since(then) } else { then.since(now) }),
                 _ => None,
             };
             // The request knows its kind exactly; a response can only guess it.
@@ -159,19 +167,12 @@ impl Pairing {
                 latency,
             });
         }
-        if is_answer && !event.must_be_asked {
-            return None;
-        }
         let kind = self.kind(protocol, event.kind);
-        let is_optional =
-            matches!(key.id, Id::Push(queue, _) if self.broadcasts.get(Some(at.conn), queue) == Some(&true));
+        let is_optional = !event.must_be_asked
+            || !is_answer
+                && matches!(key.id, Id::Push(queue, _) if self.broadcasts.get(Some(at.conn), queue) == Some(&true));
         let party = Party { kind, is_answer, is_optional, offset: at.offset, time: at.time };
-        // With times, a later request cannot belong to an earlier response.
-        let gone = if is_answer && at.time.is_some() {
-            vec![(at.conn, party)]
-        } else {
-            self.waiting.add(key, party, event.is_unique)
-        };
+        let gone = self.waiting.add(key, party, event.is_unique);
         #[cfg(feature = "stats")]
         gone.iter().for_each(|(conn, party)| self.summing.leave(*conn, party));
         drop(gone);

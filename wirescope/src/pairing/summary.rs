@@ -52,11 +52,8 @@ struct Left {
 
 impl Left {
     fn add(&mut self, party: &Party) {
-        if party.is_answer {
-            self.unasked += 1;
-        } else if !party.is_optional {
-            self.unanswered += 1;
-        }
+        let count = if party.is_answer { &mut self.unasked } else { &mut self.unanswered };
+        *count += u64::from(!party.is_optional);
     }
 }
 

@@ -22,7 +22,7 @@ pub(super) struct Key {
 pub(super) struct Party {
     pub(super) kind: usize,
     pub(super) is_answer: bool,
-    /// True for a request that needs no answer.
+    /// True for a request that needs no answer, and for an answer that needs no request.
     pub(super) is_optional: bool,
     pub(super) offset: u64,
     pub(super) time: Option<Time>,
@@ -69,7 +69,7 @@ impl Waiting {
             if self.waits(number, &oldest)
                 && let Some(party) = self.pop(&oldest)
             {
-                self.evicted += u64::from(!party.is_optional);
+                self.evicted += u64::from(!party.is_optional && !party.is_answer);
                 gone.push((oldest.conn, party));
             }
         }

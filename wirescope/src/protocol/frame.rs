@@ -21,6 +21,11 @@ pub(crate) trait Decoded {
         false
     }
 
+    /// Returns the payload of a MessageX message, unless it has credentials.
+    fn json_payload(&self) -> Option<mx_codec::json::Object<'_>> {
+        None
+    }
+
     fn structure(&self) -> Structure {
         Structure::Frame(Layout::SPECIFIED)
     }

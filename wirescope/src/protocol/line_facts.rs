@@ -88,6 +88,7 @@ fn item(item: &Value, facts: &mut Facts) {
         correlation_id: item["correlationId"].as_u64().unwrap_or(0),
         wants_ack: list(&item["flags"]).iter().any(|flag| flag == "ACK_REQUESTED"),
         subscriptions: list(&item["options"]).iter().map(subscriptions).sum(),
+        sub_queue_id: item["subQueueId"].as_u64().and_then(|id| id.try_into().ok()).unwrap_or(0),
     });
 }
 

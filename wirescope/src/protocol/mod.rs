@@ -61,6 +61,11 @@ pub(crate) trait Framing {
 
     fn limits(options: &Options) -> Limits;
 
+    /// Returns false if no frame has these two bytes after its length. A search asks this for most bytes.
+    fn may_follow_length(_first: u8, _second: u8) -> bool {
+        true
+    }
+
     /// Returns why a frame may begin with `head`. The first bytes of the frame are enough.
     fn recognise(head: &[u8]) -> Option<String>;
 

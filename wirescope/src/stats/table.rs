@@ -3,66 +3,38 @@
 use super::queue::{Extent, Row};
 use super::{Stats, UNREADABLE};
 use crate::pairing::Summary;
-use crate::text::plain::{Plain, count, shorten};
+use crate::text::plain::count;
 use crate::time::span;
 use std::fmt;
 
 /// The maximum number of rows of a table. JSON contains all.
 const SHOWN: usize = 50;
 
-/// The maximum width of a cell. JSON contains the whole text.
-const WIDEST: usize = 80;
-
-/// A table. The first columns are text, the others numbers.
+/// A table with a limited number of rows.
 struct Table {
-    texts: usize,
-    head: Vec<&'static str>,
-    rows: Vec<Vec<String>>,
-    /// The number of rows that are not shown.
-    more: usize,
+    table: crate::text::table::Table,
+    rows: usize,
 }
 
 impl Table {
-    fn new(texts: usize, head: &[&'static str]) -> Self {
-        Self { texts, head: head.to_vec(), rows: Vec::new(), more: 0 }
+    fn new(texts: usize, head: &[&str]) -> Self {
+        Self { table: crate::text::table::Table::new(texts, head), rows: 0 }
     }
 
     /// Adds a row. It is not made if it would not be shown.
     fn add(&mut self, row: impl FnOnce() -> Vec<String>) {
-        if self.rows.len() < SHOWN {
-            self.rows.push(row());
-        } else {
-            self.more += 1;
+        if self.rows < SHOWN {
+            self.table.row(&row());
         }
+        self.rows += 1;
     }
-}
 
-impl fmt::Display for Table {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        if self.rows.is_empty() {
-            return Ok(());
+    fn fmt(mut self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        if self.table.has_rows() {
+            write!(f, "\n{}", self.table.take())?;
         }
-        let plain =
-            |row: &Vec<String>| row.iter().map(|cell| shorten(&Plain(cell).to_string(), WIDEST)).collect();
-        let mut rows = vec![self.head.iter().map(|name| (*name).to_owned()).collect()];
-        rows.extend(self.rows.iter().map(plain));
-        let len = |row: &Vec<String>, column: usize| row.get(column).map_or(0, |cell| cell.chars().count());
-        let widths: Vec<_> = (0..self.head.len())
-            .map(|column| rows.iter().map(|row| len(row, column)).max().unwrap_or(0))
-            .collect();
-        writeln!(f)?;
-        for row in &rows {
-            let mut line = String::new();
-            for (column, (cell, width)) in row.iter().zip(&widths).enumerate() {
-                let cell =
-                    if column < self.texts { format!("{cell:<width$}") } else { format!("{cell:>width$}") };
-                line.push_str(if column == 0 { "" } else { "  " });
-                line.push_str(&cell);
-            }
-            writeln!(f, "{}", line.trim_end())?;
-        }
-        if self.more > 0 {
-            writeln!(f, "and {} more, with --json", self.more)?;
+        if self.rows > SHOWN {
+            writeln!(f, "and {} more, with --json", self.rows - SHOWN)?;
         }
         Ok(())
     }

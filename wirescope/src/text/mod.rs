@@ -4,4 +4,6 @@ pub(crate) mod encoding;
 pub mod hex;
 pub(crate) mod names;
 pub(crate) mod plain;
+#[cfg(feature = "stats")]
+pub(crate) mod table;
 pub mod time;

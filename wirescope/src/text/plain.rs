@@ -19,10 +19,8 @@ impl<T: fmt::Display> fmt::Display for Plain<T> {
 }
 
 /// Does the same as [`Plain`] for text that can have several lines.
-#[cfg(feature = "cli")]
 pub(crate) struct Lines<T>(pub(crate) T);
 
-#[cfg(feature = "cli")]
 impl<T: fmt::Display> fmt::Display for Lines<T> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(Escape { out: f, keeps_lines: true }, "{}", self.0)
@@ -49,7 +47,7 @@ impl Write for Escape<'_, '_> {
 
 /// Returns true for printable ASCII, which most text is. Looking at all bytes is faster than stopping at the first other one, because the
 /// processor compares many at once.
-fn is_printable(text: &str) -> bool {
+pub(super) fn is_printable(text: &str) -> bool {
     text.bytes().fold(true, |all, byte| all & matches!(byte, b' '..=b'~'))
 }
 

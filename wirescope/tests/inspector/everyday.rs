@@ -74,3 +74,62 @@ fn says_if_joined_captures_are_out_of_order() {
     let joined = ["everyday/wrapped.pcap0", "everyday/wrapped.pcap1"].map(read_testdata).concat();
     assert!(run(&["-"], joined).err.contains("older than the one before"));
 }
+
+#[test]
+fn merges_captures_by_time_and_reads_the_dumps_of_socat_and_tcpdump() {
+    let folder = testdata().join("operators");
+    let run = |args: &Value| {
+        run_in(
+            &folder,
+            &args.as_array().unwrap().iter().map(|arg| arg.as_str().unwrap()).collect::<Vec<_>>(),
+            b"",
+        )
+    };
+    let cases: Vec<Value> = serde_json::from_slice(&read_testdata("operators/cases.json")).unwrap();
+    assert_eq!(cases.len(), 18);
+    for case in &cases {
+        let done = run(&case["args"]);
+        let is_same = case.get("same_as").map(|args| result(&run(args), &Value::Null));
+        let is_same = is_same.is_some_and(|clean| !clean.is_empty() && result(&done, &Value::Null) == clean);
+        let pattern =
+            case["stderr_matches"].as_str().map(|pattern| Regex::new(&format!("(?i){pattern}")).unwrap());
+        // These two have no right result, so they must name the command that has one.
+        let may_refuse =
+            ["filter-queue-in-batch", "filter-unanswered"].iter().any(|name| case["name"] == *name);
+        let is_told = pattern.is_some_and(|pattern| pattern.is_match(&done.err));
+        assert!(
+            is_same || is_told && (may_refuse || case["same_as"].is_null()),
+            "{}: {}",
+            case["name"],
+            done.err
+        );
+    }
+}
+
+#[test]
+fn reads_the_times_of_dumps() {
+    let times = |text: &str| {
+        run(&["--json", "-"], text)
+            .lines()
+            .iter()
+            .map(|line| json!([line["conn"], line["time"]]))
+            .collect::<Value>()
+    };
+    let transfer = |time: &str, from: u8| {
+        format!("> 2026/03/01 12:00:{time}  length=8 from={from} to={}\n 00 00 00 08 4b 02 00 00\n", from + 7)
+    };
+    let socat = [transfer("00.000000100", 0), transfer("01.250000", 8), transfer("02.123456789", 0)].concat();
+    let expected = [(0, "00.000100000"), (0, "01.250000000"), (1, "02.123456789")];
+    assert_eq!(
+        times(&socat),
+        expected
+            .map(|(conn, time)| json!([conn, format!("2026-03-01T12:00:{time}Z")]))
+            .iter()
+            .cloned()
+            .collect::<Value>()
+    );
+    let tcpdump = String::from_utf8(read_testdata("operators/tcpdump.txt")).unwrap();
+    assert_eq!(times(&tcpdump)[0][1], "2026-03-01T12:00:00.001000000Z");
+    assert_eq!(times(&tcpdump.replace("2026-03-01 12:00:00", "1772366400")), times(&tcpdump));
+    assert_eq!(times(&tcpdump.replace("2026-03-01 ", ""))[0][1], "1970-01-01T12:00:00.001000000Z");
+}

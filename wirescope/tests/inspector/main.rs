@@ -14,6 +14,7 @@ mod hexdump;
 mod inputs;
 mod map;
 mod memory;
+mod messages;
 mod mx;
 mod pairing;
 mod pcap;

@@ -228,3 +228,22 @@ fn the_program_shows_the_request_next_to_its_response() {
     assert_eq!(out.lines().count(), 2);
     assert_eq!(run(&["decode", "--dir", "up"]).0, Some(2));
 }
+
+#[test]
+fn pairs_do_not_depend_on_which_direction_is_read_first() {
+    let mut lines = crate::program::run(&["decode", "--json", "bmq/broker/priority.pcap"], b"").lines();
+    let summary = |lines: &[Value]| {
+        let mut pairing = Pairing::new();
+        for json in lines.iter().map(|line| line.as_object().unwrap().clone()) {
+            pairing.line(&Line { json, bytes: Vec::new(), is_error: false, findings: 0 });
+        }
+        let all = pairing.summary().into_iter();
+        let all = all.map(|kind| (kind.kind, kind.pairs, kind.unanswered, kind.unasked, kind.latency.sum()));
+        all.collect::<std::collections::BTreeSet<_>>()
+    };
+    let in_order = summary(&lines);
+    for first in ["c2s", "s2c"] {
+        lines.sort_by_key(|line| line["dir"] != first);
+        assert_eq!(summary(&lines), in_order, "{first}");
+    }
+}

@@ -87,16 +87,20 @@ fn is_header(bytes: &[u8]) -> bool {
     matches!(bytes, [_, _, 0xB2, 0xA1, 2, 0, 4, 0, ..] | [0xA1, 0xB2, _, _, 0, 2, 0, 4, ..])
 }
 
-/// Returns the time of the first packet in the start of a capture.
+/// Returns the time of the first packet in the start of a capture, or 1970 if it has none. Returns `None` for
+/// other files.
 #[cfg(feature = "cli")]
 pub(crate) fn first_time(mut bytes: &[u8]) -> Option<Time> {
-    let mut reader = if is_header(bytes) { Reader::pcap() } else { Reader::pcapng() };
+    let is_pcap = crate::input::format::capture(bytes)? == crate::Format::Pcap;
+    let mut reader = if is_pcap { Reader::pcap() } else { Reader::pcapng() };
     loop {
         bytes = match reader.step(bytes) {
-            Step::Packet(_, packet) => return packet.time,
+            Step::Packet(_, packet) => return packet.time.or(Some(Time(0))),
             Step::Other(len) => &bytes[len..],
-            Step::Header(len) | Step::Skip(len) => bytes.get(usize::try_from(len).ok()?..)?,
-            Step::NeedMore | Step::Unreadable(_) => return None,
+            Step::Header(len) | Step::Skip(len) => {
+                bytes.get(usize::try_from(len).ok()?..).unwrap_or_default()
+            }
+            Step::NeedMore | Step::Unreadable(_) => return Some(Time(0)),
         };
     }
 }

@@ -11,8 +11,9 @@ const GRACE: u64 = 64;
 /// The maximum distance of a sequence number from the last one: the largest window of TCP.
 const WINDOW: i64 = 1 << 30;
 
-/// Receives the parts of the stream in order, with the times of their packets.
-type Take<'t> = &'t mut dyn FnMut(Part<'_>, Option<Time>);
+/// Receives the parts of the stream in order, with the times and numbers of their packets. A gap has those of
+/// the bytes before it.
+type Take<'t> = &'t mut dyn FnMut(Part<'_>, Option<Time>, u64);
 
 /// The stream of one sender. Offsets count from the first byte after its SYN, or from the first captured byte if
 /// there is no SYN.
@@ -31,14 +32,20 @@ pub(super) struct Half {
     acked_only: Option<(u32, u32)>,
     /// The length of the stream, if its FIN was captured.
     end: Option<u64>,
-    /// The time of the last segment.
+    /// The time and the packet of the last bytes that were passed on.
     time: Option<Time>,
+    packet: u64,
 }
 
 impl Half {
     /// Returns the memory used for data that is out of order.
     pub(super) const fn cost(&self) -> usize {
         self.pieces.cost()
+    }
+
+    /// Returns the number of the packet with the first bytes that wait for a missing segment.
+    pub(super) fn waits_since(&self) -> Option<u64> {
+        self.pieces.first().map(|(_, packet)| packet)
     }
 
     /// Returns true if a SYN with this sequence number can belong to this connection.
@@ -88,9 +95,8 @@ impl Half {
         if let Ok(start) = u64::try_from(start)
             && !bytes.is_empty()
         {
-            self.time = time.max(self.time);
             if start == self.next {
-                self.give(bytes, time, take);
+                self.give(bytes, time, packet, take);
                 self.drain(take);
             } else {
                 self.pieces.insert(start, bytes, time, packet);
@@ -139,7 +145,7 @@ impl Half {
         let acked = if self.end.is_none() && acked > self.next.max(self.sent) { acked - 1 } else { acked };
         let last = self.end.unwrap_or(acked).max(self.sent);
         if last > self.next {
-            take(Part::Gap(last - self.next), self.time);
+            take(Part::Gap(last - self.next), self.time, self.packet);
             self.next = last;
         }
     }
@@ -155,7 +161,7 @@ impl Half {
 
     fn skip_to(&mut self, start: u64, take: Take<'_>) {
         if start > self.next {
-            take(Part::Gap(start - self.next), self.time);
+            take(Part::Gap(start - self.next), self.time, self.packet);
             self.next = start;
         }
         self.drain(take);
@@ -164,12 +170,14 @@ impl Half {
     /// Passes on the pieces that follow without a gap.
     fn drain(&mut self, take: Take<'_>) {
         while let Some(piece) = self.pieces.take(self.next) {
-            self.give(&piece.bytes, piece.time, take);
+            self.give(&piece.bytes, piece.time, piece.packet, take);
         }
     }
 
-    fn give(&mut self, bytes: &[u8], time: Option<Time>, take: Take<'_>) {
+    fn give(&mut self, bytes: &[u8], time: Option<Time>, packet: u64, take: Take<'_>) {
         self.next += bytes.len() as u64;
-        take(Part::Bytes(bytes), time);
+        self.time = time.max(self.time);
+        self.packet = packet;
+        take(Part::Bytes(bytes), time, packet);
     }
 }

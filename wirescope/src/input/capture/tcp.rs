@@ -1,6 +1,7 @@
 //! Converts the segments of a TCP connection to two streams of bytes and gaps.
 
 use super::half::Half;
+use super::order::Order;
 use super::packet::Segment;
 use crate::Direction;
 use crate::input::stream::Part;
@@ -16,13 +17,14 @@ pub(super) struct Tcp {
     pub(super) ends: [SocketAddr; 2],
     /// The streams of client and server.
     halves: [Half; 2],
+    order: Order,
     packets: u64,
     pub(super) is_reset: bool,
 }
 
 impl Tcp {
     pub(super) fn new(ends: [SocketAddr; 2]) -> Self {
-        Self { ends, halves: Default::default(), packets: 0, is_reset: false }
+        Self { ends, halves: Default::default(), order: Order::default(), packets: 0, is_reset: false }
     }
 
     /// Returns the direction of a segment.
@@ -37,12 +39,12 @@ impl Tcp {
 
     /// Returns the memory used for data that is out of order.
     pub(super) const fn cost(&self) -> usize {
-        self.halves[0].cost() + self.halves[1].cost()
+        self.halves[0].cost() + self.halves[1].cost() + self.order.cost()
     }
 
     /// Returns true if a side has finished sending and all its bytes were passed on.
     pub(super) fn has_ended(&self, direction: Direction) -> bool {
-        self.halves[direction as usize].is_done()
+        self.halves[direction as usize].is_done() && self.order.cost() == 0
     }
 
     /// Returns true if both sides have finished sending, or the connection was reset.
@@ -58,29 +60,40 @@ impl Tcp {
         if let Some(ack) = segment.ack.filter(|_| !segment.rst) {
             self.halves[direction.other() as usize].acknowledge(ack);
         }
-        let half = &mut self.halves[direction as usize];
+        let is_in_order = self.waits_since().is_none();
+        let Self { halves, order, .. } = self;
+        let half = &mut halves[direction as usize];
         if segment.syn {
             half.begin(segment.seq);
         }
         let start = segment.seq.wrapping_add(segment.syn.into());
         let bytes = (start, segment.payload, segment.cut);
-        half.segment(bytes, segment.fin, (time, self.packets), &mut |part, time| take(direction, part, time));
-        for (half, direction) in self.halves.iter_mut().zip(Direction::ALL) {
-            half.give_up(self.packets, &mut |part, time| take(direction, part, time));
+        half.segment(bytes, segment.fin, (time, self.packets), &mut |part, time, packet| {
+            if is_in_order { take(direction, part, time) } else { order.hold(direction, part, time, packet) }
+        });
+        for (half, direction) in halves.iter_mut().zip(Direction::ALL) {
+            half.give_up(self.packets, &mut |part, time, packet| order.hold(direction, part, time, packet));
         }
+        self.order.release(self.waits_since().unwrap_or(u64::MAX), take);
+    }
+
+    fn waits_since(&self) -> Option<u64> {
+        self.halves.iter().filter_map(Half::waits_since).min()
     }
 
     /// Treats all missing bytes before captured ones as gaps.
     pub(super) fn give_up(&mut self, take: Take<'_>) {
         for (half, direction) in self.halves.iter_mut().zip(Direction::ALL) {
-            half.give_up_all(&mut |part, time| take(direction, part, time));
+            half.give_up_all(&mut |part, time, packet| self.order.hold(direction, part, time, packet));
         }
+        self.order.release(u64::MAX, take);
     }
 
     /// Ends both streams: passes on all captured bytes, and gaps for later bytes that were sent.
     pub(super) fn finish(&mut self, take: Take<'_>) {
+        self.give_up(take);
         for (half, direction) in self.halves.iter_mut().zip(Direction::ALL) {
-            half.finish(&mut |part, time| take(direction, part, time));
+            half.finish(&mut |part, time, _| take(direction, part, time));
         }
     }
 }

@@ -4,10 +4,11 @@ use super::copies::Copies;
 use super::file::Packet;
 use super::fragments::Fragments;
 use super::packet::{self, Content, MAX_TUNNELS, Segment};
+use super::redirects::Redirects;
 use super::tcp::Tcp;
 use crate::input::Context;
 use crate::input::connection::Connection;
-use crate::model::Origin;
+use crate::model::{Ending, Origin};
 use crate::text::plain::count;
 use crate::time::Time;
 use crate::{Direction, Note, NoteKind, Options};
@@ -28,7 +29,7 @@ const BROKER_PORTS: [u16; 3] = [30114, 5555, 5678];
 const NAMED_PORTS: usize = 16;
 
 /// Both ends of a connection, the lower address first.
-type Ends = (SocketAddr, SocketAddr);
+pub(super) type Ends = (SocketAddr, SocketAddr);
 
 /// All open connections of a capture.
 #[derive(Default)]
@@ -41,6 +42,7 @@ pub(super) struct Tracker {
     ended: VecDeque<(u64, u64, Ends)>,
     fragments: Fragments,
     copies: Copies,
+    redirects: Redirects,
     /// The memory used for data that is out of order, for all connections.
     cost: usize,
     counts: Counts,
@@ -124,11 +126,15 @@ impl Tracker {
     }
 
     fn segment(&mut self, segment: &Segment<'_>, time: Option<Time>, cx: &mut Context<'_>) {
-        let ends = (segment.from.min(segment.to), segment.from.max(segment.to));
-        if self.open.get(&ends).is_some_and(|followed| followed.tcp.is_over(segment)) {
+        let own = (segment.from.min(segment.to), segment.from.max(segment.to));
+        let mut ends = own;
+        let known = self.open.get(&own).or_else(|| {
+            ends = self.redirects.find(own, segment)?;
+            self.open.get(&ends)
+        });
+        if known.is_none_or(|followed| followed.tcp.is_over(segment)) {
             self.close(ends, cx);
-        }
-        if !self.open.contains_key(&ends) {
+            ends = own;
             while self.open.len() >= cx.options.max_connections.max(1) {
                 let Some((packet, oldest)) = self.by_age.pop_front() else { break };
                 if is_last(&self.open, packet, &oldest) {
@@ -148,7 +154,16 @@ impl Tracker {
             followed.connection.original = self.copies.original(followed.number, segment);
         }
         let before = followed.cost();
+        let (client, was_one_sided) = (followed.tcp.ends[0], followed.connection.is_one_sided());
+        if ends != own {
+            followed.connection.other_server = Some(if own.0 == client { own.1 } else { own.0 });
+        }
         followed.segment(segment, time, cx);
+        if followed.connection.is_one_sided() {
+            self.redirects.offer(ends, client, segment);
+        } else if was_one_sided {
+            self.redirects.withdraw(ends, client);
+        }
         if self.cost - before + followed.cost() > cx.options.max_unordered {
             followed.free_memory(cx);
         }
@@ -183,6 +198,9 @@ impl Tracker {
     fn close(&mut self, ends: Ends, cx: &mut Context<'_>) {
         let Some(mut followed) = self.open.remove(&ends) else { return };
         self.cost -= followed.cost();
+        let client = followed.tcp.ends[0];
+        self.redirects.withdraw(ends, client);
+        followed.connection.other_server.into_iter().for_each(|server| self.redirects.forget(client, server));
         followed.finish(cx);
         self.counts.ended(&followed);
     }
@@ -212,6 +230,9 @@ impl Followed {
         let Self { tcp, connection, .. } = self;
         let (direction, was_reset) = (tcp.direction(segment), tcp.is_reset);
         connection.see(direction, segment.syn);
+        if segment.fin || segment.rst {
+            connection.ending.get_or_insert(Ending { by: direction, is_reset: segment.rst, time });
+        }
         tcp.segment(segment, time, &mut |direction, part, time| connection.feed(direction, part, time, cx));
         for direction in Direction::ALL.into_iter().filter(|direction| tcp.has_ended(*direction)) {
             connection.end(direction, cx);

@@ -6,6 +6,7 @@ use crate::input::capture::Capture;
 use crate::input::connection::Connection;
 use crate::input::files::Files;
 use crate::input::stream::Part;
+use crate::time::Time;
 use crate::{Direction, Note, NoteKind};
 
 /// The maximum size of the rows that wait for one of the other direction.
@@ -27,6 +28,8 @@ pub(super) struct Contents {
     held: Vec<Block>,
     size: usize,
     reader: Option<Reader>,
+    /// The time of the next table or transfer.
+    time: Option<Time>,
 }
 
 /// Consecutive bytes of a table with the same indentation.
@@ -35,19 +38,22 @@ struct Block {
     bytes: Vec<u8>,
     indent: Option<usize>,
     missing: u64,
+    time: Option<Time>,
 }
 
 enum Reader {
     Single(Files),
     /// A connection, and the indentation of its client.
     Both(Connection, Option<usize>),
-    /// A capture, and the current packet.
-    Packets(Box<Capture>, Vec<u8>),
+    /// A capture, and the current packet with its time.
+    Packets(Box<Capture>, Vec<u8>, Option<Time>),
+    /// Connections, and the connection, direction and time of the current transfer.
+    Transfers(Vec<Connection>, (usize, Direction, Option<Time>)),
 }
 
 impl Contents {
     pub(super) fn new(direction: Option<Direction>, needs_note: bool) -> Self {
-        Self { direction, needs_note, held: Vec::new(), size: 0, reader: None }
+        Self { direction, needs_note, held: Vec::new(), size: 0, reader: None, time: None }
     }
 
     pub(super) fn is_empty(&self) -> bool {
@@ -55,11 +61,25 @@ impl Contents {
     }
 
     pub(super) fn take(&mut self, piece: Piece<'_>, cx: &mut Context<'_>) {
+        let mut time = None;
+        match piece {
+            Piece::Time(time) => return self.time = time,
+            Piece::Start => time = self.time.take(),
+            Piece::Transfer(conn, direction) => {
+                time = self.time.take();
+                self.size = self.size.max(1);
+                if !matches!(self.reader, Some(Reader::Transfers(..))) {
+                    self.finish(cx);
+                    self.reader = Some(Reader::Transfers(Vec::new(), (conn, direction, time)));
+                }
+            }
+            Piece::Bytes(..) | Piece::Missing(_) => {}
+        }
         if std::mem::take(&mut self.needs_note) {
             cx.note(Note { dir: self.direction, ..Note::new(NoteKind::Format, "a hex dump") });
         }
         if let Some(reader) = &mut self.reader {
-            return reader.take(piece, cx);
+            return reader.take(piece, time, cx);
         }
         match (piece, self.held.last_mut()) {
             (Piece::Missing(len), Some(last)) => last.missing += len,
@@ -71,9 +91,9 @@ impl Contents {
                 last.indent = indent.or(last.indent);
             }
             (Piece::Bytes(bytes, indent), _) => {
-                self.held.push(Block { bytes: bytes.into(), indent, missing: 0 })
+                self.held.push(Block { bytes: bytes.into(), indent, missing: 0, time })
             }
-            _ => self.held.push(Block::default()),
+            _ => self.held.push(Block { time, ..Block::default() }),
         }
         self.size += if let Piece::Bytes(bytes, _) = piece { bytes.len() } else { size_of::<Block>() };
         self.decide(false, cx);
@@ -82,11 +102,12 @@ impl Contents {
     pub(super) fn finish(&mut self, cx: &mut Context<'_>) {
         self.decide(true, cx);
         let Some(reader) = &mut self.reader else { return };
-        reader.take(Piece::Start, cx);
+        reader.take(Piece::Start, None, cx);
         match reader {
             Reader::Single(files) => files.finish(cx),
             Reader::Both(connection, _) => connection.finish(cx),
-            Reader::Packets(capture, _) => capture.finish(cx),
+            Reader::Packets(capture, ..) => capture.finish(cx),
+            Reader::Transfers(connections, _) => connections.iter_mut().for_each(|one| one.finish(cx)),
         }
     }
 
@@ -99,25 +120,23 @@ impl Contents {
         }
         let reader = self.reader.insert(match (begins_input(&first.bytes), ip_packet(&first.bytes)) {
             _ if first.indent.is_some() && has_both => {
-                let connection = Connection::followed(cx.options);
+                let connection = Connection::followed(0, cx.options);
                 Reader::Both(connection, first.indent.min(last.indent.or(first.indent)))
             }
-            (false, Some(_)) if self.direction.is_none() => {
-                Reader::Packets(Box::new(Capture::new()), Vec::new())
-            }
+            (false, Some(_)) if self.direction.is_none() => Reader::Packets(Box::default(), Vec::new(), None),
             (false, None) if !end && self.held.len() == 1 && first.bytes.len() < PACKET_HEAD => return,
             _ => Reader::Single(Files::in_dump(self.direction)),
         });
-        for Block { bytes, indent, missing } in std::mem::take(&mut self.held) {
+        for Block { bytes, indent, missing, time } in std::mem::take(&mut self.held) {
             [Piece::Start, Piece::Bytes(&bytes, indent), Piece::Missing(missing)]
                 .into_iter()
-                .for_each(|piece| reader.take(piece, cx));
+                .for_each(|piece| reader.take(piece, time, cx));
         }
     }
 }
 
 impl Reader {
-    fn take(&mut self, piece: Piece<'_>, cx: &mut Context<'_>) {
+    fn take(&mut self, piece: Piece<'_>, time: Option<Time>, cx: &mut Context<'_>) {
         match (self, piece) {
             (Self::Single(files), Piece::Bytes(bytes, _)) => files.read(bytes, cx),
             (Self::Single(files), Piece::Missing(len @ 1..)) => files.gap(len, cx),
@@ -129,12 +148,27 @@ impl Reader {
                     cx,
                 );
             }
-            (Self::Packets(_, packet), Piece::Bytes(bytes, _)) if packet.len() < LONGEST_PACKET => {
+            (Self::Packets(_, packet, _), Piece::Bytes(bytes, _)) if packet.len() < LONGEST_PACKET => {
                 packet.extend_from_slice(bytes)
             }
-            (Self::Packets(capture, packet), Piece::Start) if !packet.is_empty() => {
-                capture.ip_packet(ip_packet(packet).unwrap_or_default(), cx);
+            (Self::Packets(capture, packet, began), Piece::Start) => {
+                if !packet.is_empty() {
+                    capture.ip_packet(ip_packet(packet).unwrap_or_default(), *began, cx);
+                }
                 packet.clear();
+                *began = time;
+            }
+            (Self::Transfers(connections, current), Piece::Transfer(conn, direction)) => {
+                if conn == connections.len() {
+                    connections.push(Connection::followed(conn as u64, cx.options));
+                }
+                *current = (conn, direction, time);
+            }
+            (Self::Transfers(connections, (conn, direction, time)), Piece::Bytes(bytes, _)) => {
+                connections[*conn].feed(*direction, Part::Bytes(bytes), *time, cx);
+            }
+            (Self::Transfers(connections, (conn, direction, _)), Piece::Missing(len @ 1..)) => {
+                connections[*conn].feed(*direction, Part::Gap(len), None, cx);
             }
             _ => {}
         }

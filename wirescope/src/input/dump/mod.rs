@@ -4,6 +4,7 @@
 //! decides, and other lines, such as those of a log, are skipped. `contents` finds out what the bytes are.
 
 mod contents;
+mod headings;
 mod literal;
 mod record;
 mod table;
@@ -12,8 +13,10 @@ use super::{Context, format};
 use crate::protocol::Protocol;
 use crate::text::encoding::Normalizer;
 use crate::text::plain::count;
+use crate::time::Time;
 use crate::{Direction, Note, NoteKind, hex};
 use contents::Contents;
+use headings::Socat;
 use literal::Literals;
 use std::borrow::Cow;
 use table::Table;
@@ -29,7 +32,7 @@ const MAX_UNKNOWN: usize = 4 << 20;
 const COLUMNS: &str = "00 01 02 03 04 05 06 07 08 09 0A 0B 0C 0D 0E 0F";
 
 const UNKNOWN_TEXT: &str = "text in an unknown form. These forms work: hex dumps of BlazingMQ, xxd, hexdump, od -t x1, Netty, \
-    Wireshark and tcpdump -x; hexadecimal digits; and bytes as Python, Node, Rust and Java print them. \
+    Wireshark, tcpdump -x and socat -x; hexadecimal digits; and bytes as Python, Node, Rust and Java print them. \
     For base64 use `base64 -d` first, for JSON lines `wirescope encode`";
 
 /// The result of reading text.
@@ -41,6 +44,10 @@ enum Piece<'b> {
     Bytes(&'b [u8], Option<usize>),
     /// The number of bytes that were not printed.
     Missing(u64),
+    /// The time of the next table or transfer.
+    Time(Option<Time>),
+    /// The next bytes belong to this connection and direction.
+    Transfer(usize, Direction),
 }
 
 type Output<'o> = &'o mut dyn FnMut(Piece<'_>);
@@ -129,6 +136,9 @@ struct Lines {
     is_chosen: bool,
     /// True after the heading of `tshark -z follow`, which indents the digits of the server.
     has_directions: bool,
+    socat: Socat,
+    /// The time of the last packet.
+    time: Option<Time>,
     table: Table,
     literals: Literals,
     /// In a dump of digits: the last one, if it has no partner yet.
@@ -147,7 +157,7 @@ impl Lines {
             if self.line.ends_with(b"\n") {
                 self.end_line(out);
                 self.ended += u64::from(self.failed.is_none());
-            } else if self.line.len() == PIECE && self.line.iter().all(is_digit) {
+            } else if self.line.len() == PIECE && !self.socat.has_begun() && self.line.iter().all(is_digit) {
                 self.end_line(out);
             } else if self.line.len() > LONGEST_LINE {
                 self.failed = Some("the line is too long");
@@ -160,6 +170,7 @@ impl Lines {
             self.end_line(out);
         }
         self.table.flush(out);
+        self.failed = self.failed.or_else(|| self.socat.end_transfer(out).err());
         let half = self.digits.take().filter(|digit| !digit.is_empty()).map(|_| "half a byte");
         self.failed = self.failed.or(half).or_else(|| self.literals.end_list("", out).err());
     }
@@ -180,6 +191,14 @@ impl Lines {
     fn read(&mut self, line: &str, out: Output<'_>) -> Verdict {
         if line.is_empty() || self.digits.is_none() && line.trim_start() == COLUMNS {
             return Ok(true);
+        }
+        let is_relayed = self.socat.read(line, out)?;
+        if self.socat.has_begun() {
+            return Ok(is_relayed);
+        }
+        if let time @ Some(_) = headings::packet_time(line, self.time) {
+            self.time = time;
+            out(Piece::Time(time));
         }
         // A dump that the user announced, and that has no other text so far, must not continue with words.
         let is_strict = self.is_chosen && self.skipped == 0 && line.starts_with(char::is_alphabetic);

@@ -1,6 +1,6 @@
 //! Reads the frames of one stream, and continues after gaps and damage.
 
-use super::search::Place;
+use super::search::{After, Place};
 use super::searching::{Cause, Searching};
 use super::{Part, Splitter};
 use crate::input::context::{Context, Unread};
@@ -92,8 +92,9 @@ impl<R: FrameReader> Framed<R> {
 
     /// Continues a search, and reads from each frame that it finds. `end` means that no more bytes follow.
     fn search_on(&mut self, mut searching: Searching, end: bool, cx: &mut Context<'_>) {
+        let after = if !end && self.origin.time.is_some() { After::Packet } else { After::of(end) };
         loop {
-            match searching.find::<R>(end, cx) {
+            match searching.find::<R>(after, cx) {
                 Place::Open(_) => {
                     self.state = State::Searching(searching);
                     return;

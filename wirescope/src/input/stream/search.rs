@@ -36,6 +36,21 @@ pub(crate) enum Place {
     Open(usize),
 }
 
+/// What follows the bytes that are searched.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum After {
+    More,
+    /// The next packet. A frame that ends with its packet need not wait for it, or its response would come first.
+    Packet,
+    Nothing,
+}
+
+impl After {
+    pub(crate) const fn of(is_end: bool) -> Self {
+        if is_end { Self::Nothing } else { Self::More }
+    }
+}
+
 /// The result of checking one place.
 enum Verdict {
     Frame,
@@ -50,20 +65,20 @@ impl Default for Search {
 }
 
 impl Search {
-    /// Searches `bytes` for a frame, starting at `from`. With `end`, no more bytes will follow.
+    /// Searches `bytes` for a frame, starting at `from`.
     pub(crate) fn find<F: Framing>(
         &mut self,
         options: &Options,
         bytes: &[u8],
         from: usize,
-        end: bool,
+        after: After,
     ) -> Place {
         let mut paid = from;
-        let next = |place: &usize| (*place < bytes.len()).then(|| candidate(bytes, place + 1));
-        for place in std::iter::successors(Some(candidate(bytes, from)), next) {
+        let next = |place: &usize| (*place < bytes.len()).then(|| candidate::<F>(bytes, place + 1));
+        for place in std::iter::successors(Some(candidate::<F>(bytes, from)), next) {
             self.credit = (place - paid).saturating_mul(SPEND).saturating_add(self.credit).min(ADVANCE);
             paid = place;
-            match self.check::<F>(options, &bytes[place..], end) {
+            match self.check::<F>(options, &bytes[place..], after) {
                 Verdict::Frame => return Place::Found(place),
                 Verdict::Unknown => return Place::Open(place),
                 Verdict::No => {}
@@ -74,16 +89,17 @@ impl Search {
 
     /// Checks the chain that starts with `bytes`. Decoding is slow, so it follows only if all headers are
     /// plausible.
-    fn check<F: Framing>(&mut self, options: &Options, bytes: &[u8], end: bool) -> Verdict {
+    fn check<F: Framing>(&mut self, options: &Options, bytes: &[u8], after: After) -> Verdict {
+        let end = after == After::Nothing;
         let limits = F::limits(options);
         let mut rest = bytes;
         let mut links = 0;
         loop {
+            if rest.is_empty() && links > 0 && after != After::More {
+                break;
+            }
             if rest.len() < HEADER && !end {
                 return Verdict::Unknown;
-            }
-            if rest.is_empty() && links > 0 {
-                break;
             }
             if F::recognise(rest).is_none() {
                 return Verdict::No;
@@ -124,9 +140,9 @@ impl Search {
         candidates
             .filter_map(|protocol| {
                 let place = match protocol {
-                    Protocol::Bmq => self.find::<Bmq>(options, bytes, 0, end),
-                    Protocol::Fila => self.find::<Fila>(options, bytes, 0, end),
-                    Protocol::Mx => self.find::<MessageX>(options, bytes, 0, end),
+                    Protocol::Bmq => self.find::<Bmq>(options, bytes, 0, After::of(end)),
+                    Protocol::Fila => self.find::<Fila>(options, bytes, 0, After::of(end)),
+                    Protocol::Mx => self.find::<MessageX>(options, bytes, 0, After::of(end)),
                 };
                 match place {
                     Place::Found(place) => Some((*protocol, place)),
@@ -138,10 +154,21 @@ impl Search {
 }
 
 /// Returns the next place where a frame may begin, or the end. A length of at most [`LONGEST`] begins with a zero, which
-/// is rare in text and in encrypted data, but it does not consist of zeros.
-fn candidate(bytes: &[u8], from: usize) -> usize {
-    let zero = memchr::memchr(0, &bytes[from..]).map_or(bytes.len(), |at| from + at);
-    zero + bytes[zero..].iter().take_while(|byte| **byte == 0).count().saturating_sub(PREFIX - 1)
+/// is rare in text and in encrypted data. Binary data is full of zeros, so the bytes after the length count too.
+fn candidate<F: Framing>(bytes: &[u8], mut from: usize) -> usize {
+    const RUN: usize = 256;
+    let may_begin = |head: &[u8]| head[PREFIX] != 0 && head[0] == 0 && F::may_follow_length(head[4], head[5]);
+    loop {
+        from = memchr::memchr(0, &bytes[from..]).map_or(bytes.len(), |at| from + at);
+        let run = &bytes[from..bytes.len().min(from + RUN)];
+        if run.len() < PREFIX + 2 {
+            return from;
+        }
+        match run.windows(PREFIX + 2).position(may_begin) {
+            Some(at) => return from + at,
+            None => from += run.len() - (PREFIX + 1),
+        }
+    }
 }
 
 #[cfg(test)]
@@ -190,7 +217,7 @@ mod tests {
         let bytes = nested(1 << 16);
         let mut search = Search::default();
         for _ in 0..100 {
-            search.find::<Counting<false>>(&Options::default(), &bytes, 0, true);
+            search.find::<Counting<false>>(&Options::default(), &bytes, 0, After::Nothing);
         }
         let most = ADVANCE + SPEND * 100 * bytes.len();
         assert!((ADVANCE..=most).contains(&DECODED.get()), "{} of {most}", DECODED.get());
@@ -201,7 +228,10 @@ mod tests {
         let bytes = nested(LONGEST);
         let mut search = Search::default();
         for _ in 0..10 {
-            assert_eq!(search.find::<Counting<true>>(&Options::default(), &bytes, 0, true), Place::Found(0));
+            assert_eq!(
+                search.find::<Counting<true>>(&Options::default(), &bytes, 0, After::Nothing),
+                Place::Found(0)
+            );
         }
     }
 }

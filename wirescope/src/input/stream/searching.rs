@@ -1,6 +1,6 @@
 //! A search for the next frame of a stream.
 
-use super::search::Place;
+use super::search::{After, Place};
 use crate::input::context::{Context, Unread};
 use crate::model::{Fault, Origin};
 use crate::protocol::{Framing, Protocol};
@@ -82,11 +82,11 @@ impl Searching {
     }
 
     /// Continues the search. If it finds a frame, it moves the position there.
-    pub(super) fn find<F: Framing>(&mut self, end: bool, cx: &mut Context<'_>) -> Place {
+    pub(super) fn find<F: Framing>(&mut self, after: After, cx: &mut Context<'_>) -> Place {
         // The frame that damaged the stream may look valid, so skip it.
         let first = matches!(self.cause, Cause::Damage(_)) && self.offset() == self.start;
         let from = (self.head + usize::from(first)).min(self.buffer.len());
-        let place = cx.search.find::<F>(cx.options, &self.buffer, from, end);
+        let place = cx.search.find::<F>(cx.options, &self.buffer, from, after);
         let (Place::Found(to) | Place::Open(to)) = place;
         if matches!(self.cause, Cause::Damage(_)) {
             self.passed.keep(&self.buffer[self.head..to]);

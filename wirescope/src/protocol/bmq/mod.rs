@@ -32,6 +32,10 @@ impl Framing for Bmq {
         options.limit(limits::client())
     }
 
+    fn may_follow_length(version_and_type: u8, header_words: u8) -> bool {
+        version_and_type >> 6 == EventHeader::PROTOCOL_VERSION && matches!(header_words, 2..=3)
+    }
+
     fn recognise(head: &[u8]) -> Option<String> {
         let header = EventHeader::from_bytes(*head.first_chunk()?);
         let name = header.event_type.name()?;

@@ -74,8 +74,14 @@ impl BodyReader<'_> {
                 correlation_id: ack.correlation_id.map_or(0, CorrelationId::get).into(),
                 ..identified(ack.queue_id, ack.guid)
             }),
-            Body::Confirm(items) => self.items(&items, |item, _| identified(item.queue_id, item.guid)),
-            Body::Reject(items) => self.items(&items, |item, _| identified(item.queue_id, item.guid)),
+            Body::Confirm(items) => self.items(&items, |item, _| Item {
+                sub_queue_id: item.sub_queue_id,
+                ..identified(item.queue_id, item.guid)
+            }),
+            Body::Reject(items) => self.items(&items, |item, _| Item {
+                sub_queue_id: item.sub_queue_id,
+                ..identified(item.queue_id, item.guid)
+            }),
             Body::Storage(messages) | Body::PartitionSync(messages) => {
                 let empty = messages.is_empty_event().then(|| messages.empty_event_finding());
                 self.messages(empty, messages, |message, _| sized(message.payload()));

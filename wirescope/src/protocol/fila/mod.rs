@@ -37,6 +37,10 @@ impl Framing for Fila {
         options.limit_reassembly(options.limit(Limits::new()))
     }
 
+    fn may_follow_length(opcode: u8, flags: u8) -> bool {
+        flags <= 1 && Opcode(opcode).name().is_some()
+    }
+
     fn recognise(head: &[u8]) -> Option<String> {
         let header = Header::from_frame(head)?;
         let length = u32::from_be_bytes(*head.first_chunk()?);

@@ -76,6 +76,10 @@ impl Framing for MessageX {
         options.limit(LIMITS)
     }
 
+    fn may_follow_length(first: u8, _: u8) -> bool {
+        first == b'{' || first.is_ascii_whitespace()
+    }
+
     fn recognise(head: &[u8]) -> Option<String> {
         let (prefix, text) = head.split_first_chunk()?;
         let length = u32::from_be_bytes(*prefix);

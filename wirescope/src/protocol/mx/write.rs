@@ -56,6 +56,13 @@ impl Decoded for DecodedEnvelope<'_> {
         sink.end();
     }
 
+    fn json_payload(&self) -> Option<mx_codec::json::Object<'_>> {
+        if self.secrets.hides_payload(&self.envelope) {
+            return None;
+        }
+        super::payload(self.envelope.message())?.as_object()
+    }
+
     fn is_canonical(&self, _: &Facts) -> Option<bool> {
         // `encode` refuses a payload that only looks redacted.
         let looks_redacted = || self.envelope.object().raw().as_str().contains("\"redacted\"");

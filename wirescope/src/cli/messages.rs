@@ -1,0 +1,203 @@
+//! `wirescope messages` and `wirescope clients`.
+
+use super::args::InputArgs;
+use super::frames::Frames;
+use super::input::Input;
+use super::output::{self, plain};
+use super::{Failure, Outcome, interrupt};
+use crate::Options;
+use crate::filter::MessageFilter;
+use crate::messages::table::{Wanted, message_table};
+use crate::messages::{Ledger, Message};
+use crate::sink::JsonText;
+use crate::text::table::Table;
+use clap::Args;
+use std::io::{self, BufWriter, IsTerminal, StdoutLock, Write};
+use std::time::Duration;
+
+/// The number of rows that are aligned with each other. Later ones get wider columns if they need them.
+const ALIGNED: u64 = 4096;
+
+#[derive(Debug, Args)]
+pub(super) struct ClientsArgs {
+    #[command(flatten)]
+    input: InputArgs,
+    /// Write a line with a JSON object for each row
+    #[arg(short, long)]
+    json: bool,
+    /// Select the rows of a queue, by its name or BlazingMQ URI. Can be repeated
+    #[arg(long = "queue", value_name = "NAME")]
+    queues: Vec<String>,
+    /// Select the rows of these connections, by number
+    #[arg(short, long = "conn", value_name = "NUMBER", value_delimiter = ',')]
+    conns: Vec<u64>,
+    /// The memory for messages. At this limit, older messages are completed early
+    #[arg(long, value_name = "BYTES", default_value_t = Ledger::MAX_MEMORY, hide_short_help = true)]
+    max_memory: usize,
+}
+
+#[derive(Debug, Args)]
+pub(super) struct MessagesArgs {
+    #[command(flatten)]
+    rows: ClientsArgs,
+    /// Select messages that satisfy an expression, such as 'fate = unconfirmed' or 'payload.orderId = 1234'
+    #[arg(short = 'w', long = "where", value_name = "EXPRESSION")]
+    filters: Vec<String>,
+    /// Show each message on several lines, with its properties and its whole payload
+    #[arg(short, long, conflicts_with = "json")]
+    verbose: bool,
+    /// Write only the payloads, with a line end between them: readable on a terminal, otherwise unchanged
+    #[arg(long, alias = "raw", conflicts_with_all = ["json", "verbose"])]
+    payload: bool,
+}
+
+impl ClientsArgs {
+    fn wanted(&self) -> Wanted<'_> {
+        Wanted { queues: &self.queues, conns: &self.conns }
+    }
+}
+
+pub(super) fn messages(args: &MessagesArgs) -> Result<Outcome, Failure> {
+    let filters: Result<Vec<MessageFilter>, String> = args.filters.iter().map(|text| text.parse()).collect();
+    let filters = filters.map_err(|error| Failure::Usage(format!("--where: {error}")))?;
+    let read = &args.rows.input.read;
+    let mut ledger = Ledger::with_max_memory(args.rows.max_memory);
+    ledger.measures_consumers = false;
+    let mut rows = Rows::new(args);
+    let mut watches_queues =
+        !read.quiet && (!args.rows.queues.is_empty() || filters.iter().any(MessageFilter::tests_queue));
+    let outcome = record(&args.rows.input, &mut ledger, &mut |ledger, messages| {
+        for message in &messages {
+            if read.limit.is_some_and(|limit| rows.count >= limit) {
+                break;
+            }
+            if ledger.is_wanted(message, &args.rows.wanted())
+                && filters.iter().all(|one| ledger.matches(message, one))
+            {
+                rows.write(ledger, message)?;
+            } else if ledger.lacks_queue_name(message) && std::mem::take(&mut watches_queues) {
+                say!(
+                    "the input does not name the queue of some messages; select them with `not queue exists`"
+                );
+            }
+        }
+        rows.flush()
+    })?;
+    Ok(outcome)
+}
+
+pub(super) fn clients(args: &ClientsArgs) -> Result<Outcome, Failure> {
+    let mut ledger = Ledger::with_max_memory(args.max_memory);
+    ledger.keeps_payloads = false;
+    let outcome = record(&args.input, &mut ledger, &mut |_, _| Ok(()))?;
+    let most = args.input.read.limit.and_then(|limit| limit.try_into().ok()).unwrap_or(usize::MAX);
+    let (chosen, [mut clients, mut consumers]) = ledger.client_tables(&args.wanted(), most);
+    let mut out = plain();
+    if args.json {
+        let all = ledger.clients();
+        chosen.iter().try_for_each(|index| output::json(&all[*index], &mut out))?;
+    } else {
+        let between = if consumers.has_rows() { "\n" } else { "" };
+        write!(out, "{}{between}{}", clients.take(), consumers.take())?;
+    }
+    out.flush()?;
+    Ok(outcome)
+}
+
+type Show<'s> = &'s mut dyn FnMut(&Ledger, Vec<Message>) -> io::Result<()>;
+
+/// Reads the inputs until their end or Ctrl-C, and passes on the messages as they are complete.
+fn record(args: &InputArgs, ledger: &mut Ledger, show: Show<'_>) -> Result<Outcome, Failure> {
+    interrupt::watch(Duration::from_secs(10), || ())?;
+    if args.follow && !args.read.quiet {
+        say!("the rows follow when you press Ctrl-C");
+    }
+    let mut inputs = Input::all(args, &Options { raw: false, ..args.options() })?;
+    let mut frames = Frames::new(&args.read, Default::default(), None);
+    let mut failed = Ok(());
+    let mut has_more = true;
+    while std::mem::take(&mut has_more) {
+        for input in &mut inputs {
+            has_more |= input.read_on(&mut |_, event| {
+                // A limit changes the result, so it is reported even with --quiet.
+                if let Some(note) = ledger.event(&event) {
+                    say!("{note}");
+                }
+                // One chunk of compressed messages can be far above the limit.
+                let messages = ledger.take_messages();
+                if !messages.is_empty() && failed.is_ok() {
+                    failed = show(ledger, messages);
+                }
+                frames.check_only(event)
+            })?;
+            std::mem::replace(&mut failed, Ok(()))?;
+        }
+    }
+    if interrupt::is_requested() && !args.follow {
+        say!("interrupted; the rows cover the input so far");
+    }
+    ledger.finish();
+    let messages = ledger.take_messages();
+    show(ledger, messages)?;
+    frames.is_damaged = inputs.iter().any(|input| input.is_damaged);
+    Ok(frames.outcome(&args.read))
+}
+
+type Stdout = BufWriter<StdoutLock<'static>>;
+
+/// Writes the selected messages.
+struct Rows {
+    form: Form,
+    count: u64,
+}
+
+enum Form {
+    Table(Table, Stdout),
+    Details(Stdout),
+    Json(JsonText<Stdout>),
+    Readable(Stdout),
+    Raw(Stdout),
+}
+
+impl Rows {
+    fn new(args: &MessagesArgs) -> Self {
+        let form = if args.rows.json {
+            Form::Json(JsonText::new(plain()))
+        } else if args.verbose {
+            Form::Details(plain())
+        } else if !args.payload {
+            Form::Table(message_table(), plain())
+        } else if io::stdout().is_terminal() {
+            Form::Readable(plain())
+        } else {
+            Form::Raw(plain())
+        };
+        Self { form, count: 0 }
+    }
+
+    fn write(&mut self, ledger: &Ledger, message: &Message) -> io::Result<()> {
+        let between = if self.count == 0 { "" } else { "\n" };
+        self.count += 1;
+        match &mut self.form {
+            Form::Table(table, _) => {
+                ledger.add_row(message, table);
+                if self.count.is_multiple_of(ALIGNED) { self.flush() } else { Ok(()) }
+            }
+            Form::Details(out) => write!(out, "{between}{}", ledger.details(message)),
+            Form::Json(text) => text.line(|text| ledger.write(message, true, text)),
+            Form::Readable(out) => writeln!(out, "{}", message.readable_payload().unwrap_or_default()),
+            Form::Raw(out) => {
+                out.write_all(between.as_bytes())?;
+                out.write_all(message.payload().unwrap_or_default())
+            }
+        }
+    }
+
+    fn flush(&mut self) -> io::Result<()> {
+        match &mut self.form {
+            Form::Table(table, out) => out.write_all(table.take().as_bytes()).and_then(|()| out.flush()),
+            Form::Json(text) => text.flush(),
+            Form::Details(out) | Form::Readable(out) | Form::Raw(out) => out.flush(),
+        }
+    }
+}

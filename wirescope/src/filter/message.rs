@@ -1,0 +1,87 @@
+//! Filters for the rows of messages.
+
+use super::fields::ROW_FIELDS;
+use super::{Check, Expr, Path, compare, find, parse};
+use crate::hex;
+use crate::model::control::short_queue;
+use serde_json::{Map, Value};
+use std::cell::LazyCell;
+use std::str::FromStr;
+
+/// A filter for [messages](crate::messages). It has the syntax of a [`Filter`](super::Filter), and tests the
+/// members that `docs/messages.md` describes.
+///
+/// ```
+/// use wirescope::filter::MessageFilter;
+/// assert!("fate = unconfirmed and payload.orderId = 1234".parse::<MessageFilter>().is_ok());
+/// assert!("fate = lost".parse::<MessageFilter>().is_err());
+/// ```
+#[derive(Clone, Debug, PartialEq)]
+pub struct MessageFilter(Expr);
+
+/// The parts of a row that can be tested without making its JSON object.
+pub(crate) struct Row<'r> {
+    pub(crate) fate: &'r str,
+    pub(crate) queue: Option<&'r str>,
+    pub(crate) payload: Option<&'r [u8]>,
+}
+
+impl FromStr for MessageFilter {
+    type Err = String;
+
+    /// Parses a filter. Names and values that no row has are errors.
+    fn from_str(text: &str) -> Result<Self, String> {
+        let expr = parse::filter(text).map_err(|error| error.to_string())?;
+        for (path, _) in expr.paths() {
+            let mut names = path.names().take(if is_open(path) { 1 } else { usize::MAX });
+            if let Some(name) = names.find(|name| !ROW_FIELDS.contains_key(name)) {
+                return Err(format!(
+                    "messages have no field `{name}`; expected fate, queue, id, status, time, size, payload, \
+                     properties.NAME, producer, deliveries, conn, process, app or latency"
+                ));
+            }
+        }
+        let mut mistake = None;
+        let field_of = |path: &Path| if is_open(path) { None } else { ROW_FIELDS.get(path.last()) };
+        let resolved = expr.resolve(field_of, &mut mistake);
+        mistake.map_or(Ok(Self(resolved)), Err)
+    }
+}
+
+/// Returns true if a path leads to members that an application has named.
+fn is_open(path: &Path) -> bool {
+    matches!(path.first.as_str(), "payload" | "properties") && !path.steps.is_empty()
+}
+
+impl MessageFilter {
+    #[cfg(feature = "cli")]
+    pub(crate) fn tests_queue(&self) -> bool {
+        self.0.mentions("queue")
+    }
+
+    /// Returns true if a row satisfies the filter. `json` makes its members, without the payload.
+    pub(crate) fn matches(&self, row: &Row<'_>, json: &dyn Fn() -> Map<String, Value>) -> bool {
+        let json = LazyCell::new(|| Value::Object(json()));
+        let test = |path: &Path, check: &Check| {
+            let member = |owner: &Value, name: &str| find::in_json(&owner[name], &path.steps, check);
+            Some(match path.first.as_str() {
+                "fate" => compare::any_name([row.fate].into_iter(), check),
+                "queue" if row.queue.is_some() => {
+                    compare::any_name(row.queue.into_iter().flat_map(|uri| [uri, short_queue(uri)]), check)
+                }
+                "payload" => row.payload.is_some_and(|payload| match &path.steps[..] {
+                    [] => compare::any(&hex::encode(payload).into(), true, check),
+                    steps => find::in_payload(payload, steps, check),
+                }),
+                "guid" => member(&json, "id"),
+                name if path.anchored || json.get(name).is_some() => member(&json, name),
+                name => {
+                    let deliveries = json["deliveries"].as_array().into_iter().flatten();
+                    let mut parties = deliveries.chain([&json["producer"]]);
+                    parties.any(|party| party.get(name).is_some() && member(party, name))
+                }
+            })
+        };
+        self.0.decide(&test) == Some(true)
+    }
+}

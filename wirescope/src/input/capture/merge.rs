@@ -1,0 +1,88 @@
+//! Reads several captures as one, in the order of the times of their packets.
+
+use super::source::Source;
+use super::tracker::Tracker;
+use crate::input::{Context, format};
+use crate::time::Time;
+use crate::{Note, NoteKind};
+use std::cmp::Reverse;
+use std::collections::BinaryHeap;
+
+/// Several captures, of which one at a time needs more bytes.
+pub(crate) struct Merge {
+    tracker: Tracker,
+    files: Vec<File>,
+    /// The files that have not ended, by the time of their next packet.
+    due: BinaryHeap<Reverse<(Time, usize)>>,
+}
+
+enum File {
+    /// The first bytes, until they show the format.
+    Unread(Vec<u8>),
+    Open(Source),
+    Skipped,
+}
+
+impl Merge {
+    /// Creates a merge of files whose packets are not older than these times. A file is read only from its
+    /// time on, so that few of many rotated files are open at once.
+    pub(crate) fn new(starts: &[Time]) -> Self {
+        let files = starts.iter().map(|_| File::Unread(Vec::new())).collect();
+        let due = starts.iter().enumerate().map(|(file, start)| Reverse((*start, file))).collect();
+        Self { tracker: Tracker::default(), files, due }
+    }
+
+    /// Returns the file whose bytes are needed next.
+    pub(crate) fn wanted(&self) -> Option<usize> {
+        self.due.peek().map(|Reverse((_, file))| *file)
+    }
+
+    /// Reads the next bytes of the wanted file. No bytes mean that it has ended.
+    pub(crate) fn feed(&mut self, chunk: &[u8], cx: &mut Context<'_>) {
+        let Some(index) = self.wanted() else { return };
+        cx.file(index);
+        self.files[index].push(chunk, cx);
+        if chunk.is_empty() {
+            self.due.pop();
+        }
+        while let Some(Reverse((time, index))) = self.due.pop() {
+            let until = self.due.peek().map_or(Time(u64::MAX), |Reverse((time, _))| *time);
+            let mut next = None;
+            if let File::Open(source) = &mut self.files[index] {
+                cx.file(index);
+                next = source.read(until, &mut self.tracker, cx);
+            }
+            self.due.push(Reverse((next.unwrap_or(time), index)));
+            if next.is_none() {
+                return;
+            }
+        }
+    }
+
+    pub(crate) fn finish(&mut self, cx: &mut Context<'_>) {
+        self.tracker.finish(cx);
+    }
+}
+
+impl File {
+    fn push(&mut self, chunk: &[u8], cx: &mut Context<'_>) {
+        match self {
+            Self::Open(source) if chunk.is_empty() => source.end(cx),
+            Self::Open(source) => source.push(chunk),
+            Self::Unread(head) => {
+                head.extend_from_slice(chunk);
+                if let Some(format) = format::capture(head) {
+                    cx.note(Note::new(NoteKind::Format, format!("a capture of packets ({})", format.name())));
+                    let mut source = Source::new(format, None);
+                    source.push(head);
+                    *self = Self::Open(source);
+                } else if head.len() >= 4 || chunk.is_empty() {
+                    let text = "skipped a file that is not a pcap or pcapng file; open it alone";
+                    cx.note(Note::new(NoteKind::Unrecognised, text));
+                    *self = Self::Skipped;
+                }
+            }
+            Self::Skipped => {}
+        }
+    }
+}

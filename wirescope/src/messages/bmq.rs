@@ -1,0 +1,185 @@
+//! Reads what BlazingMQ's frames say about messages and consumers.
+
+use super::Ledger;
+use super::consumer::{Change, Window};
+use super::entries::Entries;
+use super::record::{Answer, Delivery, Fate, Id, Message, Place, Settlement, Via};
+use super::requests::{Half, Key, Outcome, Request};
+use crate::Direction::{self, ClientToServer, ServerToClient};
+use crate::model::Protocol::Bmq;
+use crate::model::control::is_answer;
+use crate::protocol::ReadFrame;
+use crate::sink::Values;
+use crate::text::names::cut;
+use serde_json::Value;
+
+impl Ledger {
+    pub(super) fn bmq(&mut self, client: usize, frame: &ReadFrame<'_>) {
+        let facts = frame.facts;
+        let at = Place { client, offset: facts.offset, time: facts.origin.time };
+        let usual = match &*facts.kind {
+            "PUT" | "CONFIRM" | "REJECT" => ClientToServer,
+            "ACK" | "PUSH" => ServerToClient,
+            "CONTROL" | "AUTHENTICATION" => return self.bmq_control(at, frame),
+            "STORAGE"
+            | "ELECTOR"
+            | "CLUSTER_STATE"
+            | "RECOVERY"
+            | "PARTITION_SYNC"
+            | "REPLICATION_RECEIPT" => {
+                return self.clients.all[client].is_broker = true;
+            }
+            _ => return,
+        };
+        // Between brokers, both sides open queues.
+        let user = facts.origin.dir.unwrap_or(usual);
+        let sides = [if user == usual { ClientToServer } else { ServerToClient }, user];
+        self.clients.all[client].sides[user as usize].is_seen = true;
+        let has_content = matches!(&*facts.kind, "PUT" | "PUSH");
+        let entries = if has_content { Entries::of(frame, self.keeps_payloads).all } else { Vec::new() };
+        let mut entries = entries.into_iter();
+        let mut last = None;
+        for item in &facts.items {
+            let entry = entries.next().unwrap_or_default();
+            let (Some(number), Some(guid)) = (item.queue_id(), item.guid) else { continue };
+            let queue = match last {
+                Some((known, queue)) if known == number => queue,
+                _ => self.clients.numbered(client, sides, number),
+            };
+            last = Some((number, queue));
+            let id = (!guid.is_unset()).then_some(Id::Guid(guid));
+            let correlation =
+                (item.correlation_id != 0).then_some(Key::Correlation(queue, item.correlation_id));
+            let key = (Bmq, queue, Id::Guid(guid));
+            match (&*facts.kind, correlation) {
+                ("PUT", correlation) => {
+                    let new = Message::new(Bmq, Some(queue), at.time);
+                    let message = Message { id, producer: Some(at), content: entry.content, ..new };
+                    match correlation {
+                        Some(key) => {
+                            self.join(key, at, Half::Asked(vec![Request::Publish(Box::new(message))]))
+                        }
+                        None => self.publish(message),
+                    }
+                }
+                ("ACK", correlation) => {
+                    let outcome = Outcome::new(item.status.map_or("", |status| &facts[status]));
+                    // The answer counts even if its PUT was not captured.
+                    if id.is_some() || correlation.is_none() {
+                        let answer = Some(Answer { status: outcome.status.clone(), at });
+                        self.publish(Message {
+                            id: id.clone(),
+                            answer,
+                            ..Message::new(Bmq, Some(queue), at.time)
+                        });
+                    }
+                    if let Some(key) = correlation {
+                        self.join(key, at, Half::Answered(vec![Outcome { id, ..outcome }]));
+                    }
+                }
+                _ if self.clients.all[client].is_broker || user != usual => {}
+                ("PUSH", _) => self.records.change(key, at.time, &self.clients.queues, |message| {
+                    message.fill(entry.content);
+                    let ids = if entry.subscriptions.is_empty() { &[0] } else { &entry.subscriptions[..] };
+                    for (position, id) in (0..).zip(ids) {
+                        let position = (ids.len() > 1).then_some(position);
+                        message.deliver(Delivery {
+                            position,
+                            ..Delivery::new(at, queue, Via::Subscription(*id))
+                        });
+                    }
+                }),
+                (kind, _) => {
+                    self.clients.queues[queue].is_broadcast.get_or_insert(false);
+                    let outcome = if kind == "CONFIRM" { Fate::Confirmed } else { Fate::Rejected };
+                    let settlement = Settlement { at, queue, via: Via::SubQueue(item.sub_queue_id), outcome };
+                    self.records
+                        .change(key, at.time, &self.clients.queues, |message| message.settle(settlement));
+                }
+            }
+        }
+    }
+
+    fn bmq_control(&mut self, at: Place, frame: &ReadFrame<'_>) {
+        let facts = frame.facts;
+        let (Some(name), Some(decoded)) = (facts.name(), frame.decoded) else { return };
+        let line = Value::Object(Values::collect(|sink| decoded.write(sink)));
+        let control = &line["message"]["control"];
+        let body = &control[name];
+        let usual = if is_answer(name) { ServerToClient } else { ClientToServer };
+        let user = facts.origin.dir.unwrap_or(usual);
+        let sides: [Direction; 2] = [if user == usual { ClientToServer } else { ServerToClient }, user];
+        let client = &mut self.clients.all[at.client];
+        let text =
+            |value: &Value| value.as_str().filter(|text| !text.is_empty()).map(|text| cut(text).into());
+        let category =
+            [body, &body["result"], &body["status"]].iter().find_map(|status| status["category"].as_str());
+        client.refused_requests += u64::from(category.is_some_and(|category| category != "E_SUCCESS"));
+        let has_requests = client.sides[ClientToServer as usize].is_seen;
+        client.sides[user as usize].is_seen = true;
+        match name {
+            "clientIdentity" => {
+                client.is_broker = body["clientType"] == "E_TCPBROKER";
+                client.process = text(&body["processName"]);
+                client.host = text(&body["hostName"]);
+                client.pid = body["pid"].as_u64().filter(|pid| *pid > 0);
+            }
+            "disconnect" => client.has_disconnected = true,
+            "configureStream" | "configureQueueStream" => self.configure(at, sides, body, true),
+            "configureStreamResponse" | "configureQueueStreamResponse" => {
+                self.configure(at, sides, &body["request"], !has_requests);
+            }
+            _ => {}
+        }
+        let Some((number, uri)) = facts.opened else { return };
+        let queue = self.clients.queue(Bmq, &facts[uri]);
+        self.clients.open(at.client, sides, number, queue);
+        if name == "openQueueResponse" {
+            self.clients.queues[queue].is_broadcast = Some(facts.is_broadcast);
+            let handle = &body["originalRequest"]["handleParameters"];
+            if handle["readCount"].as_u64() > Some(0) && !self.clients.all[at.client].is_broker {
+                let consumer = self.clients.consumer(at.client, queue, Some(app(&handle["subIdInfo"])));
+                self.clients.add_route(Via::SubQueue(id(&handle["subIdInfo"]["subId"])), consumer);
+            }
+        }
+    }
+
+    /// Learns the subscriptions of a consumer, and with `sets_window` its limits.
+    fn configure(&mut self, at: Place, sides: [Direction; 2], request: &Value, sets_window: bool) {
+        let Some(number) = request["qId"].as_u64() else { return };
+        if self.clients.all[at.client].is_broker {
+            return;
+        }
+        let queue = self.clients.numbered(at.client, sides, number);
+        let stream = &request["streamParameters"];
+        // The older request has one set of limits, and its subscription has the id of the sub-queue.
+        let is_old = stream.get("maxUnconfirmedMessages").is_some();
+        let app = app(if is_old { &stream["subIdInfo"] } else { stream });
+        let consumer = self.clients.consumer(at.client, queue, Some(app));
+        let mut limits = Vec::new();
+        if is_old {
+            self.clients.add_route(Via::Subscription(id(&stream["subIdInfo"]["subId"])), consumer);
+            limits.extend((stream["consumerPriorityCount"] != 0).then_some(stream));
+        }
+        for subscription in stream["subscriptions"].as_array().into_iter().flatten() {
+            self.clients.add_route(Via::Subscription(id(&subscription["sId"])), consumer);
+            limits.extend(subscription["consumers"].as_array().into_iter().flatten());
+        }
+        let sum =
+            |name: &str| limits.iter().filter_map(|limit| limit[name].as_u64()).fold(0, u64::saturating_add);
+        let window =
+            Window { messages: sum("maxUnconfirmedMessages"), bytes: Some(sum("maxUnconfirmedBytes")) };
+        if sets_window {
+            self.change(consumer, at, Change::Window((!limits.is_empty()).then_some(window)));
+        }
+    }
+}
+
+/// Returns the member `appId`, or nothing for the only application of a queue.
+fn app(owner: &Value) -> &str {
+    owner["appId"].as_str().filter(|app| *app != "__default").unwrap_or_default()
+}
+
+fn id(number: &Value) -> u32 {
+    number.as_u64().and_then(|number| number.try_into().ok()).unwrap_or(0)
+}

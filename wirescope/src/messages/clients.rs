@@ -1,0 +1,234 @@
+//! The connections of an input with their queues and consumers, and what the input lacks of each.
+
+use super::consumer::Consumer;
+use super::record::Via;
+use crate::model::{Ending, Link, Protocol};
+use crate::protocol::ReadFrame;
+use crate::text::names::cut;
+use crate::time::Time;
+use crate::{Direction, Note, NoteKind};
+use bmq_codec::EventType;
+use std::collections::HashMap;
+use std::net::SocketAddr;
+
+/// No frame that delivers or settles a message is shorter. So a lost heartbeat changes nothing.
+const SHORTEST: u64 = 30;
+
+/// The approximate memory of an entry in any of the tables.
+pub(super) const ENTRY: usize = 512;
+
+const END: Time = Time(u64::MAX);
+
+#[derive(Default)]
+pub(super) struct Client {
+    pub(super) conn: Option<u64>,
+    pub(super) protocol: Option<Protocol>,
+    pub(super) ends: Option<[SocketAddr; 2]>,
+    /// The address of the client as text, which each row repeats.
+    pub(super) address: Option<Box<str>>,
+    pub(super) ending: Option<Ending>,
+    pub(super) process: Option<Box<str>>,
+    pub(super) pid: Option<u64>,
+    pub(super) host: Option<Box<str>>,
+    pub(super) is_broker: bool,
+    /// True if it repeats the packets of another connection.
+    pub(super) is_copy: bool,
+    pub(super) has_disconnected: bool,
+    pub(super) published: u64,
+    pub(super) refused: u64,
+    pub(super) refused_requests: u64,
+    pub(super) sides: [Side; 2],
+}
+
+/// What the input has of one direction.
+#[derive(Default)]
+pub(super) struct Side {
+    pub(super) is_seen: bool,
+    /// The offsets after the last frame, and after the last bytes that were lost.
+    next: u64,
+    lost_to: u64,
+    /// The latest time at which a settlement of the client, or a delivery of the server, may be missing.
+    lacks_until: Option<Time>,
+}
+
+impl Client {
+    /// Returns the latest time at which a settlement or a delivery may be missing in this direction.
+    pub(super) fn lacks_until(&self, direction: Direction) -> Option<Time> {
+        let side = &self.sides[direction as usize];
+        if !side.is_seen || side.lost_to >= side.next + SHORTEST { Some(END) } else { side.lacks_until }
+    }
+}
+
+pub(super) struct Queue {
+    /// The name or URI. If it is unknown, the queue belongs to one connection, and has a number there.
+    pub(super) name: Option<Box<str>>,
+    pub(super) number: Option<u64>,
+    /// Whether its messages need no settlement, if that is known.
+    pub(super) is_broadcast: Option<bool>,
+}
+
+#[derive(Default)]
+pub(super) struct Clients {
+    pub(super) all: Vec<Client>,
+    pub(super) queues: Vec<Queue>,
+    pub(super) consumers: Vec<Consumer>,
+    by_conn: HashMap<Option<u64>, usize>,
+    by_name: HashMap<(Protocol, Box<str>), usize>,
+    by_app: HashMap<(usize, usize, Option<Box<str>>), usize>,
+    /// BlazingMQ's queue ids by connection, the side that opened the queue, and the side that uses the id. Each
+    /// direction has its own entry, because it may be read ahead of the other one, and ids are used again.
+    by_number: HashMap<(usize, Direction, Direction, u64), usize>,
+    /// Consumers by connection and queue. [`Via::Queue`] has none if there are several.
+    routes: HashMap<(usize, usize, Via), Option<usize>>,
+    /// Fila: the queue of each subscription, by its connection and request id.
+    subscriptions: HashMap<(usize, i64), usize>,
+    pub(super) cost: usize,
+}
+
+impl Clients {
+    fn client(&mut self, conn: Option<u64>) -> usize {
+        *self.by_conn.entry(conn).or_insert_with(|| {
+            self.cost += 2 * ENTRY;
+            self.all.push(Client { conn, ..Client::default() });
+            self.all.len() - 1
+        })
+    }
+
+    pub(super) fn link(&mut self, link: &Link) {
+        let index = self.client(Some(link.conn));
+        self.all[index].ends = Some(link.ends);
+        self.all[index].address = Some(link.ends[0].to_string().into());
+        self.all[index].ending = link.ending;
+    }
+
+    pub(super) fn note(&mut self, note: &Note) {
+        if !matches!(note.kind, NoteKind::Duplicate | NoteKind::Gap | NoteKind::Lost) {
+            return;
+        }
+        let index = self.client(note.conn);
+        let client = &mut self.all[index];
+        client.is_copy |= note.kind == NoteKind::Duplicate;
+        let end = note.offset.unwrap_or(0).saturating_add(note.length.unwrap_or(0));
+        for direction in directions(note.dir) {
+            let side = &mut client.sides[direction as usize];
+            side.lost_to = side.lost_to.max(end);
+            // Bytes that are acknowledged but not captured show that the direction has lost nothing else.
+            side.is_seen |= note.dir.is_some();
+        }
+    }
+
+    /// Records the bytes that are missing before a frame or in it. Returns its connection.
+    pub(super) fn frame(&mut self, frame: &ReadFrame<'_>) -> usize {
+        let facts = frame.facts;
+        let index = self.client(facts.origin.conn);
+        let client = &mut self.all[index];
+        client.protocol = Some(frame.protocol);
+        for direction in directions(facts.origin.dir) {
+            let side = &mut client.sides[direction as usize];
+            let is_damaged = facts.error.is_some() && may_matter(frame);
+            if is_damaged || facts.offset >= side.next + SHORTEST {
+                side.lacks_until = side.lacks_until.max(facts.origin.time.or(Some(END)));
+            }
+            side.next = facts.offset + facts.length;
+            side.is_seen |= facts.origin.dir.is_some();
+        }
+        index
+    }
+
+    /// Returns the queue with this name.
+    pub(super) fn queue(&mut self, protocol: Protocol, name: &str) -> usize {
+        *self.by_name.entry((protocol, name.into())).or_insert_with(|| {
+            self.cost += ENTRY + 2 * name.len();
+            let is_broadcast = (protocol != Protocol::Bmq).then_some(false);
+            self.queues.push(Queue { name: Some(name.into()), number: None, is_broadcast });
+            self.queues.len() - 1
+        })
+    }
+
+    /// Sets the queue that has an id in the frames of `user` from now on.
+    pub(super) fn open(&mut self, client: usize, [opener, user]: [Direction; 2], number: u64, queue: usize) {
+        if self.by_number.insert((client, opener, user, number), queue).is_none() {
+            self.cost += ENTRY;
+        }
+    }
+
+    /// Returns the queue that has an id in the frames of `user`.
+    pub(super) fn numbered(&mut self, client: usize, [opener, user]: [Direction; 2], number: u64) -> usize {
+        let known = |user: Direction| self.by_number.get(&(client, opener, user, number)).copied();
+        if let Some(queue) = known(user).or_else(|| known(user.other())) {
+            return queue;
+        }
+        self.queues.push(Queue { name: None, number: Some(number), is_broadcast: None });
+        self.open(client, [opener, user], number, self.queues.len() - 1);
+        self.queues.len() - 1
+    }
+
+    /// Returns the consumer of an application, whose name is empty in a queue that has only one.
+    pub(super) fn consumer(&mut self, client: usize, queue: usize, app: Option<&str>) -> usize {
+        let app: Option<Box<str>> = app.map(|app| cut(app).into());
+        *self.by_app.entry((client, queue, app.clone())).or_insert_with(|| {
+            let index = self.consumers.len();
+            if app.is_some() {
+                self.routes
+                    .entry((client, queue, Via::Queue))
+                    .and_modify(|one| *one = None)
+                    .or_insert(Some(index));
+            }
+            self.cost += 2 * ENTRY;
+            self.consumers.push(Consumer::new(client, queue, app));
+            index
+        })
+    }
+
+    pub(super) fn subscribe(&mut self, client: usize, request: i64, queue: usize) {
+        if self.subscriptions.insert((client, request), queue).is_none() {
+            self.cost += ENTRY / 4;
+        }
+    }
+
+    pub(super) fn subscribed(&self, client: usize, request: i64) -> Option<usize> {
+        self.subscriptions.get(&(client, request)).copied()
+    }
+
+    pub(super) fn add_route(&mut self, via: Via, consumer: usize) {
+        let Consumer { client, queue, .. } = self.consumers[consumer];
+        if self.routes.insert((client, queue, via), Some(consumer)).is_none() {
+            self.cost += ENTRY / 4;
+        }
+    }
+
+    /// Returns the consumer that a frame names. With `may_guess`, the only known one of the queue will do.
+    pub(super) fn find(&mut self, client: usize, queue: usize, via: Via, may_guess: bool) -> usize {
+        let route = |via: Via| self.routes.get(&(client, queue, via)).copied().flatten();
+        match via {
+            Via::Queue | Via::Tag(_) => {
+                route(Via::Queue).unwrap_or_else(|| self.consumer(client, queue, Some("")))
+            }
+            _ => match route(via).or_else(|| if may_guess { route(Via::Queue) } else { None }) {
+                Some(consumer) => consumer,
+                None => self.consumer(client, queue, None),
+            },
+        }
+    }
+}
+
+/// Returns a direction, or both if it is unknown.
+fn directions(known: Option<Direction>) -> impl Iterator<Item = Direction> {
+    Direction::ALL.into_iter().filter(move |direction| known.is_none_or(|known| known == *direction))
+}
+
+/// Returns true if a frame that cannot be read may deliver or settle a message.
+fn may_matter(frame: &ReadFrame<'_>) -> bool {
+    let facts = frame.facts;
+    // Only a truncated frame is sure to end where its header says.
+    let is_one_frame = !facts.is_unframed || facts.error.as_ref().is_some_and(|error| error.is_truncation());
+    match (frame.protocol, frame.bytes) {
+        _ if !is_one_frame => true,
+        (Protocol::Bmq, [_, _, _, _, kind, ..]) => {
+            [EventType::PUSH, EventType::CONFIRM, EventType::REJECT].contains(&EventType(kind & 0x3F))
+        }
+        // The two layouts have their deliveries and settlements between these opcodes.
+        (Protocol::Fila, [_, _, _, _, opcode, ..]) => (0x13..=0x19).contains(opcode),
+        _ => true,
+    }
+}

@@ -1,0 +1,95 @@
+//! Reads what Fila's frames say about messages and consumers.
+
+use super::Ledger;
+use super::consumer::Change;
+use super::entries::Entries;
+use super::record::{Delivery, Fate, Id, Message, Place, SUCCESS, Settlement, Via};
+use super::requests::{Half, Key, Outcome, Request};
+use crate::Direction::{ClientToServer, ServerToClient};
+use crate::model::Protocol::Fila;
+use crate::model::{QueueRef, RequestId};
+use crate::protocol::ReadFrame;
+
+impl Ledger {
+    pub(super) fn fila(&mut self, client: usize, frame: &ReadFrame<'_>) {
+        let facts = frame.facts;
+        let at = Place { client, offset: facts.offset, time: facts.origin.time };
+        let Some(RequestId::Number(request)) = facts.request else { return };
+        let kind = &*facts.kind;
+        let sender = match kind {
+            "Enqueue" | "Ack" | "Nack" | "Consume" | "Credit" | "CancelConsume" => ClientToServer,
+            "EnqueueResult" | "AckResult" | "NackResult" | "ConsumeOk" | "Delivery" | "Error" => {
+                ServerToClient
+            }
+            "Disconnect" => return self.clients.all[client].has_disconnected = true,
+            _ => return,
+        };
+        self.clients.all[client].sides[sender as usize].is_seen = true;
+        let Entries { all, credit, .. } = Entries::of(frame, self.keeps_payloads);
+        let mut entries = all.into_iter();
+        let mut requests = Vec::new();
+        let mut outcomes = Vec::new();
+        let mut last = None;
+        for item in &facts.items {
+            let entry = entries.next().unwrap_or_default();
+            let Some(QueueRef::Name(name)) = item.queue else {
+                let outcome = Outcome::new(item.status.map_or("", |status| &facts[status]));
+                let has_id = outcome.status == SUCCESS && !entry.id.is_empty();
+                outcomes.push(Outcome { id: has_id.then_some(Id::Text(entry.id)), ..outcome });
+                continue;
+            };
+            let queue = match last {
+                Some((known, queue)) if known == name => queue,
+                _ => self.clients.queue(Fila, &facts[name]),
+            };
+            last = Some((name, queue));
+            match kind {
+                "Enqueue" => {
+                    let new = Message::new(Fila, Some(queue), at.time);
+                    let message = Message { producer: Some(at), content: entry.content, ..new };
+                    requests.push(Request::Publish(Box::new(message)));
+                }
+                "Delivery" => {
+                    self.records.change(
+                        (Fila, queue, Id::Text(entry.id)),
+                        at.time,
+                        &self.clients.queues,
+                        |message| {
+                            message.fill(entry.content);
+                            message.deliver(Delivery::new(at, queue, Via::Queue));
+                        },
+                    );
+                }
+                _ => {
+                    let outcome = if kind == "Ack" { Fate::Confirmed } else { Fate::Rejected };
+                    let settlement = Settlement { at, queue, via: Via::Queue, outcome };
+                    requests.push(Request::Settle(Some(Id::Text(entry.id)), settlement));
+                }
+            }
+        }
+        match (kind, facts.queues.first()) {
+            ("Delivery", _) => return,
+            ("Consume", Some(QueueRef::Name(name))) => {
+                let queue = self.clients.queue(Fila, &facts[*name]);
+                self.clients.subscribe(client, request, queue);
+                requests.push(Request::Consume(queue, credit));
+            }
+            ("Credit" | "CancelConsume", _) => {
+                let Some(queue) = self.clients.subscribed(client, request) else { return };
+                let consumer = self.clients.consumer(client, queue, Some(""));
+                return self.change(
+                    consumer,
+                    at,
+                    if kind == "Credit" { Change::Credit(credit) } else { Change::Window(None) },
+                );
+            }
+            ("Error", _) => {
+                self.clients.all[client].refused_requests += 1;
+                outcomes.push(Outcome::new(facts.name().unwrap_or(kind)));
+            }
+            _ => {}
+        }
+        let half = if sender == ClientToServer { Half::Asked(requests) } else { Half::Answered(outcomes) };
+        self.join(Key::Number(request), at, half);
+    }
+}

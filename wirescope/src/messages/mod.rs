@@ -1,0 +1,201 @@
+//! One record of each message: who sent it, what the broker answered, who got it, and what became of it.
+//!
+//! A [`Ledger`] collects what the frames say, in any order, and draws its conclusions when the input has ended.
+//! `docs/messages.md` describes the rules.
+//!
+//! ```
+//! use wirescope::{Options, Session, messages::{Fate, Ledger}};
+//! # let capture = codec_testkit::fixtures::read_testdata("bmq/broker/flow.pcap");
+//! let mut session = Session::new(&Options::default());
+//! let mut ledger = Ledger::new();
+//! session.record(&capture, &mut ledger, &mut |_| {});
+//! session.finish_record(&mut ledger, &mut |_| {});
+//! let messages = ledger.take_messages();
+//! assert_eq!(messages.iter().filter(|message| message.fate() == Fate::Unconfirmed).count(), 4);
+//! assert_eq!(ledger.json(&messages[0])["queue"], "bmq://bmq.test.mem.priority/fl");
+//! ```
+
+mod bmq;
+mod clients;
+mod consumer;
+mod entries;
+mod fate;
+mod fila;
+mod mx;
+pub(crate) mod payload;
+mod record;
+mod requests;
+mod row;
+#[cfg(feature = "cli")]
+pub(crate) mod table;
+
+pub use record::{Fate, Message};
+
+use crate::input::Event;
+use crate::model::Protocol;
+use crate::protocol::ReadFrame;
+use crate::time::Time;
+use crate::{Given, Note, NoteKind, Session};
+use clients::Clients;
+use record::{Records, Settlement};
+use requests::Requests;
+
+/// The messages and the clients of an input.
+pub struct Ledger {
+    clients: Clients,
+    records: Records,
+    requests: Requests,
+    /// MessageX: settlements, which name a delivery instead of a message.
+    tagged: Vec<Settlement>,
+    bindings: mx::Bindings,
+    /// The messages that are complete, and were not taken yet.
+    done: Vec<Message>,
+    max_memory: usize,
+    is_limited: bool,
+    /// True if clients and queues alone use too much memory. Later frames are ignored.
+    is_stopped: bool,
+    last_time: Option<Time>,
+    /// False to save the memory for payloads, and the time for the numbers of consumers.
+    pub(crate) keeps_payloads: bool,
+    pub(crate) measures_consumers: bool,
+}
+
+// `Debug` must not show payloads.
+impl std::fmt::Debug for Ledger {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        f.debug_struct("Ledger").finish_non_exhaustive()
+    }
+}
+
+impl Default for Ledger {
+    fn default() -> Self {
+        Self::new()
+    }
+}
+
+impl Ledger {
+    /// The default limit on memory, in bytes.
+    pub const MAX_MEMORY: usize = 512 << 20;
+
+    /// Creates an empty ledger.
+    #[must_use]
+    pub fn new() -> Self {
+        Self::with_max_memory(Self::MAX_MEMORY)
+    }
+
+    /// Creates a ledger that keeps about this many bytes. At the limit it completes older messages early, and a
+    /// note says so.
+    #[must_use]
+    pub(crate) fn with_max_memory(bytes: usize) -> Self {
+        Self {
+            clients: Clients::default(),
+            records: Records::default(),
+            requests: Requests::default(),
+            tagged: Vec::new(),
+            bindings: mx::Bindings::default(),
+            done: Vec::new(),
+            max_memory: bytes,
+            is_limited: false,
+            is_stopped: false,
+            last_time: None,
+            keeps_payloads: true,
+            measures_consumers: true,
+        }
+    }
+
+    /// Removes and returns the messages that are complete. Before the end of the input, there are some only if the
+    /// limit on memory was reached. Call this after each chunk, so that the limit holds.
+    pub fn take_messages(&mut self) -> Vec<Message> {
+        std::mem::take(&mut self.done)
+    }
+
+    /// Takes in an event. Returns a note if it reaches a limit.
+    pub(crate) fn event(&mut self, event: &Event<'_>) -> Option<Note> {
+        match event {
+            _ if self.is_stopped => return None,
+            Event::Frame(frame) => self.frame(frame),
+            Event::Note(note) => self.clients.note(note),
+            Event::Link(link) => self.clients.link(link),
+            Event::File(_) => {}
+        }
+        let text = if self.clients.cost > (self.max_memory / 4).max(1 << 16) {
+            self.is_stopped = true;
+            "too many connections and queues for the limit on memory (--max-memory): later frames are ignored"
+        } else if self.records.cost + self.requests.cost + size_of_val(&self.tagged[..]) > self.max_memory {
+            self.make_room();
+            if std::mem::replace(&mut self.is_limited, true) {
+                return None;
+            }
+            "limit on memory reached (--max-memory): older messages are completed early, so a fate may be \
+             unknown, and a message that appears again gets another row"
+        } else {
+            return None;
+        };
+        Some(Note::new(NoteKind::Limit, text))
+    }
+
+    fn frame(&mut self, frame: &ReadFrame<'_>) {
+        let client = self.clients.frame(frame);
+        self.last_time = self.last_time.max(frame.facts.origin.time);
+        if !frame.facts.has_message || self.clients.all[client].is_copy {
+            return;
+        }
+        match frame.protocol {
+            Protocol::Bmq => self.bmq(client, frame),
+            Protocol::Fila => self.fila(client, frame),
+            Protocol::Mx => self.mx(client, frame),
+        }
+    }
+
+    /// Completes all messages, because the input has ended.
+    pub(crate) fn finish(&mut self) {
+        self.give_up_requests();
+        for message in self.judged() {
+            self.complete(message, self.is_stopped);
+        }
+        for consumer in &mut self.clients.consumers {
+            let ending = self.clients.all[consumer.client].ending;
+            consumer.finish(ending.map_or(self.last_time, |ending| ending.time));
+        }
+    }
+
+    /// Frees half of the memory. The newest messages stay, and as many as possible of those that are still open.
+    fn make_room(&mut self) {
+        if self.requests.cost > self.max_memory / 4 {
+            self.give_up_requests();
+        }
+        let all = self.judged();
+        let mut kept = 0;
+        let mut newest = self.last_time;
+        let mut stays = vec![false; all.len()];
+        for (message, stays) in all.iter().zip(&mut stays).rev() {
+            let is_new = kept + message.cost() <= self.max_memory / 4;
+            *stays = is_new || !message.fate.is_final() && kept + message.cost() <= self.max_memory / 2;
+            kept += if *stays { message.cost() } else { 0 };
+            newest = if is_new { message.time } else { newest };
+        }
+        for (message, stays) in all.into_iter().zip(stays) {
+            if stays { self.records.push(message) } else { self.complete(message, true) }
+        }
+        self.clients.consumers.iter_mut().for_each(|consumer| consumer.advance(newest));
+    }
+}
+
+impl Session {
+    /// Like [`feed`](Self::feed), and also records the frames in a ledger.
+    pub fn record(&mut self, chunk: &[u8], ledger: &mut Ledger, give: &mut dyn FnMut(Given)) {
+        self.read(chunk, &mut |event| pass(event, ledger, give));
+    }
+
+    /// Like [`finish`](Self::finish), and also completes the ledger.
+    pub fn finish_record(&mut self, ledger: &mut Ledger, give: &mut dyn FnMut(Given)) {
+        self.end(&mut |event| pass(event, ledger, give));
+        ledger.finish();
+    }
+}
+
+fn pass(event: Event<'_>, ledger: &mut Ledger, give: &mut dyn FnMut(Given)) {
+    let note = ledger.event(&event);
+    event.give(give);
+    note.into_iter().for_each(|note| give(Given::Note(note)));
+}

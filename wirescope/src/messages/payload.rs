@@ -1,0 +1,97 @@
+//! Tells JSON, text and binary payloads apart, and formats JSON without changing any of its values.
+
+use mx_codec::json::Raw;
+
+/// The deepest level that is indented, so that the output stays in proportion to the input.
+const DEEPEST: usize = 32;
+
+#[derive(Clone, Copy)]
+pub(crate) enum Payload<'p> {
+    Json(&'p str),
+    Text(&'p str),
+    Binary(&'p [u8]),
+}
+
+impl<'p> Payload<'p> {
+    pub(crate) fn of(bytes: &'p [u8]) -> Self {
+        let is_binary = |byte: &u8| *byte < b' ' && !matches!(byte, b'\t' | b'\n' | b'\r' | 0x1B);
+        match std::str::from_utf8(bytes) {
+            Ok(text)
+                if text.trim_ascii_start().starts_with(['{', '[']) && Raw::new(text.trim_ascii()).is_ok() =>
+            {
+                Self::Json(text)
+            }
+            Ok(text) if !bytes.iter().any(is_binary) => Self::Text(text),
+            _ => Self::Binary(bytes),
+        }
+    }
+
+    pub(crate) const fn format(self) -> &'static str {
+        match self {
+            Self::Json(_) => "json",
+            Self::Text(_) => "text",
+            Self::Binary(_) => "binary",
+        }
+    }
+
+    /// Returns indented JSON, text, or rows of hexadecimal digits. Control characters are not escaped.
+    pub(crate) fn readable(self) -> String {
+        match self {
+            Self::Json(json) => format(json, true),
+            Self::Text(text) => text.replace("\r\n", "\n"),
+            Self::Binary(bytes) => bytes.chunks(32).map(crate::hex::encode).collect::<Vec<_>>().join("\n"),
+        }
+    }
+}
+
+/// Removes the white space between the values of valid JSON.
+pub(crate) fn compact(json: &str) -> String {
+    if json.bytes().any(|byte| byte <= b' ') { format(json, false) } else { json.to_owned() }
+}
+
+fn format(json: &str, is_indented: bool) -> String {
+    let mut out = String::with_capacity(json.len());
+    let mut depth = 0_usize;
+    let mut is_string = false;
+    let mut is_escaped = false;
+    let mut previous = ' ';
+    for char in json.chars() {
+        if is_string {
+            is_string = is_escaped || char != '"';
+            is_escaped = !is_escaped && char == '\\';
+            out.push(char);
+        } else if !char.is_ascii_whitespace() {
+            let closes = matches!(char, '}' | ']');
+            depth = depth.saturating_sub(usize::from(closes));
+            if is_indented && (previous == ',' || matches!(previous, '{' | '[') != closes) {
+                out.push('\n');
+                out.extend(std::iter::repeat_n(' ', 2 * depth.min(DEEPEST)));
+            } else if is_indented && previous == ':' {
+                out.push(' ');
+            }
+            out.push(char);
+            depth += usize::from(matches!(char, '{' | '['));
+            is_string = char == '"';
+            previous = char;
+        }
+    }
+    out
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn formatting_keeps_long_numbers_and_strings() {
+        let json = "{ \"a\" :\t[12345678901234567890123, {}],\n\"b\": \"x, {\\\" y\" }";
+        assert_eq!(compact(json), r#"{"a":[12345678901234567890123,{}],"b":"x, {\" y"}"#);
+        let indented =
+            "{\n  \"a\": [\n    12345678901234567890123,\n    {}\n  ],\n  \"b\": \"x, {\\\" y\"\n}";
+        assert_eq!(Payload::of(json.as_bytes()).readable(), indented);
+        assert_eq!(
+            [&b"{oops"[..], b"\0\x01", b"\xFF"].map(|bytes| Payload::of(bytes).format()),
+            ["text", "binary", "binary"]
+        );
+    }
+}

@@ -1,0 +1,303 @@
+//! The record of a message, and the index that finds it.
+
+use super::clients::Queue;
+use crate::model::Protocol;
+use crate::time::Time;
+use bmq_codec::MessageGuid;
+use std::borrow::Cow;
+use std::collections::HashMap;
+use std::collections::hash_map::Entry;
+
+/// The status of a message that the broker has accepted, in all protocols.
+pub(super) const SUCCESS: &str = "SUCCESS";
+
+/// What became of a message.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
+#[non_exhaustive]
+pub enum Fate {
+    /// The broker refused it.
+    Refused,
+    /// The broker accepted it. It was not seen delivered.
+    Accepted,
+    /// Each application that got it has confirmed it.
+    Confirmed,
+    /// An application that got it never settled it.
+    Unconfirmed,
+    /// The last settlement of an application was a rejection.
+    Rejected,
+    /// It was delivered and needs no settlement, as in a broadcast.
+    Delivered,
+    /// The input lacks what would decide it.
+    Unknown,
+}
+
+impl Fate {
+    /// Returns the name in JSON and in filters.
+    #[must_use]
+    pub const fn name(self) -> &'static str {
+        match self {
+            Self::Refused => "refused",
+            Self::Accepted => "accepted",
+            Self::Confirmed => "confirmed",
+            Self::Unconfirmed => "unconfirmed",
+            Self::Rejected => "rejected",
+            Self::Delivered => "delivered",
+            Self::Unknown => "unknown",
+        }
+    }
+
+    /// Returns true if later frames are not expected to change it.
+    pub(super) const fn is_final(self) -> bool {
+        matches!(self, Self::Refused | Self::Confirmed | Self::Delivered)
+    }
+}
+
+/// A message in one queue. [`Ledger::json`](super::Ledger::json) returns all that is known about it.
+#[derive(Clone)]
+pub struct Message {
+    pub(super) protocol: Protocol,
+    /// The time of its first frame.
+    pub(super) time: Option<Time>,
+    pub(super) queue: Option<usize>,
+    pub(super) id: Option<Id>,
+    pub(super) producer: Option<Place>,
+    pub(super) answer: Option<Answer>,
+    pub(super) content: Content,
+    pub(super) deliveries: Vec<Delivery>,
+    /// The settlements that were not assigned to their deliveries yet.
+    pub(super) settlements: Vec<Settlement>,
+    pub(super) fate: Fate,
+}
+
+// `Debug` must not show the payload.
+impl std::fmt::Debug for Message {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        f.debug_struct("Message").field("id", &self.id).field("fate", &self.fate).finish_non_exhaustive()
+    }
+}
+
+#[derive(Clone, Debug, PartialEq, Eq, Hash)]
+pub(super) enum Id {
+    Guid(MessageGuid),
+    Text(Box<str>),
+}
+
+/// A frame of a connection.
+#[derive(Clone, Copy)]
+pub(super) struct Place {
+    pub(super) client: usize,
+    pub(super) offset: u64,
+    pub(super) time: Option<Time>,
+}
+
+/// The broker's answer to the producer.
+#[derive(Clone)]
+pub(super) struct Answer {
+    pub(super) status: Cow<'static, str>,
+    pub(super) at: Place,
+}
+
+#[derive(Clone, Default)]
+pub(super) struct Content {
+    /// The length of the payload, if it was seen.
+    pub(super) size: Option<usize>,
+    pub(super) payload: Box<[u8]>,
+    /// The text of a JSON object, or nothing.
+    pub(super) properties: Box<str>,
+    pub(super) route: Option<Box<Route>>,
+}
+
+/// MessageX: the way of a message from its exchange to queues.
+#[derive(Clone, Default)]
+pub(super) struct Route {
+    pub(super) exchange: Option<Box<str>>,
+    pub(super) key: Box<str>,
+    /// The number of queues that got a copy, if known, and those whose copy was seen.
+    pub(super) copies: Option<usize>,
+    pub(super) seen: Vec<usize>,
+}
+
+/// The way in which a frame names a consumer on its connection.
+#[derive(Clone, Copy, PartialEq, Eq, Hash)]
+pub(super) enum Via {
+    /// It names only the queue.
+    Queue,
+    /// BlazingMQ: a subscription in a PUSH, and a sub-queue in a CONFIRM.
+    Subscription(u32),
+    SubQueue(u32),
+    /// MessageX: the hash of a delivery tag.
+    Tag(u64),
+}
+
+#[derive(Clone)]
+pub(super) struct Delivery {
+    pub(super) at: Place,
+    pub(super) queue: usize,
+    pub(super) via: Via,
+    /// Its position among the subscriptions of one PUSH, if there are several.
+    pub(super) position: Option<u32>,
+    /// False if only its settlement was captured.
+    pub(super) is_seen: bool,
+    pub(super) consumer: usize,
+    pub(super) outcome: Fate,
+    pub(super) settled: Option<Time>,
+}
+
+#[derive(Clone, Copy)]
+pub(super) struct Settlement {
+    pub(super) at: Place,
+    pub(super) queue: usize,
+    pub(super) via: Via,
+    /// Confirmed or rejected.
+    pub(super) outcome: Fate,
+}
+
+impl Delivery {
+    pub(super) const fn new(at: Place, queue: usize, via: Via) -> Self {
+        let outcome = Fate::Unconfirmed;
+        Self { at, queue, via, position: None, is_seen: true, consumer: 0, outcome, settled: None }
+    }
+
+    pub(super) const fn is_settled(&self) -> bool {
+        matches!(self.outcome, Fate::Confirmed | Fate::Rejected)
+    }
+
+    /// Returns the nanoseconds until it was settled.
+    pub(super) fn latency(&self) -> Option<u64> {
+        if self.is_seen { Some(self.settled?.since(self.at.time?)) } else { None }
+    }
+}
+
+impl Content {
+    fn cost(&self) -> usize {
+        let route = self.route.as_ref().map_or(0, |route| {
+            size_of::<Route>() + route.key.len() + route.exchange.as_ref().map_or(0, |name| name.len())
+        });
+        self.payload.len() + self.properties.len() + route
+    }
+}
+
+impl Message {
+    pub(super) fn new(protocol: Protocol, queue: Option<usize>, time: Option<Time>) -> Self {
+        Self {
+            protocol,
+            time,
+            queue,
+            id: None,
+            producer: None,
+            answer: None,
+            content: Content::default(),
+            deliveries: Vec::new(),
+            settlements: Vec::new(),
+            fate: Fate::Unknown,
+        }
+    }
+
+    /// Returns what became of it.
+    #[must_use]
+    pub const fn fate(&self) -> Fate {
+        self.fate
+    }
+
+    /// Returns the time of its first frame.
+    #[must_use]
+    pub const fn time(&self) -> Option<Time> {
+        self.time
+    }
+
+    /// Returns the inflated payload, if it was captured. For MessageX this is JSON, or the text of a string.
+    #[must_use]
+    pub fn payload(&self) -> Option<&[u8]> {
+        self.content.size.map(|_| &*self.content.payload)
+    }
+
+    /// Returns the approximate memory used, with its entry in the index.
+    pub(super) fn cost(&self) -> usize {
+        const OVERHEAD: usize = 160;
+        let parts = size_of_val(&self.deliveries[..]) + size_of_val(&self.settlements[..]);
+        size_of::<Self>() + OVERHEAD + self.content.cost() + parts
+    }
+
+    pub(super) fn is_accepted(&self) -> bool {
+        self.answer.as_ref().is_some_and(|answer| answer.status == SUCCESS)
+    }
+
+    /// Keeps the first content that has a payload.
+    pub(super) fn fill(&mut self, content: Content) {
+        if self.content.size.is_none() {
+            self.content = content;
+        }
+    }
+
+    pub(super) fn deliver(&mut self, delivery: Delivery) {
+        push(&mut self.deliveries, delivery);
+    }
+
+    pub(super) fn settle(&mut self, settlement: Settlement) {
+        push(&mut self.settlements, settlement);
+    }
+}
+
+/// Adds an item. Most lists get only one, and should not take room for four.
+fn push<T>(list: &mut Vec<T>, item: T) {
+    list.reserve_exact(usize::from(list.is_empty()));
+    list.push(item);
+}
+
+/// The messages that are not complete.
+#[derive(Default)]
+pub(super) struct Records {
+    all: Vec<Message>,
+    /// The first message with each id, and those with the same id in other queues.
+    first: HashMap<Id, usize>,
+    others: HashMap<(Id, Option<usize>), usize>,
+    pub(super) cost: usize,
+}
+
+impl Records {
+    /// Changes the message with this id, or a new one. A queue without a name may be any other queue.
+    pub(super) fn change(
+        &mut self,
+        (protocol, queue, id): (Protocol, usize, Id),
+        time: Option<Time>,
+        queues: &[Queue],
+        change: impl FnOnce(&mut Message),
+    ) {
+        let next = self.all.len();
+        let mut index = *self.first.entry(id.clone()).or_insert(next);
+        if let Some(known) = self.all.get_mut(index).and_then(|message| message.queue.as_mut()) {
+            if queues[*known].name.is_none() {
+                *known = if queues[queue].name.is_some() { queue } else { *known };
+            } else if *known != queue && queues[queue].name.is_some() {
+                index = *self.others.entry((id.clone(), Some(queue))).or_insert(next);
+            }
+        }
+        if index == next {
+            self.all.push(Message { id: Some(id), ..Message::new(protocol, Some(queue), time) });
+        } else {
+            self.cost -= self.all[index].cost();
+        }
+        let message = &mut self.all[index];
+        message.time = message.time.min(time).or(message.time).or(time);
+        change(message);
+        self.cost += message.cost();
+    }
+
+    /// Adds a message that is not known yet.
+    pub(super) fn push(&mut self, message: Message) {
+        if let Some(id) = message.id.clone() {
+            match self.first.entry(id) {
+                Entry::Vacant(entry) => _ = entry.insert(self.all.len()),
+                Entry::Occupied(entry) => {
+                    _ = self.others.insert((entry.key().clone(), message.queue), self.all.len())
+                }
+            }
+        }
+        self.cost += message.cost();
+        self.all.push(message);
+    }
+
+    pub(super) fn take(&mut self) -> Vec<Message> {
+        std::mem::take(self).all
+    }
+}

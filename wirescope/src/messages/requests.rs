@@ -1,0 +1,203 @@
+//! Joins requests with their results where only the result tells which message is meant, or whether the request
+//! took effect. Either may be read first.
+
+use super::Ledger;
+use super::consumer::{Change, Window};
+use super::record::{Answer, Id, Message, Place, SUCCESS, Settlement};
+use crate::model::Protocol;
+use std::borrow::Cow;
+use std::collections::hash_map::Entry;
+use std::collections::{HashMap, VecDeque};
+
+/// The approximate memory of a request or a result, without its contents.
+const OVERHEAD: usize = 256;
+
+/// The value that a request and its results have in common on their connection.
+#[derive(Clone, PartialEq, Eq, Hash)]
+pub(super) enum Key {
+    /// BlazingMQ: the queue and the correlation id.
+    Correlation(usize, u64),
+    Number(i64),
+    Text(Box<str>),
+}
+
+/// What an item of a request asks for.
+pub(super) enum Request {
+    Publish(Box<Message>),
+    /// A settlement of a message or, in MessageX, of a delivery.
+    Settle(Option<Id>, Settlement),
+    /// A subscription to a queue, with Fila's credit.
+    Consume(usize, u32),
+}
+
+/// The result of an item.
+#[derive(Clone)]
+pub(super) struct Outcome {
+    pub(super) status: Cow<'static, str>,
+    pub(super) id: Option<Id>,
+    /// MessageX: the number of queues that got a copy, or the window of a subscription.
+    pub(super) count: Option<u64>,
+}
+
+impl Outcome {
+    pub(super) fn new(status: &str) -> Self {
+        let is_success = matches!(status, SUCCESS | "Ok" | "success");
+        let status =
+            if is_success { SUCCESS.into() } else { crate::text::names::cut(status).to_owned().into() };
+        Self { status, id: None, count: None }
+    }
+}
+
+pub(super) enum Half {
+    Asked(Vec<Request>),
+    /// A result for each item, or one for all.
+    Answered(Vec<Outcome>),
+}
+
+impl Half {
+    fn cost(&self) -> usize {
+        let cost = |request: &Request| {
+            if let Request::Publish(message) = request { message.cost() } else { OVERHEAD }
+        };
+        match self {
+            Self::Asked(requests) => OVERHEAD + requests.iter().map(cost).sum::<usize>(),
+            Self::Answered(outcomes) => OVERHEAD * (1 + outcomes.len()),
+        }
+    }
+}
+
+/// The requests and results whose counterpart was not read yet. Those of one key are all of the same kind.
+#[derive(Default)]
+pub(super) struct Requests {
+    waiting: HashMap<(usize, Key), VecDeque<(Place, Half)>>,
+    pub(super) cost: usize,
+}
+
+impl Ledger {
+    /// Adds a request or its results.
+    pub(super) fn join(&mut self, key: Key, at: Place, half: Half) {
+        let key_cost = if let Key::Text(text) = &key { text.len() } else { 0 };
+        let is_request = matches!(half, Half::Asked(_));
+        let mut stale = Vec::new();
+        let mut entry = match self.requests.waiting.entry((at.client, key)) {
+            Entry::Occupied(entry) => entry,
+            Entry::Vacant(entry) => entry.insert_entry(VecDeque::with_capacity(1)),
+        };
+        let waiting = entry.get_mut();
+        let mut other = None;
+        while let Some((then, first)) = waiting.pop_front() {
+            let is_counterpart = matches!(first, Half::Asked(_)) != is_request;
+            // A result that is older than a request belongs to an earlier use of the id.
+            let is_stale = is_request && is_counterpart && then.time.is_some() && then.time < at.time;
+            if !is_counterpart {
+                waiting.push_front((then, first));
+                break;
+            }
+            self.requests.cost -= first.cost() + key_cost;
+            if !is_stale {
+                other = Some((then, first));
+                break;
+            }
+            stale.push((then, first));
+        }
+        let Some(other) = other else {
+            self.requests.cost += half.cost() + key_cost;
+            waiting.push_back((at, half));
+            return stale.into_iter().for_each(|(at, half)| self.give_up(at, half));
+        };
+        if waiting.is_empty() {
+            entry.remove();
+        }
+        if let ((asked, Half::Asked(requests)), (answered, Half::Answered(outcomes)))
+        | ((answered, Half::Answered(outcomes)), (asked, Half::Asked(requests))) = (other, (at, half))
+        {
+            let for_all = if let [only] = &outcomes[..] {
+                Some(only).filter(|only| only.id.is_none()).cloned()
+            } else {
+                None
+            };
+            let mut outcomes = outcomes.into_iter();
+            for request in requests {
+                let outcome = outcomes.next().or_else(|| for_all.clone());
+                self.carry_out(request, asked, outcome.map(|outcome| (outcome, answered)));
+            }
+        }
+    }
+
+    /// Stops waiting for all counterparts.
+    pub(super) fn give_up_requests(&mut self) {
+        let mut all: Vec<_> = std::mem::take(&mut self.requests).waiting.into_values().flatten().collect();
+        all.sort_by_key(|(at, _)| (at.client, at.offset));
+        all.into_iter().for_each(|(at, half)| self.give_up(at, half));
+    }
+
+    pub(super) fn give_up(&mut self, at: Place, half: Half) {
+        if let Half::Asked(requests) = half {
+            requests.into_iter().for_each(|request| self.carry_out(request, at, None));
+        }
+    }
+
+    fn carry_out(&mut self, request: Request, at: Place, result: Option<(Outcome, Place)>) {
+        let is_refused = result.as_ref().is_some_and(|(outcome, _)| outcome.status != SUCCESS);
+        let count = result.as_ref().and_then(|(outcome, _)| outcome.count);
+        match request {
+            Request::Publish(mut message) => {
+                if let Some((Outcome { status, id, .. }, at)) = result {
+                    message.id = id;
+                    message.answer = Some(Answer { status, at });
+                }
+                if let Some(route) = &mut message.content.route {
+                    route.copies =
+                        if is_refused { Some(0) } else { count.and_then(|count| count.try_into().ok()) };
+                }
+                self.publish(*message);
+            }
+            _ if is_refused => {}
+            Request::Settle(None, settlement) => self.tagged.push(settlement),
+            Request::Settle(Some(id), settlement) => {
+                let key = (Protocol::Fila, settlement.queue, id);
+                self.records.change(key, at.time, &self.clients.queues, |message| message.settle(settlement));
+            }
+            Request::Consume(queue, credit) => {
+                let consumer = self.clients.consumer(at.client, queue, Some(""));
+                let messages = count.or((credit > 0).then_some(credit.into()));
+                self.change(
+                    consumer,
+                    at,
+                    Change::Window(messages.map(|messages| Window { messages, bytes: None })),
+                );
+                if credit > 0 {
+                    self.change(consumer, at, Change::Credit(credit));
+                }
+            }
+        }
+    }
+
+    pub(super) fn change(&mut self, consumer: usize, at: Place, change: Change) {
+        if self.measures_consumers {
+            self.records.cost += size_of::<(Place, Change)>();
+            self.clients.consumers[consumer].change(at.time, change);
+        }
+    }
+
+    /// Adds what a producer sent or was answered. A client counts more than a broker that forwards the message, and
+    /// one success more than the refusals of other attempts.
+    pub(super) fn publish(&mut self, new: Message) {
+        let (Some(id), Some(queue)) = (new.id.clone(), new.queue) else { return self.records.push(new) };
+        let clients = &self.clients;
+        let is_direct = |at: &Place| !clients.all[at.client].is_broker;
+        let rank = |answer: &Answer| (is_direct(&answer.at), answer.status == SUCCESS);
+        self.records.change((new.protocol, queue, id), new.time, &clients.queues, |message| {
+            if new.producer.as_ref().map(is_direct) > message.producer.as_ref().map(is_direct) {
+                message.producer = new.producer;
+            }
+            if new.answer.as_ref().map(rank) > message.answer.as_ref().map(rank) {
+                message.answer = new.answer;
+            }
+            // The producer's contents count, even if a delivery was read first.
+            if new.content.size.is_some() {
+                message.content = new.content;
+            }
+        });
+    }
+}

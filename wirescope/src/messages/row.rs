@@ -1,0 +1,232 @@
+//! Messages and clients as JSON. `docs/messages.md` describes the members.
+
+use super::clients::Client;
+use super::consumer::Consumer;
+use super::payload::{Payload, compact};
+use super::record::{Fate, Id, Place};
+use super::{Ledger, Message};
+use crate::Direction;
+use crate::filter::{MessageFilter, Row};
+use crate::pairing::seconds;
+use crate::sink::{Sink, Values};
+use crate::time::Time;
+use serde_json::{Map, Value};
+
+impl Message {
+    /// Returns the payload for people: indented JSON, text, or hexadecimal digits. Control characters other than
+    /// line ends are escaped.
+    #[must_use]
+    pub fn readable_payload(&self) -> Option<String> {
+        Some(crate::text::plain::Lines(Payload::of(self.payload()?).readable()).to_string())
+    }
+
+    /// Returns the times during which a consumer had it and had not settled it: from a delivery to its settlement
+    /// or to the next delivery, if there is one.
+    pub fn unconfirmed_times(&self) -> impl Iterator<Item = (Time, Option<Time>)> {
+        self.deliveries.iter().enumerate().filter_map(|(index, one)| {
+            let next =
+                || self.deliveries[index + 1..].iter().find(|later| later.at.time > one.at.time)?.at.time;
+            match one.outcome {
+                Fate::Unconfirmed => Some((one.at.time?, next())),
+                Fate::Confirmed | Fate::Rejected => Some((one.at.time?, one.settled)),
+                _ => None,
+            }
+        })
+    }
+}
+
+impl Ledger {
+    /// Returns the row of one of its messages, as `wirescope messages --json` writes it.
+    #[must_use]
+    pub fn json(&self, message: &Message) -> Map<String, Value> {
+        Values::collect(|sink| self.write(message, true, sink))
+    }
+
+    /// Returns true if one of its messages satisfies a filter.
+    #[must_use]
+    pub fn matches(&self, message: &Message, filter: &MessageFilter) -> bool {
+        let row = Row {
+            fate: message.fate.name(),
+            queue: self.queue_name(message.queue),
+            payload: message.payload(),
+        };
+        filter.matches(&row, &|| Values::collect(|sink| self.write(message, false, sink)))
+    }
+
+    /// Returns the connections with their consumers, as `wirescope clients --json` writes them. The numbers are
+    /// complete when the input has ended.
+    #[must_use]
+    pub fn clients(&self) -> Vec<Map<String, Value>> {
+        let clients = self.listed().into_iter();
+        clients
+            .map(|(client, consumers)| Values::collect(|sink| self.client(client, &consumers, sink)))
+            .collect()
+    }
+
+    /// Returns the connections in the order of their numbers, with their consumers.
+    pub(super) fn listed(&self) -> Vec<(&Client, Vec<&Consumer>)> {
+        let mut all: Vec<_> = self.clients.all.iter().map(|client| (client, Vec::new())).collect();
+        // A consumer that only a settlement has named is the same as another one.
+        let consumers = self.clients.consumers.iter().filter(|one| one.app.is_some() || one.deliveries > 0);
+        consumers.for_each(|consumer| all[consumer.client].1.push(consumer));
+        all.retain(|(client, _)| client.protocol.is_some() && !client.is_copy);
+        all.sort_by_key(|(client, _)| client.conn);
+        all
+    }
+
+    pub(super) fn queue_name(&self, queue: Option<usize>) -> Option<&str> {
+        self.clients.queues.get(queue?)?.name.as_deref()
+    }
+
+    pub(crate) fn write(&self, message: &Message, has_payload: bool, sink: &mut dyn Sink) {
+        time("time", message.time, sink);
+        sink.text("protocol", message.protocol.name());
+        self.queue(message.queue, sink);
+        match &message.id {
+            Some(Id::Guid(guid)) => sink.guid("id", *guid),
+            Some(Id::Text(id)) => sink.text("id", id),
+            None => sink.value("id", Value::Null),
+        }
+        sink.text("fate", message.fate.name());
+        if let Some(route) = &message.content.route {
+            route.exchange.iter().for_each(|exchange| sink.text("exchange", exchange));
+            sink.text("routingKey", &route.key);
+        }
+        if let Some(at) = message.producer {
+            sink.object("producer");
+            self.place(at, true, sink);
+            let answered = message.answer.as_ref().and_then(|answer| answer.at.time);
+            answered
+                .zip(at.time)
+                .iter()
+                .for_each(|(then, now)| sink.value("latency", seconds(then.since(*now))));
+            sink.end();
+        }
+        message.answer.iter().for_each(|answer| sink.text("status", &answer.status));
+        sink.list("deliveries");
+        for delivery in &message.deliveries {
+            sink.object("");
+            self.place(delivery.at, delivery.is_seen, sink);
+            app(self.clients.consumers.get(delivery.consumer), sink);
+            sink.text("outcome", delivery.outcome.name());
+            delivery.latency().iter().for_each(|nanos| sink.value("latency", seconds(*nanos)));
+            sink.end();
+        }
+        sink.end();
+        if !message.content.properties.is_empty() {
+            sink.raw("properties", &message.content.properties);
+        }
+        let Some(bytes) = message.payload() else { return };
+        let payload = Payload::of(bytes);
+        sink.number("size", bytes.len() as u64);
+        sink.text("payloadFormat", payload.format());
+        match payload {
+            _ if !has_payload => {}
+            Payload::Json(json) => sink.raw("payload", &compact(json)),
+            Payload::Text(text) => sink.text("payload", text),
+            Payload::Binary(bytes) => sink.bytes("payload", bytes),
+        }
+    }
+
+    fn queue(&self, queue: Option<usize>, sink: &mut dyn Sink) {
+        match self.queue_name(queue) {
+            Some(name) => sink.text("queue", name),
+            None => sink.value("queue", Value::Null),
+        }
+        let number = queue.and_then(|queue| self.clients.queues.get(queue)?.number);
+        number.iter().for_each(|number| sink.number("queueId", *number));
+    }
+
+    /// Writes the client of a frame, and the frame itself if it `is_seen`.
+    fn place(&self, at: Place, is_seen: bool, sink: &mut dyn Sink) {
+        self.clients.all.get(at.client).iter().for_each(|client| identity(client, sink));
+        if is_seen {
+            sink.number("offset", at.offset);
+            time("time", at.time, sink);
+        }
+    }
+
+    fn client(&self, client: &Client, consumers: &[&Consumer], sink: &mut dyn Sink) {
+        identity(client, sink);
+        client.pid.iter().for_each(|pid| sink.number("pid", *pid));
+        client.host.iter().for_each(|host| sink.text("host", host));
+        client.ends.iter().for_each(|[_, server]| sink.text("server", &server.to_string()));
+        client.protocol.iter().for_each(|protocol| sink.text("protocol", protocol.name()));
+        sink.value("isBroker", client.is_broker.into());
+        sink.text("end", client.end());
+        time("endTime", client.ending.and_then(|ending| ending.time), sink);
+        sink.number("published", client.published);
+        sink.number("refused", client.refused);
+        sink.number("refusedRequests", client.refused_requests);
+        sink.list("consumers");
+        for consumer in consumers {
+            sink.object("");
+            self.queue(Some(consumer.queue), sink);
+            app(Some(consumer), sink);
+            consumer.windows.last().iter().for_each(|window| sink.number("window", window.messages));
+            sink.list("windows");
+            for window in &consumer.windows {
+                sink.object("");
+                sink.number("messages", window.messages);
+                window.bytes.iter().for_each(|bytes| sink.number("bytes", *bytes));
+                sink.end();
+            }
+            sink.end();
+            sink.number("deliveries", consumer.deliveries);
+            sink.number("confirmed", consumer.confirmed);
+            sink.number("rejected", consumer.rejected);
+            sink.number("unknown", consumer.unknown);
+            sink.number("lastUnconfirmed", consumer.unconfirmed);
+            if consumer.now.is_some() {
+                sink.number("mostUnconfirmed", consumer.most_unconfirmed);
+                sink.value("fullWindow", seconds(consumer.full));
+            }
+            if let Some([mean, max]) = consumer.time_to_confirm() {
+                sink.object("latency");
+                sink.value("mean", seconds(mean));
+                sink.value("max", seconds(max));
+                sink.end();
+            }
+            sink.end();
+        }
+        sink.end();
+    }
+}
+
+impl Client {
+    /// Describes how the connection ended.
+    pub(super) fn end(&self) -> &'static str {
+        match self.ending.map(|ending| (ending.by, ending.is_reset)) {
+            _ if self.has_disconnected => "disconnected",
+            Some((Direction::ClientToServer, false)) => "closed by client",
+            Some((Direction::ClientToServer, true)) => "reset by client",
+            Some((Direction::ServerToClient, false)) => "closed by server",
+            Some((Direction::ServerToClient, true)) => "reset by server",
+            None if self.ends.is_some() => "open",
+            None => "unknown",
+        }
+    }
+}
+
+impl Consumer {
+    /// Returns the mean and the maximum in nanoseconds.
+    pub(super) fn time_to_confirm(&self) -> Option<[u64; 2]> {
+        let (count, sum, max) = self.latency;
+        Some([u64::try_from(sum.checked_div(count.into())?).ok()?, max])
+    }
+}
+
+fn identity(client: &Client, sink: &mut dyn Sink) {
+    client.conn.iter().for_each(|conn| sink.number("conn", *conn));
+    client.address.iter().for_each(|address| sink.text("address", address));
+    client.process.iter().for_each(|process| sink.text("process", process));
+}
+
+fn app(consumer: Option<&Consumer>, sink: &mut dyn Sink) {
+    let app = consumer.and_then(|consumer| consumer.app.as_deref()).filter(|app| !app.is_empty());
+    app.iter().for_each(|app| sink.text("app", app));
+}
+
+fn time(name: &str, time: Option<Time>, sink: &mut dyn Sink) {
+    time.iter().for_each(|time| sink.text(name, &time.to_string()));
+}
