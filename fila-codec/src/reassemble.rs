@@ -26,7 +26,7 @@ use streams::{State, Stream, Streams};
 /// | [`max_open_streams`](Limits::max_open_streams) | unfinished operations |
 /// | [`max_fragments`](Limits::max_fragments) | frames of an operation |
 /// | [`max_message`](Limits::max_message) | bytes in the body of an operation |
-/// | [`max_buffered`](Limits::max_buffered) | bytes that are kept for all unfinished operations |
+/// | [`max_buffered`](Limits::max_buffered) | bytes that are kept for all unfinished operations; their buffers take up to a quarter more |
 ///
 /// After an error that is not fatal, the operation is *poisoned*: its other frames are ignored, up to the last one. Otherwise they could be
 /// mistaken for a request. At most [`MAX_POISONED`](Self::MAX_POISONED) operations can be poisoned at a time; one more is a fatal error.
@@ -169,6 +169,10 @@ impl Reassembler {
         };
         if let Some(reason) = reason {
             return Err(self.poison(reason, header));
+        }
+        // Buffers that went on doubling could take twice the limit.
+        if kept > limits.max_buffered() / 8 && body.len() > buffer.spare_capacity_mut().len() {
+            buffer.reserve_exact(body.len().max(buffer.len() / 8));
         }
         buffer.extend_from_slice(body);
         self.buffered = kept;

@@ -78,7 +78,7 @@ pub(super) struct Token {
     /// The length of its body.
     pub len: usize,
     /// The number of items of a batch.
-    count: Option<usize>,
+    pub count: Option<usize>,
 }
 
 impl<R> Unanswered<R> {

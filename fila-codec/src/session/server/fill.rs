@@ -18,8 +18,8 @@ impl Output {
     /// Returns the number of requests that you have taken and not answered. After [`ServerEvent::Disconnect`], close the
     /// connection when it is 0.
     ///
-    /// At [`max_requests`](crate::session::SessionLimits::max_requests), the session refuses further ones with `ChannelFull`,
-    /// except for `Ack`, `Nack` and `ExtendLease`.
+    /// At [`max_requests`](crate::session::SessionLimits::max_requests), the session refuses further ones with `ChannelFull`.
+    /// `Ack`, `Nack` and `ExtendLease` may exceed the limit by 10,000, and by one for each delivered message that is not settled.
     #[must_use]
     pub const fn unanswered_requests(&self) -> usize {
         self.unanswered

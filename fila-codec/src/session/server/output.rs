@@ -40,6 +40,8 @@ pub struct Output {
     /// The requests that the application has taken and not answered, and the length of their bodies.
     pub(super) unanswered: usize,
     pub(super) unanswered_bytes: usize,
+    /// The delivered messages, less the items of accepted `Ack`s and `Nack`s.
+    pub(super) unsettled: usize,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -84,6 +86,7 @@ impl Output {
             heartbeat: Heartbeat::new(settings.timeout, 0, now),
             unanswered: 0,
             unanswered_bytes: 0,
+            unsettled: 0,
         }
     }
 
@@ -169,6 +172,8 @@ impl Output {
         self.answered(&request);
         if R::OPCODE == Opcode::CONSUME {
             self.subscribed(id);
+        } else if matches!(R::OPCODE, Opcode::ACK | Opcode::NACK) {
+            self.unsettled = self.unsettled.saturating_sub(request.token.count.unwrap_or(0));
         }
     }
 
@@ -237,6 +242,7 @@ impl Output {
             return Err(EncodeError::too_long(len, max_message, field!(Delivery.messages)).into());
         }
         self.send(&delivery, subscription)?;
+        self.unsettled = self.unsettled.saturating_add(1);
         if let Some(state) = self.subscriptions.get_mut(&subscription) {
             state.credit.take(1);
         }

@@ -14,6 +14,10 @@ use crate::{ErrorCode, Layout, MaxFrame, Opcode, RequestId, Validate};
 use alloc::string::ToString;
 use codec_common::Reader;
 
+/// The number of settlements beyond the limit of requests that need no delivery on this connection. They extend
+/// leases, or name the messages of an earlier connection.
+const RESERVE: usize = 10_000;
+
 impl Output {
     /// Reads the handshake.
     pub(super) fn connect(&mut self, message: &mut Stored, layout: &'static Layout) -> Result<(), Error> {
@@ -34,8 +38,10 @@ impl Output {
         let id = message.header.request_id;
         // The frequent requests have no further rules, which saves decoding them here.
         match message.header.opcode {
-            Opcode::ACK | Opcode::NACK | Opcode::EXTEND_LEASE => return Ok(true),
-            Opcode::ENQUEUE => return self.admit(id),
+            Opcode::ACK | Opcode::NACK | Opcode::EXTEND_LEASE => {
+                return self.admit(id, self.unsettled.saturating_add(RESERVE));
+            }
+            Opcode::ENQUEUE => return self.admit(id, 0),
             _ => {}
         }
         let message = message.decode()?;
@@ -75,20 +81,21 @@ impl Output {
                 return self.reject(id, ErrorCode::ChannelFull, "too many subscriptions on this connection");
             }
             Message::Consume(consume) => {
-                let is_admitted = self.admit(id)?;
+                let is_admitted = self.admit(id, 0)?;
                 if is_admitted {
                     self.subscribe(id, consume.credit);
                 }
                 return Ok(is_admitted);
             }
-            _ => return self.admit(id),
+            _ => return self.admit(id, 0),
         }
         Ok(false)
     }
 
-    /// Returns true if another request may wait for the application. Otherwise it is refused.
-    fn admit(&mut self, id: RequestId) -> Result<bool, Error> {
-        if self.unanswered < self.guard.limits.max_requests() {
+    /// Returns true if another request may wait for the application, with `extra` ones beyond the limit.
+    /// Otherwise it is refused.
+    fn admit(&mut self, id: RequestId, extra: usize) -> Result<bool, Error> {
+        if self.unanswered < self.guard.limits.max_requests().saturating_add(extra) {
             return Ok(true);
         }
         self.reject(id, ErrorCode::ChannelFull, "too many requests wait for their answers")

@@ -139,6 +139,18 @@ fn unfinished_operations_share_a_limit() {
 }
 
 #[test]
+fn unfinished_operations_take_little_more_memory_than_their_limit() {
+    let mut server = Server::limited(LIMITS.with_max_buffered(4 << 20), &specified(HELLO, 0));
+    for id in 1..=7 {
+        // One frame more than a power of two would double the buffer.
+        let part = [&4102_u32.to_be_bytes()[..], &[0x10, 1, 0, 0, 0, id], &[0; 4096]].concat();
+        (0..129).for_each(|_| server.receive(&part).unwrap());
+    }
+    assert_eq!(server.output.fill().buffered_bytes, 7 * 129 * 4096);
+    assert!(alloc_count::owned_by(server) < 5 << 20);
+}
+
+#[test]
 fn other_frames_do_not_extend_the_time_for_an_operation() {
     for hello in hellos() {
         let mut server = Server::limited(LIMITS.with_input_timeout(SECOND * 10), &hello);
@@ -222,6 +234,24 @@ fn requests_and_subscriptions_are_counted_and_limited() {
     server.output.accept(request, &ConsumeOk::default());
     server.receive(&specified(Consume::default(), 5)).unwrap();
     assert_eq!((server.codes(), server.output.fill()), (vec![ErrorCode::ChannelFull], Default::default()));
+}
+
+#[test]
+fn settlements_exceed_the_limit_by_a_reserve_and_the_unsettled_messages() {
+    let ack = specified(Ack { items: [AckItem::default()][..].into() }, 2);
+    let mut server = Server::subscribed();
+    server.output.set_limits(LIMITS.with_max_requests(1));
+    (0..20_001).for_each(|_| assert_eq!(server.deliver(0), Ok(true)));
+    // This one is answered, so its message counts no more.
+    server.receive(&ack).unwrap();
+    server.sent();
+    for _ in 0..1 + 10_000 + 20_000 {
+        assert!(matches!(server.event(&ack), ServerEvent::Ack(..)));
+    }
+    let others = [specified(Nack::default(), 3), specified(ExtendLease::default(), 4)];
+    server.receive(&[ack, others.concat()].concat()).unwrap();
+    assert_eq!(server.codes(), [ErrorCode::ChannelFull; 3]);
+    assert_eq!(server.output.unanswered_requests(), 30_001);
 }
 
 #[test]
