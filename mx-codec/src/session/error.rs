@@ -12,6 +12,7 @@ use thiserror::Error;
 use crate::{DecodeError, EncodeError, Failure, FrameError, json};
 
 const UNSETTLED: &str = "the broker delivers messages but does not take their settlements";
+const LOCKED_OUT: &str = "the client failed to log in too often";
 
 /// The error of a session. See [`is_fatal`](Self::is_fatal).
 #[derive(Debug, Error)]
@@ -78,7 +79,7 @@ impl Error {
             Self::Frame(error) => matches!(error.reason(), FrameReason::FrameTooLarge { .. }),
             Self::Decode(error) => matches!(error.reason(), Reason::TooDeep { .. }),
             Self::Flooded => true,
-            Self::Ended(text) => Overrun::has_text(text) || *text == UNSETTLED,
+            Self::Ended(text) => Overrun::has_text(text) || [UNSETTLED, LOCKED_OUT].contains(text),
             _ => false,
         }
     }
@@ -112,6 +113,7 @@ pub(super) enum Fatal {
     Flooded,
     Overrun(Overrun),
     Unsettled,
+    LockedOut,
 }
 
 impl From<Overrun> for Fatal {
@@ -131,6 +133,7 @@ impl Fatal {
             Self::Flooded => Error::Flooded,
             Self::Overrun(overrun) => Error::Ended(overrun.text()),
             Self::Unsettled => Error::Ended(UNSETTLED),
+            Self::LockedOut => Error::Ended(LOCKED_OUT),
         }
     }
 }

@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use mx_codec::json::Object;
 use mx_codec::names::*;
-use mx_codec::payload::{Auth, AuthOk, ConsumeOk, MessageDelivered};
+use mx_codec::payload::{Auth, AuthOk, CancelOk, ConsumeOk, MessageDelivered};
 use mx_codec::session::broker::{BrokerEvent, Input, Output, Settings, Unanswered, accept};
 use mx_codec::session::{Error, SessionLimits};
 use mx_codec::{Command, Encode, LIMITS};
@@ -233,12 +233,17 @@ fn commands_beyond_the_limit_are_refused_but_messages_are_settled() {
 #[test]
 fn a_cancelled_consumer_makes_room_for_another() {
     let mut broker = Broker::logged_in(SessionLimits::new().with_max_subscriptions(1));
-    for (command, payload, is_admitted) in [
-        (CONSUME, r#"{"queueName":"a"}"#, true),
-        (CONSUME, r#"{"queueName":"b"}"#, false),
-        (CONSUME, r#"{"queueName":" a"}"#, true),
-        (CANCEL, r#"{"consumerTag":"t"}"#, true),
-        (CONSUME, r#"{"queueName":"b"}"#, true),
+    // The last value is the error code of the application's answer.
+    for (command, payload, is_admitted, code) in [
+        (CONSUME, r#"{"queueName":"a"}"#, true, ""),
+        (CONSUME, r#"{"queueName":"b"}"#, false, ""),
+        (CONSUME, r#"{"queueName":" a"}"#, true, ""),
+        (CANCEL, r#"{"consumerTag":"t"}"#, true, ERR_INTERNAL),
+        (CONSUME, r#"{"queueName":"b"}"#, false, ""),
+        (CANCEL, r#"{"consumerTag":"t"}"#, true, ERR_CONSUMER_NOT_FOUND),
+        (CONSUME, r#"{"queueName":"b"}"#, true, ""),
+        (CANCEL, r#"{"consumerTag":"t"}"#, true, ""),
+        (CONSUME, r#"{"queueName":"c"}"#, true, ""),
     ] {
         broker.send(command, payload);
         let event = broker.input.next(&mut broker.output).unwrap();
@@ -249,9 +254,38 @@ fn a_cancelled_consumer_makes_room_for_another() {
                 let response = ConsumeOk { consumer_tag: "t".into(), queue_name, prefetch_count: 1, message };
                 broker.output.accept(command, &response);
             }
-            Some(other) => other.refuse(&mut broker.output, ERR_INTERNAL, ""),
+            Some(BrokerEvent::Cancel(command, _)) if code.is_empty() => {
+                let (consumer_tag, queue_name, message) = Default::default();
+                broker
+                    .output
+                    .accept(command, &CancelOk { consumer_tag, queue_name, cancelled: true, message });
+            }
+            Some(other) => other.refuse(&mut broker.output, code, ""),
             None => {}
         }
+    }
+}
+
+#[test]
+fn failed_logins_can_be_limited() {
+    for (max, code, expected) in [
+        (None, ERR_AUTH_FAILED, 50),
+        (Some(3), ERR_AUTH_FAILED, 3),
+        (Some(0), ERR_AUTH_FAILED, 50),
+        (Some(3), ERR_AUTH_INTERNAL, 50),
+    ] {
+        let mut broker = Broker::stranger();
+        if let Some(max) = max {
+            broker.output.set_max_failed_logins(max);
+        }
+        broker.send(CONNECT, r#"{"clientName":"c"}"#);
+        (0..50).for_each(|_| broker.send(AUTH, r#"{"username":"u","password":"p"}"#));
+        let mut attempts = 0;
+        while let Ok(Some(auth)) = broker.input.next(&mut broker.output) {
+            auth.refuse(&mut broker.output, code, "");
+            attempts += 1;
+        }
+        assert_eq!((attempts, broker.is_over_limit()), (expected, expected < 50));
     }
 }
 

@@ -11,6 +11,8 @@ use mx_codec::session::Error;
 use mx_codec::session::broker::{BrokerEvent, Input, Output, Settings, Unanswered, accept};
 use mx_codec::{Command, Encode, LIMITS, Message, Split, split_frame};
 
+const MAX_FAILED_LOGINS: usize = 3;
+
 /// The members of all commands, with valid values.
 const MEMBERS: [(&str, &str); 19] = [
     ("clientName", "\"c\""),
@@ -49,6 +51,7 @@ fn run_steps(first: u8, steps: &[u8]) -> (Input, Output) {
     let max_requests = [100_000, 1, 3, 9][usize::from(first / 4 % 4)];
     let input_timeout = Duration::from_secs([0, 0, 8, 60][usize::from(first / 16 % 4)]);
     output.set_limits(output.limits().with_input_timeout(input_timeout).with_max_requests(max_requests));
+    output.set_max_failed_logins(MAX_FAILED_LOGINS);
     let mut world = World { deadline: login_timeout.filter(|time| !time.is_zero()), ..World::default() };
     for step in steps.chunks_exact(2) {
         let (action, choice) = (usize::from(step[0]), usize::from(step[1]));
@@ -101,6 +104,7 @@ struct World {
     publishes: Vec<(String, Unanswered<Publish<'static>>)>,
     is_connected: bool,
     is_logged_in: bool,
+    failed_logins: usize,
     /// The time at which the first byte of an incomplete frame arrived, plus that of later pauses.
     unfinished: Option<Duration>,
 }
@@ -179,6 +183,7 @@ impl World {
                     &AuthOk { authenticated: true, username: text, connection_id: text, message: text },
                 );
             } else {
+                self.failed_logins += 1;
                 output.refuse(command, code, "");
             }
             assert_eq!(responses(output), [(id, code.to_owned())]);
@@ -226,7 +231,10 @@ impl World {
                     let is_slow = self.unfinished.is_some_and(|start| self.now >= start + timeout)
                         && !timeout.is_zero();
                     let is_damaged = matches!(self.arrived.front(), Some(None));
-                    assert!(is_late || is_damaged || (is_slow && error.is_over_limit()), "{error}");
+                    let is_locked_out = self.failed_logins == MAX_FAILED_LOGINS
+                        && matches!(self.arrived.front(), Some(Some(Sent { name: AUTH, .. })));
+                    let is_over_limit = (is_slow || is_locked_out) && error.is_over_limit();
+                    assert!(is_late || is_damaged || is_over_limit, "{error}");
                     if let Some((_, command)) = self.auth.take() {
                         output.refuse(command, ERR_AUTH_FAILED, "");
                     }

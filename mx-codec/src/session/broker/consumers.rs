@@ -52,25 +52,25 @@ impl Consumers {
         true
     }
 
-    /// Applies an answer. It has a payload if the command was accepted.
-    pub(super) fn answered(&mut self, change: Change, payload: Option<Raw<'_>>) {
+    /// Applies an answer. That is a payload or an error code.
+    pub(super) fn answered(&mut self, change: Change, answer: Result<Raw<'_>, &str>) {
         if matches!(change, Change::Consume(_)) {
             self.starting = self.starting.saturating_sub(1);
         }
-        match (change, payload) {
-            (Change::Consume(queue), Some(payload)) => {
+        match (change, answer) {
+            (Change::Consume(queue), Ok(payload)) => {
                 self.remove(&queue);
                 let tag = name_in(payload, "consumerTag").unwrap_or_default();
                 self.queue_by_tag.insert(tag.clone(), queue.clone());
                 self.tag_by_queue.insert(queue, tag);
             }
-            // `CANCEL` fails only if the consumer is gone already.
-            (Change::Cancel(tag), _) => {
+            // A consumer is gone already if another client has deleted its queue.
+            (Change::Cancel(tag), Ok(_) | Err(names::ERR_CONSUMER_NOT_FOUND)) => {
                 if let Some(queue) = self.queue_by_tag.remove(&tag) {
                     self.tag_by_queue.remove(&queue);
                 }
             }
-            (Change::Delete(queue), Some(_)) => self.remove(&queue),
+            (Change::Delete(queue), Ok(_)) => self.remove(&queue),
             _ => {}
         }
     }

@@ -80,6 +80,9 @@ impl Output {
             envelope.validate().map_err(Fatal::Decode)?;
             // Other messages from a client are ignored.
             let Message::Command(command) = envelope.message() else { continue };
+            if self.is_locked_out() && command.command == names::AUTH {
+                return Err(Fatal::LockedOut);
+            }
             let refusal = if command.command == names::CONNECT {
                 self.check_unsent()?;
                 let Err(refusal) = self.connect(command) else { continue };

@@ -13,6 +13,7 @@
 //! let id = "3f0c2a8e-5b1d-4c7a-9e42-0d6b8f1a2c33";
 //! let settings = Settings { connection_id: id.into(), login_timeout: Some(Duration::from_secs(10)) };
 //! let (mut input, mut output) = accept(settings, now());
+//! output.set_max_failed_logins(3);
 //! let mut unsent = Vec::new();
 //! loop {
 //!     while !output.is_congested() && let Some(event) = input.next(&mut output)? {
@@ -51,7 +52,8 @@
 //! | `max_frame`, `max_message` | The session ends. Both count the JSON text, which is at most 1 MiB. |
 //! | `max_depth`, `max_buffered`, `max_unsent`, `input_timeout` | The session ends. |
 //! | `max_requests` | Commands get `ERR_INTERNAL`. `ACK`, `NACK` and `CANCEL` may exceed the limit by 10,000. |
-//! | `max_subscriptions` | `CONSUME` gets `ERR_INTERNAL`. A consumer counts until this client cancels it or deletes its queue. |
+//! | `max_subscriptions` | `CONSUME` gets `ERR_INTERNAL`. A consumer counts until you accept its `CANCEL`, refuse that with `ERR_CONSUMER_NOT_FOUND`, or accept this client's `QUEUE_DELETE`. |
+//! | [failed logins](Output::set_max_failed_logins), if you set it | Another `AUTH` ends the session. |
 
 mod consumers;
 mod events;

@@ -38,6 +38,8 @@ pub struct Output {
     pub(super) login: Login,
     /// The time by which the client must log in, until it has.
     login_deadline: Option<Duration>,
+    failed_logins: usize,
+    max_failed_logins: usize,
     pub(super) failure: Option<Fatal>,
     /// The number of commands that the application has to answer, and the length of their payloads.
     pub(super) unanswered: usize,
@@ -56,6 +58,8 @@ impl Output {
             client_name: None,
             login: Login::Missing,
             login_deadline: timeout.map(|timeout| now.saturating_add(timeout)),
+            failed_logins: 0,
+            max_failed_logins: 0,
             failure: None,
             unanswered: 0,
             unanswered_bytes: 0,
@@ -124,13 +128,21 @@ impl Output {
         C::Response<'r>: Serialize,
     {
         let payload = self.succeed(&command.open.request_id, response);
-        self.answered(command.open, payload.as_ref().map(RawBuf::as_raw));
+        self.answered(command.open, payload.as_ref().map(RawBuf::as_raw).ok_or(names::ERR_INTERNAL));
     }
 
     /// Refuses a command with one of the [error codes](names::ERROR_CODES) and a description for people.
     pub fn refuse<C>(&mut self, command: Unanswered<C>, code: &str, message: &str) {
         self.fail(&command.open.request_id, code, message);
-        self.answered(command.open, None);
+        self.answered(command.open, Err(code));
+    }
+
+    /// Sets the number of refused `AUTH` commands after which another one ends the session. The default, 0,
+    /// means any number, as for the official broker.
+    ///
+    /// `ERR_AUTH_INTERNAL` does not count, because the password may be right.
+    pub const fn set_max_failed_logins(&mut self, max: usize) {
+        self.max_failed_logins = max;
     }
 }
 
@@ -199,18 +211,27 @@ impl Output {
         self.guard.check_unsent(self.untransmitted_bytes(), self.login == Login::Done)
     }
 
-    /// Applies the application's answer. It has a payload if the client was told of a success.
-    fn answered(&mut self, open: Open, payload: Option<Raw<'_>>) {
+    /// Returns true if the client may not try another password.
+    pub(super) fn is_locked_out(&self) -> bool {
+        self.login == Login::Missing && (1..=self.failed_logins).contains(&self.max_failed_logins)
+    }
+
+    /// Applies the answer that the client got: a payload or an error code.
+    fn answered(&mut self, open: Open, answer: Result<Raw<'_>, &str>) {
         self.unanswered = self.unanswered.saturating_sub(1);
         self.unanswered_bytes = self.unanswered_bytes.saturating_sub(open.len);
         if let Some(change) = open.change {
-            self.consumers.answered(change, payload);
+            self.consumers.answered(change, answer);
         }
         if open.is_auth {
             self.login = Login::Missing;
-            if payload.is_some() {
-                self.login = Login::Done;
-                self.login_deadline = None;
+            match answer {
+                Ok(_) => {
+                    self.login = Login::Done;
+                    self.login_deadline = None;
+                }
+                Err(names::ERR_AUTH_INTERNAL) => {}
+                Err(_) => self.failed_logins = self.failed_logins.saturating_add(1),
             }
             self.guard.release_input();
         }
