@@ -80,7 +80,12 @@ impl Connection {
             let space = output.wants_input().then(|| S::space(&mut input));
             tokio::select! {
                 len = self.transfer(space) => match len? {
-                    Some(len) => output.received(&mut input, len, START.elapsed()),
+                    Some(len) => {
+                        if len == 0 && self.written > 0 {
+                            output.wrote_part();
+                        }
+                        output.received(&mut input, len, START.elapsed());
+                    }
                     None => break Ok(()),
                 },
                 Some(next) = peer.next_delivery(), if is_idle => delivery = Some(next),

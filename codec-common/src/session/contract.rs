@@ -21,7 +21,8 @@ use core::time::Duration;
 /// 4. Wait for one of these. If a read and a write are both possible, let neither starve the other.
 ///    - a read into [`space`](Self::space), if the session [wants input](Self::wants_input). Pass its length to
 ///      [`received`](Self::received).
-///    - a write. **Read while you write**: a peer may read nothing until you have read its answers.
+///    - a write. **Read while you write**: a peer may read nothing until you have read its answers. If
+///      some bytes remain unwritten, call [`wrote_part`](Self::wrote_part).
 ///    - the [`deadline`](Self::deadline), but only if no read is possible: it may bring the answer. Call
 ///      [`timed_out`](Self::timed_out).
 ///
@@ -61,7 +62,12 @@ use core::time::Duration;
 ///             return socket.close(&unsent);
 ///         }
 ///         let space = session.wants_input().then(|| S::space(&mut input));
-///         match socket.transfer(space, &mut unsent, session.deadline())? {
+///         let before = unsent.len();
+///         let len = socket.transfer(space, &mut unsent, session.deadline())?;
+///         if (1..before).contains(&unsent.len()) {
+///             session.wrote_part();
+///         }
+///         match len {
 ///             0 => session.timed_out(socket.now()),
 ///             len => session.received(&mut input, len, socket.now()),
 ///         }
@@ -97,6 +103,12 @@ pub trait Session {
 
     /// Moves the bytes to send to the end of `buffer`.
     fn transmit_into(&mut self, buffer: &mut Vec<u8>);
+
+    /// Tells the session that a write has taken some of the transmitted bytes, but not all.
+    ///
+    /// That shows that a slow peer lives, although it cannot answer a heartbeat request yet. Do not call this
+    /// after a complete write, which also succeeds if the peer is dead.
+    fn wrote_part(&mut self);
 
     /// Returns true if no further event comes on this connection.
     fn has_ended(&self) -> bool;
@@ -172,6 +184,13 @@ macro_rules! impl_session {
                 $is_congested
             }
 
+            /// Tells the session that a write has taken [some bytes, but not all](codec_common::session::Session::wrote_part),
+            /// so that it does not take a slow peer for dead.
+            #[inline]
+            pub fn wrote_part(&mut self) {
+                self.guard.wrote_part(self.is_congested());
+            }
+
             /// Tells the session that you [stop reading](codec_common::session::Session::pause_reading), so that
             /// it does not take the peer for dead.
             #[inline]
@@ -223,7 +242,7 @@ macro_rules! impl_session {
             }
 
             $crate::impl_session!(forward &mut: transmit_into(buffer: &mut alloc::vec::Vec<u8>),
-                timed_out(now: core::time::Duration), pause_reading(), resume_reading(),
+                timed_out(now: core::time::Duration), wrote_part(), pause_reading(), resume_reading(),
                 set_limits(limits: $crate::session::SessionLimits));
             $crate::impl_session!(forward &: is_congested -> bool, has_ended -> bool, wants_input -> bool,
                 deadline -> Option<core::time::Duration>, fill -> $crate::session::Fill,

@@ -52,6 +52,8 @@ pub struct Guard {
     is_closed: bool,
     /// True if reading was stopped at some point since `now`.
     was_stopped: bool,
+    /// True if the peer has taken bytes since the last [`ask`](Self::ask).
+    has_progress: bool,
     /// True from a read until `next` needs more bytes.
     has_input: bool,
     buffered: usize,
@@ -75,6 +77,7 @@ impl Guard {
             is_paused: false,
             is_closed: false,
             was_stopped: false,
+            has_progress: false,
             has_input: false,
             buffered: 0,
             unfinished: None,
@@ -185,7 +188,10 @@ impl Guard {
 
     /// Returns true if a heartbeat request is due. A peer that is not read cannot answer, so it stays alive.
     #[inline]
-    pub fn ask(&self, heartbeat: &mut Heartbeat) -> bool {
+    pub fn ask(&mut self, heartbeat: &mut Heartbeat) -> bool {
+        if core::mem::take(&mut self.has_progress) {
+            heartbeat.excuse();
+        }
         if !self.is_paused {
             return heartbeat.ask(self.now);
         }
@@ -213,6 +219,13 @@ impl Guard {
                 heartbeat.excuse();
             }
         }
+    }
+
+    /// Records that the peer has taken a part of the transmitted bytes. A heartbeat request waits after the rest.
+    #[inline]
+    pub const fn wrote_part(&mut self, is_congested: bool) {
+        self.has_progress = true;
+        self.was_stopped |= is_congested;
     }
 
     /// Checks the unsent bytes of a server. Call this for each read, and before the session answers by itself.

@@ -163,6 +163,70 @@ fn stops_reading_from_a_client_that_does_not_read<S: Server>() {
     assert!(end.output.fill().unsent_bytes < 250_000);
 }
 
+/// Delivers 5.4 MB at 20 KB/s, and calls `report` after each partial write. Returns true if the session survives.
+fn serves_a_slow_reader<S: Server>(is_congested: bool, report: fn(&mut S)) -> bool {
+    let (mut end, mut peer) = End::<S>::ready();
+    let mut unsent = Vec::new();
+    let mut unread = Vec::new();
+    for number in 0..6 {
+        if is_congested && number == 4 {
+            unsent = end.transmit();
+        }
+        end.output.send_message(900_000);
+    }
+    for _ in 0..400 {
+        if unsent.is_empty() {
+            end.output.resume_reading();
+            unsent = end.transmit();
+        }
+        peer.feed(unsent.drain(..unsent.len().min(20_000)).as_slice());
+        if !unsent.is_empty() {
+            report(&mut end.output);
+        }
+        unread.extend(peer.transmit());
+        if end.output.wants_input() {
+            end.feed(&std::mem::take(&mut unread));
+        }
+        end.wait(SECOND, true);
+        peer.wait(SECOND, true);
+        if end.error.is_some() {
+            return false;
+        }
+    }
+    assert_eq!(peer.seen, [Seen::Message; 6]);
+    true
+}
+
+fn keeps_a_slow_reader_if_partial_writes_are_reported<S: Server>() {
+    let has_heartbeats = End::<S>::ready().0.output.deadline().is_some();
+    let pause_if_congested = |output: &mut S| {
+        if output.is_congested() {
+            output.pause_reading();
+        }
+    };
+    for is_congested in [true, false] {
+        assert!(serves_a_slow_reader(is_congested, S::wrote_part));
+        assert_eq!(serves_a_slow_reader::<S>(is_congested, |_| {}), !has_heartbeats);
+        // The session is not congested while the last buffer is written.
+        assert_eq!(serves_a_slow_reader(is_congested, pause_if_congested), !has_heartbeats);
+    }
+}
+
+fn a_partial_write_keeps_neither_a_stranger_nor_a_dead_client<S: Server>() {
+    let mut stranger = End::<S>::new();
+    for _ in 0..200 {
+        stranger.output.wrote_part();
+        stranger.wait(SECOND, true);
+    }
+    assert!(stranger.error.is_some());
+
+    let (mut end, _) = End::<S>::ready();
+    let has_heartbeats = end.output.deadline().is_some();
+    end.output.wrote_part();
+    end.wait(200 * SECOND, true);
+    assert_eq!(end.error.is_some(), has_heartbeats);
+}
+
 fn an_answer_that_has_arrived_beats_its_timeout<S: Client>() {
     let (mut end, mut peer) = End::<S>::ready();
     peer.feed(&end.message(100));
@@ -258,7 +322,9 @@ contract! {
     servers:
         a_silent_stranger_does_not_stay
         a_stranger_gets_little_memory
-        stops_reading_from_a_client_that_does_not_read;
+        stops_reading_from_a_client_that_does_not_read
+        keeps_a_slow_reader_if_partial_writes_are_reported
+        a_partial_write_keeps_neither_a_stranger_nor_a_dead_client;
     clients:
         an_answer_that_has_arrived_beats_its_timeout
         is_full_at_the_limit_of_requests
