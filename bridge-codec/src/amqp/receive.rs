@@ -3,7 +3,8 @@
 use alloc::{string::String, vec::Vec};
 
 use super::{
-    AmqpBody, AmqpMessage, AmqpProperties, AmqpValue, Original, PREFIX, header::printed, print, set_header,
+    AmqpBody, AmqpId, AmqpMessage, AmqpProperties, AmqpValue, Original, PREFIX, header::printed, print,
+    set_header,
 };
 use crate::names::{AMQP_DELIVERY_COUNT, GENERATED_ID, LIFTED, is_reserved, take_reserved};
 use crate::{
@@ -25,13 +26,13 @@ pub struct AmqpReceiver {
 ///
 /// | AMQP 1.0 message | envelope |
 /// |---|---|
-/// | `message-id` | identity as text, and header `amqp10.message-id`. If it is missing, `new_id`, with `x-bridge.generated-id` |
+/// | `message-id` | identity as text, and header `amqp10.message-id`. If it is missing or empty, `new_id`, with `x-bridge.generated-id` |
 /// | body | payload: all data sections, or a value that is text, binary or null |
 /// | `subject` | subject, and header `amqp10.subject` |
 /// | other properties except `user-id` | headers `amqp10.<name>`. Ids are text; only [`envelope_to_amqp`](crate::envelope_to_amqp) restores their type |
 /// | `creation-time` | creation time |
 /// | `absolute-expiry-time`, else the receive time plus `ttl` | expiry. For both, 0 counts as missing |
-/// | `user-id`, a `priority` other than the default, an empty `correlation-id` | left out |
+/// | `user-id`, a `priority` other than the default, an empty `message-id` or `correlation-id` | left out |
 /// | `delivery-count` | header `amqp10.delivery-count`, if there is a header section |
 /// | application properties | headers of the same name. Binary becomes hexadecimal text; UUIDs, symbols, lists and maps become text. Names that start with `x-bridge.` or `amqp10.` are left out |
 /// | application properties `x-bridge.idempotency-key`, `.dedup-id`, `.ordering-key` | headers of those names, if they are text |
@@ -71,12 +72,23 @@ pub fn amqp_to_envelope(
     if properties.user_id.is_some() {
         report.leave_out("user-id", Why::TransportName);
     }
-    if properties.correlation_id.as_ref().is_some_and(|id| print::id(id).is_empty()) {
-        report.leave_out("correlation-id", Why::Empty);
+    for (name, id) in [("message-id", &properties.message_id), ("correlation-id", &properties.correlation_id)]
+    {
+        if id.as_ref().is_some_and(is_empty) {
+            report.leave_out(name, Why::Empty);
+        }
     }
     AmqpProperties::into_headers(properties, &mut headers);
     envelope.headers = headers;
     Ok(Mapped { value: envelope, report })
+}
+
+fn is_empty(id: &AmqpId) -> bool {
+    match id {
+        AmqpId::String(text) => text.is_empty(),
+        AmqpId::Binary(bytes) => bytes.is_empty(),
+        AmqpId::Ulong(_) | AmqpId::Uuid(_) => false,
+    }
 }
 
 fn payload(body: Option<AmqpBody>) -> Result<Payload, Poison> {

@@ -100,7 +100,7 @@ proptest! {
     fn for_the_types_of_amqp_ids(made in make::amqp_message(), route in make::route()) {
         let before = made.properties.clone().unwrap();
         let Mapped { value: got, mut report } = amqp_to_envelope(made, &AmqpReceiver::default(), NOW, new_id).unwrap();
-        let has_id = got.headers.get(names::GENERATED_ID).is_none();
+        let has_id = before.message_id.is_some();
         let Ok(carried) = route.carry(got, NOW, new_id) else { return Ok(()) };
         let sent = envelope_to_amqp(&carried.envelope, &AmqpSender::default()).unwrap();
         report.append(carried.report);

@@ -49,8 +49,11 @@ fn message_id_is_the_identity_as_text() {
 #[test]
 fn a_missing_message_id_is_generated_and_marked() {
     for id in [None, Some(AmqpId::String(String::new())), Some(AmqpId::Binary(vec![].into()))] {
+        let expected = if id.is_some() { r#""message-id": empty"# } else { "" };
         let message = with(AmqpProperties { message_id: id, ..AmqpProperties::default() });
-        let got = amqp_to_envelope(message, &AmqpReceiver::default(), NOW, new_id).unwrap().value;
+        let Mapped { value: got, report } =
+            amqp_to_envelope(message, &AmqpReceiver::default(), NOW, new_id).unwrap();
+        assert_eq!(report.to_string(), expected);
         assert_eq!(*got.id(), *"fresh");
         assert_eq!(got.headers.text("amqp10.message-id"), None);
         assert_eq!(got.headers.text("x-bridge.generated-id"), Some("true"));
