@@ -6,7 +6,7 @@
 //!
 //! The arguments are `ADDRESS[,ADDRESS...] [COUNT [MILLISECONDS]]`. The worker sends itself `COUNT` messages
 //! (1,000) over the queue `greetings`, and ends when it has them all. With a count of 0 it works until Ctrl-C or
-//! SIGTERM. Each job takes `MILLISECONDS` (0).
+//! SIGTERM. Each job takes `MILLISECONDS` (0). After an error, it finishes its jobs before it exits.
 #![allow(clippy::arithmetic_side_effects, reason = "an example")]
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
@@ -26,7 +26,8 @@ use tokio::sync::{Semaphore, watch};
 use tokio::task::JoinSet;
 use tokio::time::{Instant, sleep, sleep_until, timeout};
 
-type Result<T> = std::result::Result<T, Box<dyn std::error::Error>>;
+type BoxError = Box<dyn std::error::Error>;
+type Result<T> = std::result::Result<T, BoxError>;
 
 const QUEUE: &str = "greetings";
 /// The number of jobs that run at a time.
@@ -65,6 +66,7 @@ async fn main() -> Result<()> {
         is_stopped,
         consume: None,
         must_move: false,
+        failure: None,
         jobs: JoinSet::new(),
         slots: Arc::new(Semaphore::new(RUNNING)),
         job_time,
@@ -106,6 +108,8 @@ struct Worker {
     consume: Option<RequestId>,
     /// The current node does not deliver the messages of the queue.
     must_move: bool,
+    /// The first error that another connection would not cure.
+    failure: Option<BoxError>,
     jobs: JoinSet<(Unsettled, io::Result<()>)>,
     slots: Arc<Semaphore>,
     job_time: Duration,
@@ -117,19 +121,14 @@ impl Worker {
         loop {
             let address = self.nodes.pop_front().ok_or("no address")?;
             self.nodes.push_back(address.clone());
-            match self.serve(&address).await {
-                Err(error)
-                    if error.is::<io::Error>() || error.downcast_ref().is_some_and(Error::is_fatal) =>
-                {
-                    eprintln!("no connection to {address}: {error}");
-                }
-                result => result?,
+            if let Err(error) = self.serve(&address).await {
+                eprintln!("no connection to {address}: {error}");
             }
             // Settlements that were not transmitted wait for the next connection.
             self.input.connection_lost(self.start.elapsed(), &mut self.output);
             self.handle_events()?;
             if self.output.has_ended() {
-                return Ok(());
+                return self.failure.take().map_or(Ok(()), Err);
             }
             sleep(Duration::from_millis(500)).await;
             self.input.reconnect(self.start.elapsed(), &mut self.output);
@@ -155,9 +154,10 @@ impl Worker {
                 biased;
                 Ok(()) = self.is_stopped.changed() => {}
                 len = writer.write_buf(&mut unwritten), if unwritten.has_remaining() => len.map(drop)?,
-                Some(job) = self.jobs.join_next() => match job? {
-                    (message, Ok(())) => self.output.ack(message),
-                    (message, Err(error)) => self.output.nack(message, &error.to_string()),
+                Some(job) = self.jobs.join_next() => match job {
+                    Ok((message, Ok(()))) => self.output.ack(message),
+                    Ok((message, Err(error))) => self.output.nack(message, &error.to_string()),
+                    Err(panic) => _ = self.failure.get_or_insert(panic.into()),
                 },
                 len = reader.read(self.input.space()), if self.output.wants_input() => match len? {
                     0 => return Ok(()),
@@ -172,12 +172,28 @@ impl Worker {
         Ok(())
     }
 
+    /// Returns only the errors of the connection. Any other one begins the clean end.
     fn handle_events(&mut self) -> Result<()> {
+        while let Err(error) = self.take_events().and_then(|()| self.steer()) {
+            if error.downcast_ref().is_some_and(Error::is_fatal) {
+                return Err(error);
+            }
+            self.failure.get_or_insert(error);
+        }
+        Ok(())
+    }
+
+    fn is_ending(&self) -> bool {
+        *self.is_stopped.borrow() || self.failure.is_some() || self.greetings.is_done()
+    }
+
+    fn take_events(&mut self) -> Result<()> {
         let queue = QUEUE.into();
+        let is_ending = self.is_ending();
         let output = &mut self.output;
         while let Some(event) = self.input.next(output)? {
             match event {
-                ClientEvent::Connected(_) if self.consume.is_none() && !*self.is_stopped.borrow() => {
+                ClientEvent::Connected(_) if self.consume.is_none() && !is_ending => {
                     // A single server accepts a `Consume` even if the queue does not exist.
                     output.send(&CreateQueue { name: queue, ..CreateQueue::default() })?;
                     self.consume =
@@ -218,12 +234,12 @@ impl Worker {
                 event => self.greetings.handle(event)?,
             }
         }
-        self.steer()
+        Ok(())
     }
 
     /// Applies back pressure, and ends the session once the last settlement has its answer.
     fn steer(&mut self) -> Result<()> {
-        let is_ending = *self.is_stopped.borrow() || self.greetings.is_done();
+        let is_ending = self.is_ending();
         let output = &mut self.output;
         if is_ending || self.jobs.len() >= MAX_JOBS {
             output.pause();

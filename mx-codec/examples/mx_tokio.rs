@@ -1,5 +1,5 @@
 //! A worker with tokio. It runs each job in a task, connects again when the connection is lost, and finishes its
-//! jobs on Ctrl-C or SIGTERM. Another signal ends it at once.
+//! jobs after an error, Ctrl-C or SIGTERM. A second signal ends it at once.
 //!
 //! ```sh
 //! cargo run -p mx-codec --features serde --example mx_tokio -- 127.0.0.1:5678 USER PASSWORD [COUNT]
@@ -23,7 +23,8 @@ use tokio::net::TcpStream;
 use tokio::task::JoinSet;
 use tokio::time::{Instant, sleep, sleep_until, timeout};
 
-type Result<T> = std::result::Result<T, Box<dyn std::error::Error>>;
+type BoxError = Box<dyn std::error::Error>;
+type Result<T> = std::result::Result<T, BoxError>;
 
 const QUEUE: &str = "greetings";
 
@@ -55,7 +56,9 @@ async fn main() -> Result<()> {
     let mut socket: Option<Socket> = None;
     let mut attempt = pin!(open(address, Duration::ZERO));
     let mut next_signal = pin!(signal());
-    while !output.has_ended() {
+    let mut has_signal = false;
+    // A refused login ends the session before the jobs.
+    while !output.has_ended() || !worker.jobs.is_empty() {
         let deadline = output.deadline().map(|deadline| start + deadline);
         let is_connected = socket.is_some();
         let mut result = Ok(());
@@ -64,13 +67,17 @@ async fn main() -> Result<()> {
             biased;
             received = &mut next_signal => {
                 received?;
-                if worker.is_ending {
+                if has_signal {
                     return Err("stopped before the clean end".into());
                 }
+                has_signal = true;
                 worker.is_ending = true;
                 next_signal.set(signal());
             }
-            Some(job) = worker.jobs.join_next() => worker.settle(job?, &mut output),
+            Some(job) = worker.jobs.join_next() => match job {
+                Ok(job) => worker.settle(job, &mut output),
+                Err(panic) => worker.fail(panic),
+            },
             stream = &mut attempt, if !is_connected => result = stream.map(|stream| {
                 socket = Some(Socket { stream, unwritten: Cursor::default() });
                 input.reconnect(start.elapsed(), &mut output);
@@ -80,14 +87,15 @@ async fn main() -> Result<()> {
             }
             () = sleep_until(deadline.unwrap_or(start)), if deadline.is_some() => output.timed_out(start.elapsed()),
         }
-        if let Err(error) = result.and(worker.take_events(&mut input, &mut output)?) {
+        if let Err(error) = result.and(worker.take_events(&mut input, &mut output)) {
             eprintln!("no connection: {error}");
             input.connection_lost(start.elapsed(), &mut output);
             socket = None;
             attempt.set(open(address, Duration::from_millis(500)));
         }
-        worker.proceed(&mut output)?;
+        worker.proceed(&mut output);
     }
+    worker.failure.map_or(Ok(()), Err)?;
     println!("received {} messages", worker.finished);
     Ok(())
 }
@@ -145,11 +153,19 @@ struct Worker {
     jobs: JoinSet<(Unsettled, io::Result<String>)>,
     finished: usize,
     is_ending: bool,
+    /// The first error that another connection would not cure.
+    failure: Option<BoxError>,
 }
 
 impl Worker {
-    /// Handles all events. The inner error ends only the connection.
-    fn take_events(&mut self, input: &mut Input, output: &mut Output) -> Result<io::Result<()>> {
+    /// Begins the clean end.
+    fn fail(&mut self, error: impl Into<BoxError>) {
+        self.failure.get_or_insert(error.into());
+        self.is_ending = true;
+    }
+
+    /// Handles all events. An error ends only the connection.
+    fn take_events(&mut self, input: &mut Input, output: &mut Output) -> io::Result<()> {
         loop {
             match input.next(output) {
                 Ok(Some(ClientEvent::Delivered(unsettled, message))) => {
@@ -157,8 +173,10 @@ impl Worker {
                     self.jobs.spawn(async { (unsettled, work(message).await) });
                 }
                 Ok(Some(ClientEvent::Response(id, result))) if self.command == Some(id) => {
-                    result.map_err(Error::from)?;
-                    self.succeeded += 1;
+                    match result {
+                        Ok(_) => self.succeeded += 1,
+                        Err(failure) => self.fail(Error::from(failure)),
+                    }
                     self.command = None;
                 }
                 Ok(Some(ClientEvent::Response(_, Err(failure)))) => {
@@ -169,13 +187,13 @@ impl Worker {
                 Ok(Some(ClientEvent::Unanswered(_))) => eprintln!("not settled, a message may arrive again"),
                 // The password may be right: the broker's database is away.
                 Ok(Some(ClientEvent::Refused(failure))) if failure.code == names::ERR_AUTH_INTERNAL => {
-                    return Ok(Err(io::Error::other(Error::from(failure))));
+                    return Err(io::Error::other(Error::from(failure)));
                 }
-                Ok(Some(ClientEvent::Refused(failure))) => return Err(Error::from(failure).into()),
+                Ok(Some(ClientEvent::Refused(failure))) => self.fail(Error::from(failure)),
                 Ok(Some(_)) => {}
-                Ok(None) => return Ok(Ok(())),
-                Err(error) if error.is_fatal() => return Ok(Err(io::Error::other(error))),
-                Err(error) => return Err(error.into()),
+                Ok(None) => return Ok(()),
+                Err(error) if error.is_fatal() => return Err(io::Error::other(error)),
+                Err(error) => self.fail(error),
             }
         }
     }
@@ -191,23 +209,24 @@ impl Worker {
         };
     }
 
-    /// Applies back pressure, ends the session, or sends the next command.
-    fn proceed(&mut self, output: &mut Output) -> Result<()> {
+    /// Sends the next command, applies back pressure, or ends the session.
+    fn proceed(&mut self, output: &mut Output) {
         let is_published = self.succeeded == SETUP + self.count;
         self.is_ending |= is_published && self.count > 0 && self.finished >= self.count;
+        if !self.is_ending && self.command.is_none() && !is_published {
+            match self.send(output) {
+                Ok(command) => self.command = Some(command),
+                Err(error) => self.fail(error),
+            }
+        }
         if self.is_ending || self.jobs.len() >= MAX_JOBS {
             output.pause()
         } else {
             output.resume()
         }
-        if self.is_ending {
-            if output.is_drained() && self.jobs.is_empty() {
-                output.disconnect();
-            }
-        } else if self.command.is_none() && !is_published {
-            self.command = Some(self.send(output)?);
+        if self.is_ending && output.is_drained() && self.jobs.is_empty() {
+            output.disconnect();
         }
-        Ok(())
     }
 
     fn send(&self, output: &mut Output) -> Result<CommandId> {

@@ -3,8 +3,10 @@
 use std::io::{Read, Write};
 use std::net::SocketAddr;
 use std::path::Path;
-use std::process::Command;
+use std::process::{Command, Stdio};
+use std::time::Duration;
 
+use codec_common::session::Session;
 use mini_broker::MiniBroker;
 use tokio::io::{AsyncReadExt, copy};
 use tokio::net::{TcpListener, TcpStream};
@@ -70,17 +72,116 @@ fn a_second_signal_ends_the_messagex_example_while_the_broker_is_silent() {
     let listener = std::net::TcpListener::bind("127.0.0.1:0").unwrap();
     let address = listener.local_addr().unwrap().to_string();
     let mut worker = command("mx_tokio", &[&address, "ada", "x"])
-        .stderr(std::process::Stdio::piped())
+        .stderr(Stdio::piped())
         .spawn()
         .expect("the example is not built");
     // The worker handles signals before it connects.
     let _connection = listener.accept().unwrap();
     while worker.try_wait().unwrap().is_none() {
         Command::new("sh").args(["-c", &format!("kill {}", worker.id())]).status().unwrap();
-        std::thread::sleep(std::time::Duration::from_millis(50));
+        std::thread::sleep(Duration::from_millis(50));
     }
     let output = worker.wait_with_output().unwrap();
     assert!(String::from_utf8_lossy(&output.stderr).contains("stopped before the clean end"), "{output:?}");
+}
+
+/// Serves one connection of an example, which must then fail with the text "no more".
+fn fail_example<S: Session>(
+    example: &str,
+    arguments: &[&str],
+    (mut input, mut output): (S::Input, S),
+    mut handle: impl FnMut(S::Event<'_>, &mut S),
+) {
+    let listener = std::net::TcpListener::bind("127.0.0.1:0").unwrap();
+    let address = listener.local_addr().unwrap().to_string();
+    let mut command = command(example, &[&address]);
+    let worker = command.args(arguments).stderr(Stdio::piped()).spawn().expect("the example is not built");
+    let mut stream = listener.accept().unwrap().0;
+    stream.set_read_timeout(Some(Duration::from_secs(60))).unwrap();
+    while let len @ 1.. = stream.read(S::space(&mut input)).unwrap() {
+        output.received(&mut input, len, Duration::ZERO);
+        while let Some(event) = output.next(&mut input).unwrap() {
+            handle(event, &mut output);
+        }
+        let mut unsent = Vec::new();
+        output.transmit_into(&mut unsent);
+        stream.write_all(&unsent).unwrap();
+    }
+    let result = worker.wait_with_output().unwrap();
+    assert!(!result.status.success());
+    assert!(String::from_utf8_lossy(&result.stderr).contains("no more"), "{result:?}");
+}
+
+#[test]
+#[ignore = "needs the built examples: cargo xtask test --only programs"]
+fn the_fila_example_settles_its_job_after_an_error() {
+    use fila_codec::message::{AckResult, ConsumeOk, DeliveredMessage};
+    use fila_codec::session::server::{ServerEvent, Settings, accept};
+    use fila_codec::{ErrorCode, RequestId};
+
+    let mut subscription = RequestId::HANDSHAKE;
+    let mut acks = 0;
+    let session = accept(Settings::default(), Duration::ZERO);
+    fail_example("fila_tokio", &["1", "200"], session, |event, output| match event {
+        ServerEvent::Connect(request, _) => output.welcome(request),
+        ServerEvent::Consume(request, _) => {
+            subscription = request.id();
+            output.accept(request, &ConsumeOk::default());
+        }
+        ServerEvent::Enqueue(request, _) => {
+            assert!(output.deliver(subscription, &DeliveredMessage::default()).unwrap());
+            output.refuse(request, ErrorCode::Forbidden, "no more");
+        }
+        ServerEvent::Ack(request, _) => {
+            acks += 1;
+            output.accept(request, &AckResult { results: [ErrorCode::Ok][..].into() });
+        }
+        other => other.refuse(output, ErrorCode::Forbidden, ""),
+    });
+    assert_eq!(acks, 1);
+}
+
+#[test]
+#[ignore = "needs the built examples: cargo xtask test --only programs"]
+fn the_messagex_example_settles_its_job_after_an_error() {
+    use mx_codec::json::Raw;
+    use mx_codec::names::ERR_INTERNAL;
+    use mx_codec::payload::{AuthOk, MessageDelivered};
+    use mx_codec::session::broker::{BrokerEvent, Settings, accept};
+
+    let mut acks = 0;
+    let session = accept(Settings { connection_id: "c".into(), login_timeout: None }, Duration::ZERO);
+    fail_example("mx_tokio", &["ada", "x"], session, |event, output| match event {
+        BrokerEvent::Auth(command, _) => output.accept(command, &AuthOk::default()),
+        BrokerEvent::ExchangeDeclare(command, _) => {
+            let body = Raw::new(r#""job""#).unwrap();
+            output
+                .deliver(&MessageDelivered { delivery_tag: "1".into(), body, ..Default::default() })
+                .unwrap();
+            output.refuse(command, ERR_INTERNAL, "no more");
+        }
+        other => {
+            acks += usize::from(matches!(other, BrokerEvent::Ack(..)));
+            other.refuse(output, ERR_INTERNAL, "");
+        }
+    });
+    assert_eq!(acks, 1);
+}
+
+#[test]
+#[ignore = "needs the built examples: cargo xtask test --only programs"]
+fn a_refused_login_ends_the_examples() {
+    use fila_codec::session::server;
+    use mx_codec::session::broker;
+
+    let session = server::accept(server::Settings::default(), Duration::ZERO);
+    fail_example("fila_tokio", &[], session, |event, output| {
+        event.refuse(output, fila_codec::ErrorCode::Unauthorized, "no more");
+    });
+    let settings = broker::Settings { connection_id: "c".into(), login_timeout: None };
+    fail_example("mx_tokio", &["ada", "x"], broker::accept(settings, Duration::ZERO), |event, output| {
+        event.refuse(output, mx_codec::names::ERR_AUTH_FAILED, "no more");
+    });
 }
 
 #[test]

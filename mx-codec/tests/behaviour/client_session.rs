@@ -624,6 +624,19 @@ fn a_pause_hands_over_what_is_on_its_way_and_survives_a_reconnect() {
 }
 
 #[test]
+fn a_reconnect_restores_a_consumer_whose_resume_timed_out() {
+    let mut client = Client::logged_in(1);
+    client.consume();
+    client.output.pause();
+    assert_eq!(client.serve(1, "{}"), ["CANCEL old"]);
+    client.output.resume();
+    assert_eq!(client.commands(), ["CONSUME q"]);
+    assert_eq!(client.wait(15), [SILENT]);
+    client.reconnect();
+    assert_eq!(client.commands(), ["CONSUME q"]);
+}
+
+#[test]
 fn a_consumer_notices_a_dead_broker_after_one_settlement() {
     let mut client = Client::logged_in(1);
     let message = client.deliver("1").unwrap();

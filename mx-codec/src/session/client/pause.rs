@@ -19,6 +19,9 @@ impl Output {
     }
 
     /// Ends a [pause](Self::pause). The consumers are restored as [after a reconnect](super#after-a-lost-connection).
+    ///
+    /// If the broker does not respond to that in time, or to the `CANCEL` of a pause, nobody knows whether the consumer
+    /// exists. The connection then ends with [`Silent`](crate::session::Error::Silent), and a reconnect restores the consumer.
     pub fn resume(&mut self) {
         self.is_paused = false;
         self.consumers.set_stopping(self.is_leaving);
