@@ -40,7 +40,7 @@ pub(crate) fn run(stream: TcpStream, queue: &str, count: usize, text: &str) -> R
     // The session keeps requests until the server has accepted the connection.
     let queue = queue.into();
     let creation = output.send(&CreateQueue { name: queue, ..CreateQueue::default() })?;
-    // Today's servers ignore the credit: they deliver as fast as this loop reads.
+    // Servers of the deployed layout ignore the credit: they deliver as fast as this loop reads.
     output.send(&Consume { queue, credit: 100, ..Consume::default() })?;
     let message = EnqueueMessage { queue, payload: text.as_bytes().into(), ..EnqueueMessage::default() };
 

@@ -1,4 +1,4 @@
-//! The deployed layout: what today's servers speak.
+//! The messages of the deployed layout.
 //!
 //! Development builds of Fila's server since `dev-95f359d` (April 2026) speak it. It differs from the specification: message ids are text,
 //! `Ack`, `Nack` and `CancelConsume` have other opcodes, lists in administration have shorter counts, and there is no credit.

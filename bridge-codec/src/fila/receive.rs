@@ -18,7 +18,7 @@ use crate::{Envelope, HeaderValue, Identity, Mapped, Report, Timestamp, amqp};
 /// | `queue`, `fairness_key` | headers `fila.queue`, and `fila.fairness-key` unless it is empty. The queue is never the subject |
 /// | `weight`, `redrive_count` | headers `fila.weight`, `fila.redrive-count` (numbers) |
 /// | `attempt_count` | header `fila.attempt-count` (number), used to count retries |
-/// | `enqueued_at` | creation time, and header `fila.enqueued-at`. Today's servers send 0: then the time in `message_id`, a UUID of version 7. Without either, the creation time is 0 and there is no header |
+/// | `enqueued_at` | creation time, and header `fila.enqueued-at`. Servers of the deployed layout send 0: then the time in `message_id`, a UUID of version 7. Without either, the creation time is 0 and there is no header |
 /// | `leased_at`, `lease_expires_at` | left out |
 #[must_use]
 pub fn fila_to_envelope(delivery: FilaDelivery) -> Mapped<Envelope> {

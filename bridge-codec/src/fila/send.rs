@@ -19,7 +19,7 @@ pub struct FilaSender {
     pub default_queue: Option<String>,
 }
 
-/// Converts an envelope to a Fila message of the specification. Today's servers need [`envelope_to_deployed_fila`].
+/// Converts an envelope to a Fila message of the specification. Servers of the deployed layout need [`envelope_to_deployed_fila`].
 ///
 /// | envelope | Fila enqueue |
 /// |---|---|
@@ -59,7 +59,7 @@ pub fn envelope_to_fila(envelope: &Envelope, options: &FilaSender) -> Result<Map
     Ok(Mapped { value: made, report })
 }
 
-/// Converts an envelope to a message for today's Fila servers, which have only `queue`, `headers` and `payload`.
+/// Converts an envelope to a message for Fila servers of the deployed layout, which have only `queue`, `headers` and `payload`.
 ///
 /// The mapping is that of [`envelope_to_fila`] without `fairness_key`, `weight`, `delay_ms` and `idempotency_key`. The
 /// report names each of these that had a value. That always includes `idempotency_key`: these servers do not detect

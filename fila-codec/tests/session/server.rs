@@ -274,7 +274,7 @@ fn a_silent_client_is_asked_and_then_given_up() {
     server.output.timed_out(START + second * 60);
     assert_eq!(server.receive(&[]), Err(Error::Silent));
 
-    // Clients of today's servers do not answer a `Ping`.
+    // Clients of the deployed layout do not answer a `Ping`.
     let mut server = Server::new();
     server.receive(&deployed(deployed::Handshake { protocol_version: 1, api_key: None }, 0)).unwrap();
     assert_eq!(server.output.deadline(), None);

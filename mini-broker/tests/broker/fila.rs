@@ -151,13 +151,13 @@ fn a_lease_ends_after_the_visibility_timeout_of_its_queue() {
     });
 }
 
-/// A client that speaks the layout of today's servers.
-struct TodaysClient {
+/// A client that speaks the deployed layout.
+struct DeployedClient {
     stream: TcpStream,
     frames: FrameDecoder,
 }
 
-impl TodaysClient {
+impl DeployedClient {
     fn send<'m>(&mut self, message: impl Into<Message<'m>>, id: u32) {
         let mut frame = Vec::new();
         FrameEncoder::default().encode(&message.into(), RequestId(id), &mut frame).unwrap();
@@ -177,9 +177,9 @@ impl TodaysClient {
 }
 
 #[test]
-fn clients_of_todays_servers_can_publish_and_consume() {
+fn clients_of_the_deployed_layout_can_publish_and_consume() {
     let broker = Broker::start();
-    let mut client = TodaysClient { stream: broker.connect("fila"), frames: FrameDecoder::new(LIMITS) };
+    let mut client = DeployedClient { stream: broker.connect("fila"), frames: FrameDecoder::new(LIMITS) };
     client.send(Handshake { protocol_version: 1, api_key: None }, 0);
     client.receive(|message| matches!(message, Message::HandshakeOk(_)).then_some(()));
     let message =
