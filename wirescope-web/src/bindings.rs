@@ -263,4 +263,85 @@ impl JsCapture {
     pub fn matches(&self, test: &JsTest, from: usize, to: usize) -> Result<Vec<u32>> {
         self.0.matches(&test.0, from, to).map_err(failed)
     }
+
+    /// Describes a frame by its first message that matches a filter.
+    ///
+    /// # Errors
+    /// Returns an error if the frame does not exist.
+    #[wasm_bindgen(js_name = summaryMatching)]
+    pub fn summary_matching(&self, test: &JsTest, index: usize) -> Result<String> {
+        self.0.summary_matching(&test.0, index).map_err(failed)
+    }
+
+    /// Returns true if a frame contains a compressed message.
+    #[wasm_bindgen(js_name = isCompressed)]
+    #[must_use]
+    pub fn is_compressed(&self, index: usize) -> bool {
+        self.0.is_compressed(index)
+    }
+
+    /// Prepares to read several packet captures, merged by time.
+    pub fn merge(&mut self, files: usize) {
+        self.0.merge(files);
+    }
+
+    /// Returns the merged file whose next bytes are needed.
+    #[wasm_bindgen(js_name = wantedFile)]
+    #[must_use]
+    pub fn wanted_file(&self) -> Option<usize> {
+        self.0.wanted_file()
+    }
+
+    /// Returns the number of messages.
+    #[wasm_bindgen(js_name = messageCount)]
+    #[must_use]
+    pub fn message_count(&self) -> usize {
+        self.0.message_count()
+    }
+
+    /// Returns the row of a message.
+    ///
+    /// # Errors
+    /// Returns an error if the message does not exist.
+    pub fn message(&self, index: usize) -> Result<String> {
+        self.0.message(index).map_err(failed)
+    }
+
+    /// Returns the inflated payload of a message, if it was captured.
+    ///
+    /// # Errors
+    /// Returns an error if the message does not exist.
+    pub fn payload(&self, index: usize) -> Result<Option<Vec<u8>>> {
+        Ok(self.0.record(index).map_err(failed)?.payload().map(<[u8]>::to_vec))
+    }
+
+    /// Returns the payload of a message for people, if it was captured.
+    ///
+    /// # Errors
+    /// Returns an error if the message does not exist.
+    #[wasm_bindgen(js_name = readablePayload)]
+    pub fn readable_payload(&self, index: usize) -> Result<Option<String>> {
+        Ok(self.0.record(index).map_err(failed)?.readable_payload())
+    }
+
+    /// Returns the messages between `from` and `to` that match a filter.
+    ///
+    /// # Errors
+    /// Returns an error if the filter is invalid.
+    #[wasm_bindgen(js_name = matchingMessages)]
+    pub fn matching_messages(&self, filter: &str, from: usize, to: usize) -> Result<Vec<u32>> {
+        self.0.matching_messages(filter, from, to).map_err(failed)
+    }
+
+    /// Returns the connections with their consumers.
+    #[must_use]
+    pub fn clients(&self) -> String {
+        self.0.clients()
+    }
+
+    /// Returns the number of messages by fate and over time.
+    #[must_use]
+    pub fn overview(&self) -> String {
+        self.0.overview()
+    }
 }

@@ -2,6 +2,7 @@
 
 use super::Capture;
 use crate::Failure;
+use wirescope::Line;
 use wirescope::filter::Filter;
 
 /// A filter in the language of the option `--where` (docs/filters.md).
@@ -25,12 +26,34 @@ impl Capture {
     /// # Errors
     /// Returns an error if a frame does not exist.
     pub fn matches(&self, test: &Test, from: usize, to: usize) -> Result<Vec<u32>, Failure> {
+        // Decoding a frame is slow, and its type often decides.
+        let kinds = self.frames.kinds().iter();
+        let by_type: Vec<_> = kinds.map(|kind| test.0.matches_type(&kind.names()[1])).collect();
         let mut found = Vec::new();
         for index in from..to {
-            if test.0.matches(&self.line_of(index)?) {
+            let kind = self.frames.types.get(index).filter(|_| self.edits.get(&index).is_none());
+            let is_match = match kind.and_then(|kind| *by_type.get(usize::from(*kind))?) {
+                Some(is_match) => is_match,
+                None => self.satisfies(test, index, &self.line_of(index)?),
+            };
+            if is_match {
                 found.push(u32::try_from(index).unwrap_or(u32::MAX));
             }
         }
         Ok(found)
+    }
+
+    /// Like [`summary`](Self::summary), but describes a batch by its first message that matches a filter.
+    ///
+    /// # Errors
+    /// Returns an error if the frame does not exist.
+    pub fn summary_matching(&self, test: &Test, index: usize) -> Result<String, Failure> {
+        let mut line = self.line_of(index)?;
+        line.focus(&mut |line| self.satisfies(test, index, line));
+        Ok(line.summary(&|id| self.frames.queue(index, id)))
+    }
+
+    fn satisfies(&self, test: &Test, index: usize, line: &Line) -> bool {
+        test.0.matches_with(line, &|id| self.frames.uri(index, id))
     }
 }

@@ -6,6 +6,7 @@ use super::sorted::Sorted;
 use crate::Failure;
 use crate::codec::text_of;
 use serde_json::{Map, Value};
+use std::collections::HashMap;
 use wirescope::protocol::Protocol;
 use wirescope::time::Time;
 use wirescope::{Direction, Layout, Line, Options, Stream};
@@ -29,22 +30,23 @@ pub(crate) struct Frames {
     times: Vec<Time>,
     /// True for Fila's deployed layout, which a frame alone may not show.
     is_deployed: Vec<bool>,
+    pub(super) is_compressed: Vec<bool>,
     /// All types so far.
     kinds: Vec<Kind>,
     /// The lines that cannot be decoded again from the bytes of their frames.
     kept: Sorted<usize, String>,
     operations: Operations,
-    /// The BlazingMQ queues that frames open, in order. Each needs less memory than its frame, so their
-    /// number is not limited.
-    queues: Vec<Queue>,
+    /// The BlazingMQ queues that frames open, by connection and id, in order. Each needs about as much memory
+    /// as its frame, so their number is not limited.
+    queues: HashMap<(u32, u64), Vec<Queue>>,
 }
 
 /// A BlazingMQ queue that a frame opens.
 struct Queue {
     /// The index of the frame.
     frame: usize,
-    id: u64,
     name: String,
+    uri: String,
 }
 
 /// A type of frame.
@@ -99,11 +101,13 @@ impl Frames {
         let time = json.get("time").and_then(Value::as_str).and_then(Time::parse);
         self.times.push(time.unwrap_or(Time(0)));
         self.is_deployed.push(json.contains_key("layout"));
+        self.is_compressed.push(is_compressed(line));
         if self.operations.take(index, line) {
             self.kept.insert(index, text_of(line));
         }
-        if let Some((id, name)) = line.opened_queue() {
-            self.queues.push(Queue { frame: index, id, name: name.to_owned() });
+        if let Some(((id, name), (_, uri))) = line.opened_queue().zip(line.opened_uri()) {
+            let queue = Queue { frame: index, name: name.to_owned(), uri: uri.to_owned() };
+            self.queues.entry((self.conns[index], id)).or_default().push(queue);
         }
         Ok(())
     }
@@ -123,6 +127,12 @@ impl Frames {
     /// Returns the time when a frame was complete.
     fn time(&self, index: usize) -> Option<Time> {
         self.times.get(index).copied().filter(|time| *time != Time(0))
+    }
+
+    /// Returns the times of the oldest and the newest frame.
+    pub(super) fn period(&self) -> Option<(Time, Time)> {
+        let times = || self.times.iter().copied().filter(|time| *time != Time(0));
+        times().min().zip(times().max())
     }
 
     /// Returns the length of each frame from `from` on.
@@ -162,9 +172,17 @@ impl Frames {
 
     /// Returns the name that a queue id has at a frame. Another queue may get the same id later.
     pub(super) fn queue(&self, index: usize, id: u64) -> Option<&str> {
-        let is_same = |queue: &&Queue| queue.id == id && self.conns[queue.frame] == self.conns[index];
-        let queue = self.queues.iter().rev().skip_while(|queue| queue.frame > index).find(is_same)?;
-        Some(&queue.name)
+        Some(&self.opened(index, id)?.name)
+    }
+
+    /// Like [`queue`](Self::queue), but returns the URI.
+    pub(super) fn uri(&self, index: usize, id: u64) -> Option<&str> {
+        Some(&self.opened(index, id)?.uri)
+    }
+
+    fn opened(&self, index: usize, id: u64) -> Option<&Queue> {
+        let queues = self.queues.get(&(self.conns[index], id))?;
+        queues[..queues.partition_point(|queue| queue.frame <= index)].last()
     }
 
     pub(super) fn set_marks(&mut self, index: usize, marks: u8) {
@@ -208,6 +226,12 @@ pub(super) fn marks(line: &Line) -> u8 {
     set(line.findings > 0, mark::FINDING);
     set(json.get("dir").is_some_and(|dir| dir == "s2c"), mark::SERVER_TO_CLIENT);
     marks
+}
+
+/// Returns true if a line has a compressed message.
+pub(super) fn is_compressed(line: &Line) -> bool {
+    let messages = line.json.get("message").and_then(|message| message["messages"].as_array());
+    messages.is_some_and(|messages| messages.iter().any(|message| message["compression"] == "ZLIB"))
 }
 
 fn no_memory(bytes: usize) -> Failure {

@@ -3,6 +3,7 @@
 
 mod filter;
 mod frames;
+mod messages;
 mod operations;
 mod pairs;
 mod sorted;
@@ -12,6 +13,7 @@ use crate::codec::{explained, text_of};
 use crate::options::{self, object};
 pub use filter::Test;
 use frames::Frames;
+use messages::Messages;
 use pairs::Pairs;
 use serde_json::{Map, Value};
 use sorted::Sorted;
@@ -29,12 +31,16 @@ pub mod mark {
     pub const EDITED: u8 = 8;
 }
 
+/// The number of bytes to read before complete messages are collected.
+const PIECE: usize = 1 << 20;
+
 /// A capture, and the edits of its frames.
 pub struct Capture {
     session: Session,
     options: Options,
     frames: Frames,
     pairs: Pairs,
+    messages: Messages,
     /// The new bytes of edited frames.
     edits: Sorted<usize, Vec<u8>>,
     /// The notes since the last call of [`Self::notes`], as JSON lines.
@@ -62,6 +68,7 @@ impl Capture {
             options,
             frames: Frames::default(),
             pairs: Pairs::default(),
+            messages: Messages::default(),
             edits: Sorted::default(),
             notes: String::new(),
             full: None,
@@ -76,13 +83,30 @@ impl Capture {
         self.frames.reserve(bytes)
     }
 
+    /// Prepares to read several packet captures, merged by time. Call this first. Then feed the next bytes of the
+    /// [`wanted_file`](Self::wanted_file), and no bytes at the end of that file.
+    pub fn merge(&mut self, files: usize) {
+        self.session = Session::merging(&self.options, files);
+    }
+
+    /// Returns the merged file whose next bytes are needed, or `None` if all have ended.
+    #[must_use]
+    pub fn wanted_file(&self) -> Option<usize> {
+        self.session.wanted_file()
+    }
+
     /// Reads the next bytes.
     ///
     /// # Errors
     /// Returns an error if there is not enough memory. Earlier frames remain available.
     pub fn feed(&mut self, chunk: &[u8]) -> Result<(), Failure> {
-        let Self { session, frames, pairs, notes, full, .. } = self;
-        session.feed(chunk, &mut |given| take(given, frames, pairs, notes, full));
+        let Self { session, frames, pairs, messages, notes, full, .. } = self;
+        // The limit on memory applies only between pieces. A merge needs its chunk whole, even an empty one.
+        let size = if session.wanted_file().is_some() { usize::MAX } else { PIECE };
+        for piece in chunk.chunks(size).chain(chunk.is_empty().then_some(chunk)) {
+            session.record(piece, &mut messages.ledger, &mut |given| take(given, frames, pairs, notes, full));
+            messages.collect();
+        }
         full.clone().map_or(Ok(()), Err)
     }
 
@@ -91,8 +115,9 @@ impl Capture {
     /// # Errors
     /// See [`Self::feed`].
     pub fn finish(&mut self) -> Result<(), Failure> {
-        let Self { session, frames, pairs, notes, full, .. } = self;
-        session.finish(&mut |given| take(given, frames, pairs, notes, full));
+        let Self { session, frames, pairs, messages, notes, full, .. } = self;
+        session.finish_record(&mut messages.ledger, &mut |given| take(given, frames, pairs, notes, full));
+        messages.collect();
         full.clone().map_or(Ok(()), Err)
     }
 
@@ -172,6 +197,15 @@ impl Capture {
     /// Returns an error if the frame does not exist.
     pub fn summary(&self, index: usize) -> Result<String, Failure> {
         Ok(self.line_of(index)?.summary(&|id| self.frames.queue(index, id)))
+    }
+
+    /// Returns true if a frame contains a compressed message. Only an edited frame is decoded for this.
+    #[must_use]
+    pub fn is_compressed(&self, index: usize) -> bool {
+        match self.edits.get(&index) {
+            Some(_) => self.made(index).is_ok_and(|line| frames::is_compressed(&line)),
+            None => self.frames.is_compressed.get(index) == Some(&true),
+        }
     }
 
     /// Returns the fields of a frame with their bytes, in the form of [`crate::codec::explain`]. Bytes outside of

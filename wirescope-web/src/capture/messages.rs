@@ -1,0 +1,169 @@
+//! The messages and clients of a capture, and an overview of them.
+
+use super::Capture;
+use crate::Failure;
+use serde_json::{Map, Value};
+use wirescope::filter::MessageFilter;
+use wirescope::messages::{Fate, Ledger, Message};
+use wirescope::time::Time;
+
+/// The number of periods in the overview.
+const PERIODS: usize = 120;
+
+/// The approximate memory of a message without its payload.
+const MESSAGE: usize = 512;
+
+/// The memory of the list of messages. WebAssembly has 4 GiB; the frames may take half of it, and the ledger
+/// another 512 MiB.
+const MAX_MEMORY: usize = 512 << 20;
+
+/// The ledger, and the messages that it has completed.
+pub(super) struct Messages {
+    pub(super) ledger: Ledger,
+    all: Vec<Message>,
+    /// The number of messages with each fate, including those that are not kept.
+    fates: Vec<(Fate, u64)>,
+    cost: usize,
+    max_memory: usize,
+}
+
+impl Default for Messages {
+    fn default() -> Self {
+        Self { ledger: Ledger::new(), all: Vec::new(), fates: Vec::new(), cost: 0, max_memory: MAX_MEMORY }
+    }
+}
+
+impl Messages {
+    /// Counts the messages that are complete, and keeps those that fit.
+    pub(super) fn collect(&mut self) {
+        for message in self.ledger.take_messages() {
+            let fate = message.fate();
+            match self.fates.iter_mut().find(|(known, _)| *known == fate) {
+                Some((_, count)) => *count += 1,
+                None => self.fates.push((fate, 1)),
+            }
+            // People look for the problems, and the ledger completes those last. So they get more room.
+            let is_problem = matches!(fate, Fate::Refused | Fate::Unconfirmed | Fate::Rejected);
+            let room = self.max_memory + if is_problem { self.max_memory / 2 } else { 0 };
+            let cost = self.cost.saturating_add(MESSAGE + message.payload().map_or(0, <[u8]>::len));
+            if cost <= room {
+                self.cost = cost;
+                self.all.push(message);
+            }
+        }
+    }
+}
+
+impl Capture {
+    /// Returns the number of messages. They are known after [`finish`](Self::finish).
+    #[must_use]
+    pub fn message_count(&self) -> usize {
+        self.messages.all.len()
+    }
+
+    /// Returns the record of a message.
+    ///
+    /// # Errors
+    /// Returns an error if the message does not exist.
+    pub fn record(&self, index: usize) -> Result<&Message, Failure> {
+        self.messages.all.get(index).ok_or_else(|| format!("message {index} does not exist"))
+    }
+
+    /// Returns the row of a message as JSON text.
+    ///
+    /// # Errors
+    /// Returns an error if the message does not exist.
+    pub fn message(&self, index: usize) -> Result<String, Failure> {
+        Ok(Value::Object(self.messages.ledger.json(self.record(index)?)).to_string())
+    }
+
+    /// Returns the messages between `from` and `to` that match a filter.
+    ///
+    /// # Errors
+    /// Returns an error if the filter is invalid.
+    pub fn matching_messages(&self, filter: &str, from: usize, to: usize) -> Result<Vec<u32>, Failure> {
+        let filter: MessageFilter = filter.parse()?;
+        let Messages { ledger, all, .. } = &self.messages;
+        let range = (0..).zip(all).take(to).skip(from);
+        Ok(range.filter(|(_, message)| ledger.matches(message, &filter)).map(|(index, _)| index).collect())
+    }
+
+    /// Returns the connections with their consumers as a JSON array.
+    #[must_use]
+    pub fn clients(&self) -> String {
+        Value::Array(self.messages.ledger.clients().into_iter().map(Value::Object).collect()).to_string()
+    }
+
+    /// Returns the number of messages by fate and over time, as JSON text of the TypeScript type `Overview`.
+    #[must_use]
+    pub fn overview(&self) -> String {
+        let mut fates = Map::new();
+        let mut total = 0;
+        for (fate, count) in &self.messages.fates {
+            fates.insert(fate.name().into(), (*count).into());
+            total += count;
+        }
+        let mut overview = Map::new();
+        overview.insert("fates".into(), fates.into());
+        overview.insert("omitted".into(), (total - self.messages.all.len() as u64).into());
+        if let Some((first, last)) = self.frames.period() {
+            overview.insert("timeline".into(), self.timeline(first, last.since(first) / PERIODS as u64 + 1));
+        }
+        Value::Object(overview).to_string()
+    }
+
+    /// Counts the new messages in each period, and the most that were unconfirmed at once.
+    fn timeline(&self, start: Time, nanos: u64) -> Value {
+        let period = |since: u64| usize::try_from(since / nanos).unwrap_or(PERIODS).min(PERIODS - 1);
+        let mut messages = vec![0_u64; PERIODS];
+        // A time, and 1 for a delivery or 0 for a settlement in the lowest bit. So settlements sort first.
+        let mut changes = Vec::new();
+        let change = |time: Time, bit: u64| time.since(start).saturating_mul(2) | bit;
+        for message in &self.messages.all {
+            if let Some(time) = message.time() {
+                messages[period(time.since(start))] += 1;
+            }
+            for (from, to) in message.unconfirmed_times().filter(|(from, to)| to.is_none_or(|to| to > *from))
+            {
+                changes.push(change(from, 1));
+                changes.extend(to.map(|to| change(to, 0)));
+            }
+        }
+        changes.sort_unstable();
+        let mut changes = changes.into_iter().peekable();
+        let mut now = 0_u64;
+        let mut unconfirmed = vec![0; PERIODS];
+        for (index, most) in unconfirmed.iter_mut().enumerate() {
+            *most = now;
+            while let Some(change) = changes.next_if(|change| period(change / 2) == index) {
+                now = if change & 1 == 1 { now + 1 } else { now.saturating_sub(1) };
+                *most = now.max(*most);
+            }
+        }
+        let mut timeline = Map::new();
+        timeline.insert("start".into(), start.to_string().into());
+        timeline.insert("seconds".into(), (nanos as f64 / 1e9).into());
+        timeline.insert("messages".into(), messages.into());
+        timeline.insert("unconfirmed".into(), unconfirmed.into());
+        timeline.into()
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use codec_testkit::fixtures::read_testdata;
+    use serde_json::json;
+
+    #[test]
+    fn counts_all_messages_and_keeps_the_problems_when_memory_is_short() {
+        let mut capture = Capture::new("").unwrap();
+        capture.messages.max_memory = 6 * (MESSAGE + 3);
+        capture.feed(&read_testdata("bmq/broker/flow.pcap")).unwrap();
+        capture.finish().unwrap();
+        let overview: Value = serde_json::from_str(&capture.overview()).unwrap();
+        assert_eq!(overview["fates"], json!({"confirmed": 8, "unconfirmed": 4}));
+        assert_eq!(overview["omitted"], 3);
+        assert_eq!(capture.matching_messages("fate = unconfirmed", 0, 12).unwrap(), [6, 7, 8]);
+    }
+}
