@@ -14,6 +14,12 @@ function frames(file, member, take) {
 /** The samples. Each is copied from a file or generated. */
 export const SAMPLES = [
   {
+    file: "slow-consumer.pcap",
+    title: "BlazingMQ, a slow consumer",
+    about: "A recording of the real broker. The window is full, and four messages are never confirmed.",
+    from: "bmq/broker/flow.pcap",
+  },
+  {
     file: "blazingmq-properties.bin",
     title: "BlazingMQ, messages with properties",
     about: "The official C++ client negotiates, opens a queue and publishes messages.",

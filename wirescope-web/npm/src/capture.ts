@@ -1,6 +1,7 @@
 import { bytesIn, type Bytes, type OwnBytes } from "./bytes.js";
 import { explanationOf, lineOf, optionsOf } from "./codec.js";
 import { parse, stringify, type Json } from "./json.js";
+import type { ClientRow, MessageRow, Overview } from "./ledger.js";
 import { convertMember } from "./lines.js";
 import { wasm } from "./module.js";
 import type { Explanation, Line, Options, ProtocolName } from "./types.js";
@@ -72,6 +73,9 @@ export interface Related {
   latency?: number;
 }
 
+/** The maximum number of files that are merged. */
+const MAX_FILES = 65_536;
+
 /** The path of a member in a line. */
 export type Path = readonly (string | number)[];
 
@@ -81,6 +85,7 @@ export type Path = readonly (string | number)[];
  */
 export class Capture {
   #unfreed: bindings.Capture | undefined;
+  #isFed = false;
 
   constructor(options?: CaptureOptions) {
     this.#unfreed = new (wasm().Capture)(optionsOf(options));
@@ -98,7 +103,23 @@ export class Capture {
 
   /** Reads the next bytes. Throws an error if there is not enough memory; earlier frames remain available. */
   feed(chunk: Bytes): void {
+    this.#isFed = true;
     this.#capture.feed(bytesIn(chunk));
+  }
+
+  /**
+   * Prepares to read several packet captures, merged by time. Call this first. Then feed the next bytes of `wantedFile`,
+   * and no bytes at the end of that file.
+   */
+  merge(files: number): void {
+    if (!Number.isInteger(files) || files < 1 || files > MAX_FILES) throw new RangeError(`files must be from 1 to ${MAX_FILES}`);
+    if (this.#isFed) throw new Error("merge must be called before feed");
+    this.#capture.merge(files);
+  }
+
+  /** The index of the merged file whose next bytes are needed, or undefined if all have ended. */
+  get wantedFile(): number | undefined {
+    return this.#capture.wantedFile();
   }
 
   /** Ends the input. */
@@ -152,10 +173,12 @@ export class Capture {
 
   /**
    * Describes a frame in a few words, such as `orders, 1 property, "hello"`. If it is malformed, this is the text of its
-   * error. Control characters are escaped.
+   * error. Control characters are escaped. With a filter, a batch is described by its first message that matches.
    */
-  summary(index: number): string {
-    return this.#capture.summary(index);
+  summary(index: number, filter?: Filter): string {
+    // `indices.map(capture.summary, capture)` passes a number as the second argument.
+    if (typeof filter !== "object") return this.#capture.summary(index);
+    return this.#capture.summaryMatching(filter as bindings.Test, index);
   }
 
   /**
@@ -174,6 +197,11 @@ export class Capture {
   /** Returns the bytes of a frame for saving, including edits and credentials. */
   saved(index: number): OwnBytes {
     return this.#capture.saved(index) as OwnBytes;
+  }
+
+  /** Returns true if a frame contains a compressed message. This is faster than a look at its line. */
+  isCompressed(index: number): boolean {
+    return this.#capture.isCompressed(index);
   }
 
   /** Returns the fields of a frame with their bytes. The rest of a stream after a fatal error has none. */
@@ -208,6 +236,41 @@ export class Capture {
   /** Returns the frames between `from` and `to` that match a filter. */
   matches(filter: Filter, from = 0, to = this.length): Uint32Array {
     return this.#capture.matches(filter as bindings.Test, from, to);
+  }
+
+  /** The number of messages. They are known after `finish`, and edits do not change them. */
+  get messageCount(): number {
+    return this.#capture.messageCount();
+  }
+
+  /** Returns what became of a message. */
+  message(index: number): MessageRow {
+    return parse(this.#capture.message(index)) as unknown as MessageRow;
+  }
+
+  /** Returns the inflated payload of a message, if it was captured. */
+  payload(index: number): OwnBytes | undefined {
+    return this.#capture.payload(index) as OwnBytes | undefined;
+  }
+
+  /** Returns the payload of a message as indented JSON, text or hexadecimal digits. Control characters are escaped. */
+  readablePayload(index: number): string | undefined {
+    return this.#capture.readablePayload(index);
+  }
+
+  /** Returns the messages that match an expression such as `fate = unconfirmed`. Throws an error if it is invalid. */
+  matchingMessages(expression: string, from = 0, to = this.messageCount): Uint32Array {
+    return this.#capture.matchingMessages(expression, from, to);
+  }
+
+  /** Returns the connections with their consumers. Their numbers are known after `finish`. */
+  clients(): ClientRow[] {
+    return JSON.parse(this.#capture.clients()) as ClientRow[];
+  }
+
+  /** Returns the number of messages by fate and over time. */
+  overview(): Overview {
+    return JSON.parse(this.#capture.overview()) as Overview;
   }
 
   /** Frees the memory. The capture cannot be used afterwards. */

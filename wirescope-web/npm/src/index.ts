@@ -24,6 +24,7 @@ export { locate, pointer } from "./locate.js";
 export type { Range } from "./locate.js";
 export type { Source } from "./source.js";
 export type * from "./types.js";
+export type { ClientRow, ConsumerRow, DeliveryRow, Fate, MessageRow, Overview, Party } from "./ledger.js";
 export type { Bmq, Fila, FilaDeployed, FilaDeployedMessages, FilaMessages } from "../wasm/messages.js";
 
 /** All protocols. */

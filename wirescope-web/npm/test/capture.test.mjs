@@ -58,9 +58,13 @@ describe("packet captures", () => {
       let pairs = 0;
       lines.forEach((line, at) => {
         const requests = made.related(at).filter(({ answers }) => answers);
+        // A request that was captured after its response has the pair as `answers`.
+        const later = lines
+          .filter(({ conn, dir }) => conn === line.conn && dir !== line.dir)
+          .flatMap(({ offset, answers = [] }) => answers.filter((one) => one.offset === line.offset).map((one) => ({ ...one, offset })));
         assert.deepEqual(
           requests.map(({ frame, kind, latency }) => [lines[frame].offset, kind, latency]),
-          (line.requests ?? []).map(({ offset, kind, latency }) => [offset, kind, latency]),
+          [...(line.requests ?? []), ...later].map(({ offset, kind, latency }) => [offset, kind, latency]),
         );
         for (const { frame } of requests) {
           assert.deepEqual([lines[frame].conn, lines[frame].dir === line.dir], [line.conn, false]);

@@ -3,6 +3,10 @@
 import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import { test } from "node:test";
+import { fileURLToPath } from "node:url";
+
+// An example reads a recording.
+process.chdir(fileURLToPath(new URL("../../..", import.meta.url)));
 
 const text = readFileSync(new URL("../README.md", import.meta.url), "utf8");
 const examples = [...text.matchAll(/^```js\n([\s\S]*?)^```$/gm)].map(([, code]) => code);
@@ -13,7 +17,7 @@ examples.forEach((code, at) => {
   test(`example ${at + 1}`, async () => {
     let checks = 0;
     const checked = code
-      .replace(/^import (.*) from ("broker-codecs.*");$/gm, "const $1 = await importEntry($2);")
+      .replace(/^import (.*) from ("(?:broker-codecs|node:).*");$/gm, "const $1 = await importEntry($2);")
       .replace(/^([A-Za-z].*); \/\/ (.*)$/gm, (_, expression, says) => {
         if (/^(const|let) /.test(expression)) return `${expression};`;
         checks++;

@@ -2,7 +2,7 @@
 
 import { byId } from "./dom";
 
-export function listenForDrops(open: (file: File) => void): void {
+export function listenForDrops(open: (files: File[]) => void): void {
   const overlay = byId("overlay");
   const hasFiles = (event: DragEvent) => event.dataTransfer?.types.includes("Files") ?? false;
   document.addEventListener("dragover", (event) => {
@@ -16,7 +16,6 @@ export function listenForDrops(open: (file: File) => void): void {
   document.addEventListener("drop", (event) => {
     event.preventDefault();
     overlay.hidden = true;
-    const file = event.dataTransfer?.files[0];
-    if (file !== undefined) open(file);
+    open(Array.from(event.dataTransfer?.files ?? []));
   });
 }

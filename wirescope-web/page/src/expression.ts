@@ -1,7 +1,7 @@
 /** Creates filters from the values in the page. */
 
 import type { Json, JsonObject, Path } from "broker-codecs";
-import { readableText } from "./text";
+import { plain, readableText } from "./text";
 
 /** Members with hexadecimal text that filters compare as bytes. */
 const BYTES = new Set(["payload", "body", "raw", "bytes", "trailing", "chunk", "md5"]);
@@ -56,10 +56,10 @@ function text(at: string, value: string): string {
   return `${at} = ${literal(value)}`;
 }
 
-function literal(value: string): string {
+/** Returns text as a value in a filter. */
+export function literal(value: string): string {
   if (/^[a-z_][a-z0-9_]*$/i.test(value) && !RESERVED.test(value)) return value;
-  const escaped = value.replace(/["\\]/g, "\\$&").replace(/[\0-\x1f\x7f]/g, (one) => `\\u{${one.charCodeAt(0).toString(16)}}`);
-  return `"${escaped}"`;
+  return `"${plain(value.replace(/["\\]/g, "\\$&"))}"`;
 }
 
 function quoted(name: string): string {

@@ -15,6 +15,9 @@ export class FilterBar {
   /** Called with the frames that match, or undefined for all, and the number of frames that were searched. */
   onShow: (found: Uint32Array | undefined, searched: number) => void = () => {};
 
+  /** Called after `jump`, when the first frame has been found. */
+  onJump: () => void = () => {};
+
   readonly #client: Client;
   readonly #box = byId<HTMLInputElement>("filter");
   readonly #errors = byId("only-errors");
@@ -25,6 +28,7 @@ export class FilterBar {
   #active = "";
   /** The number of the current filter. Results of earlier filters are ignored. */
   #number = 0;
+  #isJump = false;
 
   constructor(client: Client) {
     this.#client = client;
@@ -65,6 +69,14 @@ export class FilterBar {
     void this.#run();
   }
 
+  /** Replaces the filter and the choice of errors, and goes to the first frame that matches. */
+  jump(text: string, onlyErrors: boolean): void {
+    this.#errors.setAttribute("aria-pressed", String(onlyErrors));
+    this.#box.value = text;
+    clearTimeout(this.#timer);
+    void this.#run(true);
+  }
+
   /** Shows all frames of another capture. */
   clear(): void {
     this.#box.value = "";
@@ -96,7 +108,8 @@ export class FilterBar {
     this.#number++;
   }
 
-  async #run(): Promise<void> {
+  async #run(isJump = false): Promise<void> {
+    this.#isJump = isJump;
     this.#stop();
     this.#found = [];
     this.#active = this.#box.value.trim();
@@ -105,7 +118,7 @@ export class FilterBar {
     if (this.#active === "") {
       const found = this.#onlyErrors ? this.#frames?.erroneous() : undefined;
       this.#tell(found === undefined ? "" : `${found.length.toLocaleString("en")} shown`);
-      this.onShow(found, Number.POSITIVE_INFINITY);
+      this.#show(found, Number.POSITIVE_INFINITY);
       return;
     }
     const number = this.#number;
@@ -128,7 +141,14 @@ export class FilterBar {
     const percent = Math.floor((100 * searched) / Math.max(1, total));
     const number = all.length.toLocaleString("en");
     this.#tell(done ? `${number} of ${total.toLocaleString("en")} shown` : `${number} found, ${percent} %`);
-    this.onShow(all, done ? Number.POSITIVE_INFINITY : searched);
+    this.#show(all, done ? Number.POSITIVE_INFINITY : searched);
+  }
+
+  #show(found: Uint32Array | undefined, searched: number): void {
+    this.onShow(found, searched);
+    if (!this.#isJump || found?.length === 0) return;
+    this.#isJump = false;
+    this.onJump();
   }
 
   #tell(text: string): void {

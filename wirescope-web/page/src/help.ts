@@ -3,12 +3,13 @@
 import { byId, make } from "./dom";
 
 const KEYS: readonly (readonly [keys: string, about: string])[] = [
+  ["v V", "next or previous view: overview, messages, frames"],
   ["↑ ↓ PgUp PgDn Home End", "move in a list"],
   ["← →", "close or open a field; move among bytes"],
   ["*", "open all fields"],
-  ["1 2 3", "go to frames, fields, bytes"],
+  ["1 2 3", "go to the list, the details, the bytes or payload"],
   ["F6 Shift+F6", "go to the next or the previous of them"],
-  ["Enter", "from a frame to its fields; edit a field"],
+  ["Enter", "from a message to its frames, from a frame to its fields; edit a field"],
   ["e", "edit a field; Enter applies, Esc leaves"],
   ["n N", "next or previous error"],
   ["r", "go to the frame's request or response"],
@@ -25,6 +26,7 @@ const KEYS: readonly (readonly [keys: string, about: string])[] = [
 
 const FILTERS: readonly (readonly [filter: string, about: string])[] = [
   ["type = PUT", "frames of a type"],
+  ["queue = orders", "frames about a queue, by its name or URI"],
   ["queueId = 3 and length > 1000", "a message of queue 3, in a frame of more than 1000 bytes"],
   ['payload contains "hello"', "text in a payload; also starts with, ends with"],
   ["payload starts with 0x7b22", "bytes in a payload"],
@@ -37,21 +39,38 @@ const FILTERS: readonly (readonly [filter: string, about: string])[] = [
   ["error exists", "malformed frames; error.reason says why"],
 ];
 
-/** `use` is called to set a filter. */
-export function listenForHelp(use: (filter: string) => void): void {
+const MESSAGE_FILTERS: typeof FILTERS = [
+  ["fate = unconfirmed", "also refused, accepted, confirmed, rejected, delivered, unknown"],
+  ["queue = orders and status != SUCCESS", "messages that this queue refused"],
+  ["payload.orderId = 1234", "a member of a JSON payload"],
+  ['payload contains "hello"', "text in a payload"],
+  ["properties.region = eu", "a property or header"],
+  ["deliveries[1] exists", "messages that were delivered more than once"],
+  ["deliveries.latency > 2s", "messages that a consumer took long to settle"],
+  ["conn = 0", "messages that a connection sent or got; also process and address"],
+];
+
+/** The arguments are called to set a filter. */
+export function listenForHelp(filterFrames: (filter: string) => void, filterMessages: (filter: string) => void): void {
   const dialog = byId<HTMLDialogElement>("help-dialog");
   for (const [keys, about] of KEYS) row("keys", keys.split(" ").map((key) => make("kbd", "", key)), about);
   byId("help").onclick = () => dialog.showModal();
-  const filters = byId<HTMLDialogElement>("filter-dialog");
-  for (const [filter, about] of FILTERS) {
+  examples("filter", FILTERS, filterFrames);
+  examples("message-filter", MESSAGE_FILTERS, filterMessages);
+}
+
+/** Fills the dialog with the examples for the filter box `id`. */
+function examples(id: string, filters: typeof FILTERS, use: (filter: string) => void): void {
+  const dialog = byId<HTMLDialogElement>(`${id}-dialog`);
+  for (const [filter, about] of filters) {
     const button = make("button", "example", filter);
     button.onclick = () => {
-      filters.close();
+      dialog.close();
       use(filter);
     };
-    row("filters", [button], about);
+    row(`${id}s`, [button], about);
   }
-  byId("filter-help").onclick = () => filters.showModal();
+  byId(`${id}-help`).onclick = () => dialog.showModal();
 }
 
 function row(table: string, head: HTMLElement[], about: string): void {

@@ -92,6 +92,8 @@ export class FrameList {
   /** Called before other frames are shown, so that the list scrolls to the selected frame again. */
   refilter(): void {
     this.#isPlaced = false;
+    // A row shows the message that matches.
+    this.#texts = new Map();
   }
 
   /** Shows the given frames, or all. No more frames will be added before the index `searched`. */
@@ -246,6 +248,7 @@ export class FrameList {
   async #ask(first: number, end: number): Promise<void> {
     if (this.#asking) return;
     const frames = this.#frames;
+    const known = this.#texts;
     const missing = [];
     for (let row = first; row < end; row++) {
       const frame = this.#frameOf(row);
@@ -256,8 +259,8 @@ export class FrameList {
     try {
       const texts = await this.#client.ask("rows", missing);
       if (frames !== this.#frames) return;
-      if (this.#texts.size > KEPT) this.#texts.clear();
-      missing.forEach((frame, at) => this.#texts.set(frame, texts[at] ?? { info: "", time: "", since: "" }));
+      if (known.size > KEPT) known.clear();
+      missing.forEach((frame, at) => known.set(frame, texts[at] ?? { info: "", time: "", since: "" }));
       this.#list.refresh();
     } catch {
       // The capture was replaced. The texts of its rows are requested again.

@@ -4,22 +4,26 @@ import { fromHex, parse, stringify, toHex, type CaptureOptions, type Explanation
 import wasmUrl from "broker-codecs/broker_codecs.wasm?url";
 import { Client } from "./client";
 import { listenForDrops } from "./drop";
-import { byId, isModified, make } from "./dom";
+import { byId, download, isModified, make } from "./dom";
 import { both, connection, expressionFor } from "./expression";
 import { FilterBar } from "./filter";
 import { Frames } from "./frames";
 import { listenForHelp } from "./help";
 import { HexView } from "./hex";
+import { MessageList } from "./ledger";
 import { FrameList } from "./list";
 import type { Detail, Found, Progress } from "./messages";
 import { Notes } from "./notes";
+import { clearOverview, showOverview } from "./overview";
 import { PasteDialog } from "./paste";
+import type { Actions } from "./problems";
 import { RelatedFrames } from "./related";
 import { showSamples } from "./samples";
 import { listenForSplitters } from "./split";
-import { count, shorten } from "./text";
+import { count, messageOf, plain, shorten } from "./text";
 import { toggleTheme } from "./theme";
 import { FieldTree } from "./tree";
+import { currentView, cyclePanes, cycleViews, enterView, firstView, focusFilter, focusPane, listenForViews, showView, type View } from "./views";
 
 const client = new Client();
 let frames = new Frames();
@@ -29,9 +33,10 @@ const hex = new HexView();
 const notes = new Notes();
 const related = new RelatedFrames();
 const filter = new FilterBar(client);
+const messages = new MessageList(client);
 
 /** The current input, which is read again when an option changes. */
-let input: { blob: Blob; name: string; format: CaptureOptions["format"] } | undefined;
+let input: { files: Blob[]; name: string } | undefined;
 /** The number of the current capture. Messages about earlier ones are ignored. */
 let turn = 0;
 /** The frame whose details are shown. */
@@ -74,14 +79,14 @@ function mayDiscard(): Promise<boolean> {
 }
 
 /** Opens another capture. Returns false if the user keeps the edits of the current one. */
-async function open(blob: Blob, name: string, format: CaptureOptions["format"] = "auto", focus = true): Promise<boolean> {
+async function open(files: Blob[], name: string, view = firstView(), focus = true): Promise<boolean> {
   if (!(await mayDiscard())) return false;
-  void read(blob, name, format, focus);
+  void read(files, name, view, focus);
   return true;
 }
 
-async function read(blob: Blob, name: string, format: CaptureOptions["format"], focus: boolean): Promise<void> {
-  input = { blob, name, format };
+async function read(files: Blob[], name: string, view: View, focus: boolean): Promise<void> {
+  input = { files, name };
   const mine = ++turn;
   frames = new Frames();
   shown = undefined;
@@ -89,9 +94,10 @@ async function read(blob: Blob, name: string, format: CaptureOptions["format"], 
   edited = 0;
   byId("welcome").hidden = true;
   byId("nothing").hidden = true;
-  byId("panes").hidden = false;
-  byId("filterbar").hidden = false;
-  byId("file").textContent = name;
+  showView(view);
+  clearOverview("Reading… The frames are listed as they are read.");
+  messages.close("The messages are known when the whole capture is read.");
+  byId("file").textContent = plain(name);
   byId("file").title = name;
   document.title = `${name} · wirescope`;
   notes.clear();
@@ -111,13 +117,12 @@ async function read(blob: Blob, name: string, format: CaptureOptions["format"], 
     return;
   }
   if (mine !== turn) return;
-  client.ask("open", blob, options(format), mine).catch((error) => say(messageOf(error)));
-  if (focus) list.element.focus();
+  client.ask("open", files, options(), mine).catch((error) => say(messageOf(error)));
+  if (focus) focusPane(0);
 }
 
-function options(format: CaptureOptions["format"]): CaptureOptions {
+function options(): CaptureOptions {
   return {
-    format: format ?? "auto",
     protocol: byId<HTMLSelectElement>("protocol").value as "auto",
     dialect: byId<HTMLSelectElement>("dialect").value as "auto",
     strict: byId<HTMLInputElement>("strict").checked,
@@ -141,7 +146,7 @@ function stateOf(control: Control): string | boolean {
 
 /** Reads the input again with the new options. If the user keeps the edits, the options are reset. */
 async function reopen(): Promise<void> {
-  const isApplied = input === undefined || (await open(input.blob, input.name, input.format, false));
+  const isApplied = input === undefined || (await open(input.files, input.name, currentView(), false));
   for (const one of CONTROLS) {
     if (isApplied) one.applied = stateOf(one.control);
     else if (one.control instanceof HTMLInputElement) one.control.checked = one.applied === true;
@@ -186,23 +191,54 @@ function finish({ failure, read, total }: Progress): void {
   const parts = [count(frames.length, "frame", "frames"), size(read)];
   if (frames.errors > 0) parts.push(count(frames.errors, "error", "errors"));
   if (frames.findings > 0) parts.push(count(frames.findings, "frame with findings", "frames with findings"));
-  if (frames.length === 0) showNothing(read);
+  if (frames.length === 0) showNothing(total);
   if (failure !== undefined) parts.push(`${failure} after ${size(read)} of ${size(total)}`);
   say(parts.join(" · "));
-  document.body.dataset["done"] = String(turn);
+  void summarise(failure !== undefined);
+}
+
+/** Shows the overview and the messages, which are known only at the end of the capture. */
+async function summarise(isPartial: boolean): Promise<void> {
+  const mine = turn;
+  const result = await client.ask("overview").catch(() => undefined);
+  if (mine !== turn) return;
+  if (isPartial || result === undefined) {
+    clearOverview("The capture was not read to its end, so only its frames can be shown.");
+  } else {
+    showOverview({ ...result, malformed: frames.errors, losses: notes.losses }, actions);
+    messages.open(result.messages);
+  }
+  document.body.dataset["done"] = String(mine);
+}
+
+/** What the entries of the overview and the details of a message lead to. */
+const actions: Actions = {
+  messages(text) {
+    enterView("messages");
+    void messages.filter(text);
+  },
+  frames(text, onlyErrors = false) {
+    enterView("frames");
+    filter.jump(text, onlyErrors);
+  },
+  notes: () => notes.show(),
+};
+
+function openFiles(files: File[]): void {
+  if (files.length > 0) void open(files, files.map((file) => file.name).join(", "));
 }
 
 /** Shows why there are no frames. */
-function showNothing(read: number): void {
-  byId("panes").hidden = true;
-  byId("filterbar").hidden = true;
+function showNothing(total: number): void {
+  showView(undefined);
   byId("nothing").hidden = false;
-  byId("nothing-title").textContent = read === 0 ? "The file is empty" : "No frames found";
+  byId("nothing-title").textContent = total === 0 ? "The file is empty" : "No frames found";
   const isChosen = byId<HTMLSelectElement>("protocol").value !== "auto";
   const advice = isChosen
     ? "A protocol is set in Options. It can be detected instead."
     : "If this is a stream of BlazingMQ, Fila or MessageX that starts inside a frame, set its protocol in Options.";
-  const texts = read === 0 ? [] : [...notes.texts(), advice];
+  const isMerged = (input?.files.length ?? 0) > 1;
+  const texts = total === 0 ? [] : [...new Set(notes.texts()), isMerged ? "Only packet captures can be merged." : advice];
   byId("nothing-notes").replaceChildren(...texts.map((text) => make("li", "", text)));
 }
 
@@ -220,10 +256,6 @@ function size(bytes: number): string {
 
 function say(text: string): void {
   byId("status").textContent = text;
-}
-
-function messageOf(error: unknown): string {
-  return error instanceof Error ? error.message : String(error);
 }
 
 function clearDetail(): void {
@@ -321,12 +353,8 @@ function showEditError(text: string): void {
 }
 
 async function save(): Promise<void> {
-  const link = document.createElement("a");
-  link.href = URL.createObjectURL(await client.ask("save"));
-  const name = (input?.name ?? "stream.bin").replace(/\.(pcap|pcapng|cap|txt|hex)$/i, "");
-  link.download = `edited-${name}${frames.hasConns ? ".pcap" : name.includes(".") ? "" : ".bin"}`;
-  link.click();
-  setTimeout(() => URL.revokeObjectURL(link.href), 10_000);
+  const name = (input?.name ?? "stream.bin").replace(/\.(gz|zst)$/i, "").replace(/\.(pcap|pcapng|cap|txt|hex)$/i, "");
+  download(await client.ask("save"), `edited-${name}${frames.hasConns ? ".pcap" : name.includes(".") ? "" : ".bin"}`);
 }
 
 async function copy(text: string, done: string): Promise<void> {
@@ -387,7 +415,7 @@ async function find(step: 1 | -1): Promise<void> {
     box.setAttribute("aria-invalid", String(next === undefined));
     if (next === undefined) return say(`${box.value} was not found in the frames shown.`);
     found = next;
-    say(`Found in frame ${(next.frame + 1).toLocaleString("en")}.`);
+    say(`Found in frame ${(next.frame + 1).toLocaleString("en")}${next.isCompressed ? ", in a compressed payload" : ""}.`);
     if (next.frame === shown?.frame) showFound(next.range);
     else list.select(next.frame);
   } catch (error) {
@@ -402,26 +430,28 @@ function showFound(range: Range): void {
   place(range);
 }
 
-const panes = [list.element, tree.element, hex.element];
-
-/** Moves the focus to the next or previous pane. */
-function cycle(step: 1 | -1): void {
-  const at = panes.findIndex((pane) => pane.contains(document.activeElement));
-  panes[(at + step + panes.length) % panes.length]?.focus();
-}
-
 const picker = byId<HTMLInputElement>("picker");
-const paste = new PasteDialog((blob) => void open(blob, "pasted hex", "auto"));
+const paste = new PasteDialog((blob) => void open([blob], "pasted hex", "frames"));
 const samples = byId<HTMLDialogElement>("samples-dialog");
 
 /** The keys that work outside of text fields. */
 const KEYS: Record<string, () => void> = {
   "?": () => byId<HTMLDialogElement>("help-dialog").showModal(),
-  "/": () => byId("filter").focus(),
+  "/": focusFilter,
+  v: () => cycleViews(1),
+  V: () => cycleViews(-1),
   o: () => picker.click(),
   p: () => paste.open(),
   s: () => samples.showModal(),
   t: toggleTheme,
+  1: () => focusPane(0),
+  2: () => focusPane(1),
+  3: () => focusPane(2),
+  Escape: () => void client.ask("cancel"),
+};
+
+/** The keys that work only among the frames. */
+const FRAME_KEYS: Record<string, () => void> = {
   n: () => goToError(1),
   N: () => goToError(-1),
   c: copyLine,
@@ -433,22 +463,18 @@ const KEYS: Record<string, () => void> = {
   r: () => {
     if (!related.go()) say("This frame has no known request or response.");
   },
-  1: () => panes[0]?.focus(),
-  2: () => panes[1]?.focus(),
-  3: () => panes[2]?.focus(),
-  Escape: () => void client.ask("cancel"),
 };
 
 document.addEventListener("keydown", (event) => {
   if (event.key === "F6") {
     event.preventDefault();
-    cycle(event.shiftKey ? -1 : 1);
+    cyclePanes(event.shiftKey ? -1 : 1);
     return;
   }
   const target = event.target as Element;
   const isText = target.matches("input:not([type=checkbox]), textarea, select");
   if (event.defaultPrevented || isModified(event) || isText || target.closest("dialog") !== null) return;
-  const action = KEYS[event.key];
+  const action = KEYS[event.key] ?? (currentView() === "frames" ? FRAME_KEYS[event.key] : undefined);
   if (action === undefined) return;
   // Esc also closes the options.
   if (event.key !== "Escape") event.preventDefault();
@@ -469,7 +495,9 @@ hex.onPick = (byte) => {
 };
 tree.onFilter = filterBy;
 related.onGo = (frame) => list.select(frame);
+messages.onFrames = actions.frames;
 filter.onStart = () => list.refilter();
+filter.onJump = () => list.selectFirst();
 filter.onShow = (found, searched) => list.show(found, searched);
 client.onFailure = (message) => say(`The decoder stopped: ${message}`);
 
@@ -495,15 +523,17 @@ window.addEventListener("beforeunload", (event) => {
   if (edited > 0) event.preventDefault();
 });
 picker.onchange = () => {
-  const file = picker.files?.[0];
+  const files = Array.from(picker.files ?? []);
   picker.value = "";
-  if (file !== undefined) void open(file, file.name);
+  openFiles(files);
 };
 
-listenForHelp((text) => filter.set(text));
-listenForDrops((file) => void open(file, file.name));
+listenForHelp((text) => filter.set(text), (text) => void messages.filter(text));
+listenForDrops(openFiles);
+listenForViews();
 listenForSplitters();
 void showSamples([byId("sample-list"), byId("sample-menu")], (blob, name) => {
   samples.close();
-  void open(blob, name);
+  // The raw streams are examples of frames. With only one direction, an overview has little to say.
+  void open([blob], name, name.endsWith(".bin") ? "frames" : firstView());
 });

@@ -1,6 +1,6 @@
 /** The messages between the page and its worker. */
 
-import type { CaptureOptions, Columns, Explanation, FrameType, Note, Path, Range, Related } from "broker-codecs";
+import type { CaptureOptions, ClientRow, Columns, Explanation, FrameType, Note, Overview, Path, Range, Related } from "broker-codecs";
 
 /** The details of a frame. */
 export interface Detail {
@@ -18,6 +18,16 @@ export interface Detail {
   related: Related[];
 }
 
+/** The details of a message. */
+export interface MessageDetail {
+  /** Names and values, for people. */
+  facts: [string, string][];
+  /** A filter for its frames. It is empty if none is known. */
+  frames: string;
+  /** The start of the payload for people, and the extension of a file for it. */
+  payload: { title: string; text: string; extension: string } | undefined;
+}
+
 /** The texts of a row. */
 export interface RowText {
   info: string;
@@ -31,6 +41,8 @@ export interface RowText {
 export interface Found {
   frame: number;
   range: Range;
+  /** True if the range is a compressed payload that contains the bytes. */
+  isCompressed: boolean;
 }
 
 /** A search. */
@@ -47,8 +59,8 @@ export interface Search {
 export interface Requests {
   /** Passes the compiled module to the worker. This must be the first request. */
   start: { args: [module: WebAssembly.Module]; result: void };
-  /** Opens a capture. Ends when it is read completely, or another one is opened. */
-  open: { args: [input: Blob, options: CaptureOptions, capture: number]; result: void };
+  /** Opens a capture, or several that are merged by time. Ends when it is read completely, or another one is opened. */
+  open: { args: [input: Blob[], options: CaptureOptions, capture: number]; result: void };
   /** Stops reading. The frames that were read remain. */
   cancel: { args: []; result: void };
   rows: { args: [indices: number[]]; result: RowText[] };
@@ -64,6 +76,13 @@ export interface Requests {
    * started.
    */
   find: { args: [search: Search]; result: Found | undefined };
+  overview: { args: []; result: { overview: Overview; clients: ClientRow[]; messages: number } };
+  /** Returns the cells of messages. */
+  messageRows: { args: [indices: number[]]; result: string[][] };
+  message: { args: [index: number]; result: MessageDetail };
+  payload: { args: [index: number]; result: Blob };
+  /** Returns the messages that match. The result is incomplete if another filter or capture has followed. */
+  filterMessages: { args: [text: string]; result: Uint32Array };
   /** Returns all frames with their edits: as a capture if they have connections, or else as a stream. */
   save: { args: []; result: Blob };
 }

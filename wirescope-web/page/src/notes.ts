@@ -7,14 +7,24 @@ import { count } from "./text";
 /** The maximum number of notes in the list. The others are only counted. */
 const LISTED = 500;
 
+/** The kinds of notes that mean that frames or messages may be missing. */
+const LOSSES = new Set(["unrecognised", "gap", "lost", "truncated", "malformed", "unreadable", "snaplen", "fragments", "limit"]);
+
 export class Notes {
+  /** The number of notes about data that is missing or was not read. */
+  losses = 0;
   #number = 0;
 
   constructor() {
-    byId("notes").onclick = () => byId<HTMLDialogElement>("notes-dialog").showModal();
+    byId("notes").onclick = () => this.show();
+  }
+
+  show(): void {
+    byId<HTMLDialogElement>("notes-dialog").showModal();
   }
 
   clear(): void {
+    this.losses = 0;
     this.#number = 0;
     byId("note-list").replaceChildren();
     byId("notes").hidden = true;
@@ -28,7 +38,9 @@ export class Notes {
   add(notes: Note[]): void {
     for (const note of notes) {
       this.#number++;
-      if (this.#number <= LISTED) byId("note-list").append(make("li", "", note.shown));
+      const isLoss = LOSSES.has(note.note);
+      if (isLoss) this.losses++;
+      if (this.#number <= LISTED) byId("note-list").append(make("li", isLoss ? "loss" : "", note.shown));
       else if (this.#number === LISTED + 1) byId("note-list").append(make("li", "", "… and more"));
     }
     byId("notes").hidden = this.#number === 0;

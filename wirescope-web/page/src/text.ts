@@ -12,8 +12,29 @@ export function shorten(text: string, longest: number): string {
   return text.length > longest ? `${text.slice(0, longest - 1)}…` : text;
 }
 
+/** Returns the message of anything that was thrown. */
+export function messageOf(error: unknown): string {
+  return error instanceof Error ? error.message : String(error);
+}
+
 /** Returns the text of hexadecimal bytes if all characters are printable ASCII. */
 export function readableText(hex: string): string | undefined {
   const bytes = fromHex(hex.slice(0, hex.length & ~1));
   return bytes.every((byte) => byte >= 0x20 && byte < 0x7f) ? String.fromCharCode(...bytes) : undefined;
+}
+
+/** Escapes the characters that could hide text or change its direction. */
+export function plain(text: string): string {
+  return text.replace(/[\p{Cc}\p{Cf}\p{Zl}\p{Zp}]/gu, (one) => `\\u{${one.codePointAt(0)?.toString(16)}}`);
+}
+
+/** Returns seconds with a suitable unit. */
+export function duration(seconds: number): string {
+  if (seconds >= 1) return `${seconds.toFixed(2)} s`;
+  return seconds >= 0.001 ? `${(seconds * 1e3).toFixed(1)} ms` : `${(seconds * 1e6).toFixed(0)} µs`;
+}
+
+/** Returns the name of a queue without BlazingMQ's domain. */
+export function queueName({ queue, queueId }: { queue: string | null; queueId?: number }): string {
+  return queue?.replace(/^bmq:\/\/.*\//, "") ?? (queueId === undefined ? "–" : `queue ${queueId}`);
 }

@@ -1,22 +1,21 @@
 /** The worker, which reads captures outside of the main thread. */
 
-import { Capture, load, locate, Mark, parse, type CaptureOptions, type Path, type Range } from "broker-codecs";
+import { Capture, load, locate, Mark, parse, toHex, type CaptureOptions, type Filter, type Json, type Note, type Path, type Range } from "broker-codecs";
+import { cellsOf, detailOf } from "./describe";
 import type { Answer, Detail, Found, Request, RowText, Search } from "./messages";
 import { pcap, type Segment } from "./pcap";
 import { lowerBound } from "./sorted";
-import { shorten } from "./text";
+import { messageOf, plain, shorten } from "./text";
+import { chunksOf } from "./unpack";
 
 /** The maximum length of a frame's description. */
 const LONGEST = 160;
 
-/** The number of bytes to read before new messages are handled. */
-const SLICE = 1 << 20;
+/** The time to work before new messages are handled, in milliseconds. */
+const BUSY = 30;
 
-/** The number of frames to filter before new messages are handled. */
+/** The number of frames or messages that are filtered at once. */
 const FILTERED = 2000;
-
-/** The number of frames to search before new messages are handled. */
-const SEARCHED = 50_000;
 
 /** The character that replaces each byte of a credential. */
 const HIDDEN = "*".charCodeAt(0);
@@ -26,6 +25,9 @@ let capture: Capture | undefined;
 let reading = 0;
 let filtering = 0;
 let searching = 0;
+let filteringMessages = 0;
+/** The filter of the frames, which decides which message of a batch a row shows. */
+let active: Filter | undefined;
 /** The time of the first frame. */
 let start: bigint | undefined;
 
@@ -36,7 +38,7 @@ self.onmessage = async ({ data }: MessageEvent<Request>) => {
   try {
     scope.postMessage({ id, result: await handle(data) });
   } catch (error) {
-    scope.postMessage({ id, failure: error instanceof Error ? error.message : String(error) });
+    scope.postMessage({ id, failure: messageOf(error) });
   }
 };
 
@@ -61,8 +63,17 @@ function handle(request: Request): unknown {
     case "filter":
       return filter(...request.args);
     case "stopFilter":
-      filtering++;
-      return;
+      return stopFilter();
+    case "overview":
+      return { overview: opened().overview(), clients: opened().clients(), messages: opened().messageCount };
+    case "messageRows":
+      return request.args[0].map((index) => cellsOf(opened(), index));
+    case "message":
+      return detailOf(opened(), ...request.args);
+    case "payload":
+      return new Blob([opened().payload(request.args[0]) ?? ""]);
+    case "filterMessages":
+      return filterMessages(...request.args);
     case "find":
       return find(...request.args);
     case "save":
@@ -70,14 +81,20 @@ function handle(request: Request): unknown {
   }
 }
 
+/** Lets the worker handle new messages. */
+function pause(): Promise<void> {
+  return new Promise((resume) => setTimeout(resume));
+}
+
 function opened(): Capture {
   if (capture === undefined) throw new Error("no capture is open");
   return capture;
 }
 
-async function open(input: Blob, options: CaptureOptions, number: number): Promise<void> {
+async function open(files: Blob[], options: CaptureOptions, number: number): Promise<void> {
   const turn = ++reading;
-  filtering++;
+  stopFilter();
+  filteringMessages++;
   searching++;
   start = undefined;
   capture?.free();
@@ -86,11 +103,19 @@ async function open(input: Blob, options: CaptureOptions, number: number): Promi
   capture = mine;
   let sent = 0;
   let read = 0;
+  const total = files.reduce((sum, file) => sum + file.size, 0);
+  const damage: Note[] = [];
+  const chunks = files.map((file) =>
+    chunksOf(file, (bytes) => (read += bytes), (reason) => {
+      const text = `${file instanceof File ? plain(file.name) : "the file"}: ${reason}`;
+      damage.push({ note: "malformed", text, shown: text });
+    }),
+  );
   const tell = (done: boolean, failure?: string) => {
     const columns = mine.columns(sent);
     sent += columns.marks.length;
-    const notes = mine.notes();
-    const progress = { capture: number, read, total: input.size, columns, types: mine.types, notes, done };
+    const notes = [...mine.notes(), ...damage.splice(0)];
+    const progress = { capture: number, read, total, columns, types: mine.types, notes, done };
     const { offsets, lengths, types, marks, conns } = columns;
     scope.postMessage(
       { event: "progress", progress: failure === undefined ? progress : { ...progress, failure } },
@@ -98,28 +123,36 @@ async function open(input: Blob, options: CaptureOptions, number: number): Promi
     );
   };
   try {
-    mine.reserve(input.size);
-    while (read < input.size) {
-      const chunk = await input.slice(read, read + SLICE).arrayBuffer();
+    mine.reserve(total);
+    const isMerged = files.length > 1;
+    if (isMerged) mine.merge(files.length);
+    let due = 0;
+    for (let file = isMerged ? mine.wantedFile : 0; file !== undefined; ) {
+      const chunk: Uint8Array | undefined = (await chunks[file]?.next())?.value;
       if (turn !== reading) {
         // Another capture was opened, or the user stopped reading. The rest of the data is not missing, so the capture is not ended.
         if (capture === mine) tell(true, "stopped");
         return;
       }
-      mine.feed(new Uint8Array(chunk));
-      read += chunk.byteLength;
+      mine.feed(chunk ?? new Uint8Array());
+      file = isMerged ? mine.wantedFile : chunk && 0;
+      if (Date.now() < due) continue;
       tell(false);
+      // Decompressed chunks can follow each other without a pause for messages.
+      await pause();
+      due = Date.now() + 3 * BUSY;
     }
+    if (capture !== mine) return;
     mine.finish();
     tell(true);
   } catch (error) {
-    tell(true, error instanceof Error ? error.message : String(error));
+    tell(true, messageOf(error));
   }
 }
 
 function row(index: number): RowText {
   const capture = opened();
-  const info = shorten(capture.summary(index), LONGEST);
+  const info = shorten(capture.summary(index, active), LONGEST);
   const { time = "" } = capture.line(index);
   if (time === "") return { info, time, since: "" };
   start ??= nanoseconds(capture.line(0).time ?? time);
@@ -175,47 +208,100 @@ function changed(index: number): { detail: Detail; marks: number } {
   return { detail: detail(index), marks: opened().columns(index).marks[0] ?? 0 };
 }
 
+function stopFilter(): void {
+  filtering++;
+  active?.free();
+  active = undefined;
+}
+
 async function filter(text: string, number: number): Promise<void> {
-  const turn = ++filtering;
+  stopFilter();
+  const turn = filtering;
   const capture = opened();
   const test = capture.filter(text);
-  try {
-    for (let from = 0; turn === filtering; from += FILTERED) {
-      const searched = Math.min(from + FILTERED, capture.length);
-      const found = capture.matches(test, from, searched);
-      const done = searched >= capture.length;
-      scope.postMessage({ event: "matches", matches: { filter: number, found, searched, done } }, [found.buffer as ArrayBuffer]);
-      if (done) return;
-      await new Promise((resume) => setTimeout(resume));
+  active = test;
+  for (let searched = 0; turn === filtering; await pause()) {
+    const all: number[] = [];
+    for (const end = Date.now() + BUSY; searched < capture.length && Date.now() < end; ) {
+      const from = searched;
+      searched = Math.min(from + FILTERED, capture.length);
+      all.push(...capture.matches(test, from, searched));
     }
-  } finally {
-    test.free();
+    const found = Uint32Array.from(all);
+    const done = searched >= capture.length;
+    scope.postMessage({ event: "matches", matches: { filter: number, found, searched, done } }, [found.buffer]);
+    if (done) return;
   }
+}
+
+async function filterMessages(text: string): Promise<Uint32Array> {
+  const turn = ++filteringMessages;
+  const capture = opened();
+  const found: number[] = [];
+  let end = Date.now() + BUSY;
+  for (let from = 0; turn === filteringMessages && from <= capture.messageCount; from += FILTERED) {
+    found.push(...capture.matchingMessages(text, from, from + FILTERED));
+    if (Date.now() < end) continue;
+    await pause();
+    end = Date.now() + BUSY;
+  }
+  return Uint32Array.from(found);
 }
 
 async function find({ bytes: wanted, from, step, within }: Search): Promise<Found | undefined> {
   const turn = ++searching;
   const capture = opened();
-  const count = within?.length ?? capture.length;
-  if (count === 0 || wanted.length === 0) return undefined;
+  const total = within?.length ?? capture.length;
+  if (total === 0 || wanted.length === 0) return undefined;
   const frameAt = (row: number) => within?.[row] ?? row;
   let row = within === undefined ? from.frame : lowerBound(within, from.frame);
   if (step < 0 && frameAt(row) !== from.frame) row--;
+  let end = Date.now() + BUSY;
   // At the end, the first frame is searched again, for matches on the other side of the start position.
-  for (let searched = 0; searched <= count; searched++, row += step) {
-    row = (row + count) % count;
+  for (let searched = 0; searched <= total; searched++, row += step) {
+    row = (row + total) % total;
     const frame = frameAt(row);
     const isFirst = searched === 0 && frame === from.frame;
     const bytes = capture.saved(frame);
-    const at = step > 0 ? next(bytes, wanted, isFirst ? from.byte : 0) : previous(bytes, wanted, isFirst ? from.byte : bytes.length);
+    const byte = isFirst ? from.byte : step > 0 ? 0 : bytes.length;
+    const places = inflated(frame, wanted).filter(({ range }) => (step > 0 ? range.start >= byte : range.start < byte));
+    const at = step > 0 ? next(bytes, wanted, byte) : previous(bytes, wanted, byte);
     // Hidden bytes cannot be found.
-    if (at >= 0 && next(capture.bytes(frame), wanted, at) === at) return { frame, range: { start: at, end: at + wanted.length } };
-    if (searched % SEARCHED === SEARCHED - 1) {
-      await new Promise((resume) => setTimeout(resume));
+    if (at >= 0 && next(capture.bytes(frame), wanted, at) === at) {
+      places.push({ frame, range: { start: at, end: at + wanted.length }, isCompressed: false });
+    }
+    if (places.length > 0) return places.sort((a, b) => step * (a.range.start - b.range.start))[0];
+    if (Date.now() >= end) {
+      await pause();
       if (turn !== searching) return undefined;
+      end = Date.now() + BUSY;
     }
   }
   return undefined;
+}
+
+/** Returns the compressed payloads of a frame that contain the bytes. */
+function inflated(frame: number, wanted: Uint8Array): Found[] {
+  const capture = opened();
+  if (!capture.isCompressed(frame)) return [];
+  const line = parse(capture.lineText(frame));
+  const { messages } = (line as { message: { messages: { compression?: Json; payload?: string }[] } }).message;
+  const pointers = messages.flatMap(({ compression, payload = "" }, at) =>
+    compression === "ZLIB" && hasBytes(payload, toHex(wanted)) ? [`/message/messages/${at}`] : [],
+  );
+  if (pointers.length === 0) return [];
+  const ranges = locate(line, capture.explain(frame));
+  return pointers.flatMap((pointer) => {
+    const range = ranges.get(`${pointer}/payload`) ?? ranges.get(pointer);
+    return range === undefined ? [] : [{ frame, range, isCompressed: true }];
+  });
+}
+
+/** Returns true if hexadecimal text contains other such text at the start of a byte. */
+function hasBytes(text: string, wanted: string): boolean {
+  let at = text.indexOf(wanted);
+  while (at % 2 === 1) at = text.indexOf(wanted, at + 1);
+  return at >= 0;
 }
 
 /** Returns the first position of `wanted` from `from` on, or -1. */

@@ -39,7 +39,7 @@ export async function openPage({
   colorScheme = "light",
   viewport = { width: 1360, height: 860 },
   folder = process.env.PAGE,
-  path = "",
+  path = "#frames",
 } = {}) {
   const server = await serve(folder);
   const origin = `http://127.0.0.1:${server.address().port}`;

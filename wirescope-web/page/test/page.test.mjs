@@ -2,6 +2,7 @@
 
 import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
+import { createServer } from "node:http";
 import { after, before, describe, test } from "node:test";
 import { parse, stringify } from "broker-codecs";
 import { SAMPLES } from "../samples.mjs";
@@ -159,7 +160,11 @@ test("selecting a field selects its bytes, and the reverse", async () => {
   await page.focus("#tree");
   await page.keyboard.press("End");
   while (!(await page.locator('#tree .selected[data-pointer$="/payload"]').count())) await page.keyboard.press("ArrowUp");
-  const selected = () => page.$$eval("#hex .row:not([hidden]) .byte.in", (cells) => cells.map((cell) => cell.textContent).join(""));
+  // Rows are used again, so their order in the document is not that on the screen.
+  const selected = () =>
+    page.$$eval("#hex .row:not([hidden]) .byte.in", (cells) =>
+      cells.sort((a, b) => a.id.localeCompare(b.id, "en", { numeric: true })).map((cell) => cell.textContent).join(""),
+    );
   await eventually(async () => assert.equal(Buffer.from(await selected(), "hex").toString(), "payload-1"));
   await eventually(async () => assert.match(await page.textContent("#place"), /^168–176 · payload/));
   await page.click("#byte-17");
@@ -804,8 +809,18 @@ test("scrolls through a million frames", { timeout: 240_000 }, async () => {
 });
 
 test("the page sent no requests to other servers, and had no errors", async () => {
-  const blocked = await page.evaluate(() => fetch("https://example.com/").then(() => false, () => true));
-  assert.ok(blocked);
-  assert.deepEqual(browser.strays.filter((url) => !url.startsWith("https://example.com")), []);
-  assert.deepEqual(browser.faults.filter((fault) => !fault.includes("example.com")), []);
+  assert.deepEqual([browser.strays, browser.faults], [[], []]);
+});
+
+test("the page's policy blocks requests to other servers", async (context) => {
+  let requests = 0;
+  const other = createServer((_, response) => {
+    requests++;
+    response.writeHead(200, { "access-control-allow-origin": "*" }).end();
+  });
+  await new Promise((resolve) => other.listen(0, "127.0.0.1", resolve));
+  context.after(() => other.close());
+  const url = `http://127.0.0.1:${other.address().port}/`;
+  assert.ok(await page.evaluate((url) => fetch(url).then(() => false, () => true), url));
+  assert.equal(requests, 0);
 });

@@ -1,17 +1,11 @@
 // Takes the picture of the page for the README. Usage: picture.mjs FILE
 
-import { readFileSync } from "node:fs";
-import { openPage, pick } from "./harness.mjs";
+import { openPage, read } from "./harness.mjs";
 
-const capture = "real-props-new.pcap";
-
-const browser = await openPage({ viewport: { width: 1340, height: 760 } });
+const browser = await openPage({ viewport: { width: 1200, height: 660 }, path: "" });
 try {
   const { page } = browser;
-  await page.waitForSelector("#sample-list .sample");
-  await pick(page, capture, readFileSync(new URL(`../../../testdata/pcap/${capture}`, import.meta.url)));
-  await page.click('[id^="frame-"]:has-text("PUT")');
-  await page.click('#tree .row[data-pointer="/message/messages/0/guid"]');
+  await read(page, () => page.click('#sample-list [data-sample="slow-consumer.pcap"]'));
   await page.screenshot({ path: process.argv[2] });
 } finally {
   await browser.close();

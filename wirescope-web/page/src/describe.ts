@@ -1,0 +1,116 @@
+/** Describes messages for people. This runs in the worker, so that long payloads stay there. */
+
+import { toHex, type Capture, type DeliveryRow, type Json, type MessageRow, type Party } from "broker-codecs";
+import { connection, literal } from "./expression";
+import type { MessageDetail } from "./messages";
+import { count, duration, plain, queueName, shorten } from "./text";
+
+/** The maximum number of characters of a cell, and of a fact. */
+const CELL = 160;
+const FACT = 2000;
+
+/** The maximum number of deliveries and of properties in the details. */
+const LISTED = 100;
+
+/** The maximum number of characters of a payload that are shown, and of bytes of a binary one. */
+const READABLE = 200_000;
+const DUMPED = 1 << 15;
+
+/** The member of a frame that contains the id of a message. */
+const IDS = { bmq: "guid", fila: "message_id", mx: "payload.messageId" };
+
+const EXTENSIONS = { json: "json", text: "txt", binary: "bin" };
+
+/** Returns the cells of a message in the list. */
+export function cellsOf(capture: Capture, index: number): string[] {
+  const row = capture.message(index);
+  const start = new TextDecoder().decode(capture.payload(index)?.subarray(0, 4 * CELL));
+  const payload = row.payloadFormat === "binary" ? count(row.size ?? 0, "byte", "bytes") : start.replace(/\s*\n\s*/g, " ");
+  const outcomes = row.deliveries.length === 0 ? undefined : deliveriesOf(row.deliveries);
+  const cells = [row.time?.slice(11, 26), queueName(row), row.id, row.status, row.fate, outcomes, payload];
+  return cells.map((cell) => plain(shorten(cell ?? "–", CELL)));
+}
+
+/** Describes the last delivery, and counts the others. */
+function deliveriesOf(deliveries: DeliveryRow[]): string {
+  const [last] = deliveries.slice(-1).map((one) => `${one.conn === undefined ? "" : `conn ${one.conn} `}${outcome(one)}`);
+  return `${deliveries.length > 1 ? `${deliveries.length} times, last ` : ""}${last}`;
+}
+
+export function detailOf(capture: Capture, index: number): MessageDetail {
+  const row = capture.message(index);
+  const answered = row.producer?.latency === undefined ? "" : ` after ${duration(row.producer.latency)}`;
+  const all: Fact[] = [
+    ["Fate", row.fate],
+    ["Queue", row.queue],
+    ["Exchange", row.exchange],
+    ["Routing key", row.routingKey],
+    ["ID", row.id],
+    ["Producer", row.producer && party(row.producer)],
+    ["Status", row.status && row.status + answered],
+    ...listed(row.deliveries, (one, at) => [`Delivery ${at + 1}`, `${party(one)}: ${outcome(one)}`]),
+    ...listed(Object.entries(row.properties ?? {}), ([name, value]) => [`properties.${name}`, valueOf(value)]),
+  ];
+  const facts = all.flatMap(([name, value]): [string, string][] =>
+    value ? [[plain(shorten(name, CELL)), plain(shorten(value, FACT))]] : [],
+  );
+  return { facts, frames: framesOf(row), payload: payloadOf(capture, index, row) };
+}
+
+type Fact = [name: string, value: string | null | undefined];
+
+/** Returns the facts of the first items, and one that counts the others. */
+function listed<Item>(items: Item[], fact: (item: Item, at: number) => Fact): Fact[] {
+  const facts = items.slice(0, LISTED).map(fact);
+  if (items.length > LISTED) facts.push(["…", `and ${(items.length - LISTED).toLocaleString("en")} more`]);
+  return facts;
+}
+
+function valueOf(value: Json): string {
+  return typeof value === "bigint" ? String(value) : JSON.stringify(value);
+}
+
+/** Names the client that sent or got a message. */
+function party({ conn, process, address }: Party): string {
+  return [conn === undefined ? "client" : `connection ${conn}`, process, address].filter(Boolean).join(", ");
+}
+
+/** Describes how a delivery ended. */
+function outcome({ app, outcome, latency }: DeliveryRow): string {
+  return [app, outcome, latency !== undefined && `after ${duration(latency)}`].filter(Boolean).join(" ");
+}
+
+/** Returns a filter for the frames of a message. */
+function framesOf({ protocol, id, producer }: MessageRow): string {
+  const tests = id === null ? [] : [`${IDS[protocol]} = ${literal(id)}`];
+  // Only BlazingMQ's producers send the id.
+  if (producer?.offset !== undefined && (id === null || protocol !== "bmq")) {
+    const stream = producer.conn === undefined ? "" : `${connection(producer.conn)} and dir = c2s and `;
+    tests.push(`${stream}.offset = ${producer.offset}`);
+  }
+  return tests.join(" or ");
+}
+
+function payloadOf(capture: Capture, index: number, { size, payloadFormat }: MessageRow): MessageDetail["payload"] {
+  if (size === undefined || payloadFormat === undefined) return undefined;
+  const isBinary = payloadFormat === "binary";
+  const text = isBinary ? dump(capture.payload(index)?.subarray(0, DUMPED)) : (capture.readablePayload(index) ?? "");
+  const isWhole = isBinary ? size <= DUMPED : text.length <= READABLE;
+  const format = payloadFormat === "json" ? "JSON" : payloadFormat;
+  return {
+    title: `Payload: ${count(size, "byte", "bytes")}, ${format}${isWhole ? "" : "; only the start is shown"}`,
+    text: text.slice(0, READABLE),
+    extension: EXTENSIONS[payloadFormat],
+  };
+}
+
+/** Returns rows of hexadecimal digits with their ASCII text, because binary formats often contain names. */
+function dump(bytes: Uint8Array = new Uint8Array()): string {
+  const rows = [];
+  for (let at = 0; at < bytes.length; at += 16) {
+    const row = bytes.subarray(at, at + 16);
+    const text = String.fromCharCode(...row).replace(/[^ -~]/g, ".");
+    rows.push(`${at.toString(16).padStart(4, "0")}  ${toHex(row).replace(/../g, "$& ").padEnd(48)} ${text}`);
+  }
+  return rows.join("\n");
+}

@@ -1,0 +1,187 @@
+/** The list of messages, with its filter and the details of the selected message. */
+
+import type { Client } from "./client";
+import { byId, download, isModified, make, moved } from "./dom";
+import type { MessageDetail } from "./messages";
+import { messageOf } from "./text";
+import { VirtualList } from "./virtual";
+
+const TITLES = ["Time (UTC)", "Queue", "ID", "Status", "Fate", "Deliveries", "Payload"];
+const FATE = TITLES.indexOf("Fate");
+const ROW = 24;
+
+/** The maximum number of rows whose texts are cached. */
+const KEPT = 4000;
+
+/** The time to wait for the next key, in milliseconds. */
+const PAUSE = 200;
+
+export class MessageList {
+  /** Called with a filter for the frames of a message. */
+  onFrames: (filter: string) => void = () => {};
+
+  readonly #element = byId("message-list");
+  readonly #box = byId<HTMLInputElement>("message-filter");
+  readonly #client: Client;
+  readonly #list: VirtualList;
+  #total = 0;
+  /** The messages that match the filter, or undefined for all. */
+  #shown: Uint32Array | undefined;
+  #row = -1;
+  /** The reason why there are no messages at all. */
+  #whyNone = "";
+  #isOpen = false;
+  #texts = new Map<number, string[] | undefined>();
+  /** Increases with each capture and filter. Answers to earlier requests are ignored. */
+  #turn = 0;
+  #timer = 0;
+
+  constructor(client: Client) {
+    this.#client = client;
+    this.#list = new VirtualList(this.#element, ROW, {
+      fill: (element, row) => this.#fill(element, row),
+      shown: (first, end) => void this.#ask(first, end),
+    });
+    byId("message-head").append(...TITLES.map((title) => make("span", "", title)));
+    this.#element.onclick = (event) => {
+      const row = (event.target as Element).closest<HTMLElement>(".row")?.dataset["row"];
+      if (row !== undefined) void this.#choose(Number(row));
+    };
+    this.#element.onkeydown = (event) => {
+      if (isModified(event) || this.#list.count === 0) return;
+      if (event.key === "Enter") return byId("message-frames").click();
+      const to = moved(event.key, this.#row, this.#list.count, this.#list.page);
+      if (to === undefined) return;
+      event.preventDefault();
+      void this.#choose(to);
+    };
+    this.#box.onkeydown = (event) => {
+      if (event.key !== "Escape") return;
+      if (this.#box.value === "") this.#element.focus();
+      else void this.filter("");
+    };
+    this.#box.oninput = () => {
+      clearTimeout(this.#timer);
+      this.#timer = window.setTimeout(() => void this.filter(this.#box.value), PAUSE);
+    };
+    byId("message-filterbar").onsubmit = (event) => {
+      event.preventDefault();
+      this.#element.focus();
+      void this.filter(this.#box.value);
+    };
+  }
+
+  /** Removes all messages, and says why. */
+  close(why: string): void {
+    this.#isOpen = false;
+    this.#total = 0;
+    this.#whyNone = why;
+    void this.filter("");
+  }
+
+  /** Shows the messages of a capture. A filter that was typed while it was read takes effect. */
+  open(total: number): void {
+    this.#isOpen = true;
+    this.#total = total;
+    this.#whyNone = "No messages in this capture.";
+    this.#texts = new Map();
+    void this.filter(this.#box.value);
+  }
+
+  async filter(text: string): Promise<void> {
+    clearTimeout(this.#timer);
+    if (this.#box.value !== text) this.#box.value = text;
+    const turn = ++this.#turn;
+    let failure = "";
+    byId("message-shown").textContent = "Searching…";
+    try {
+      const isAll = !this.#isOpen || text.trim() === "";
+      const shown = isAll ? undefined : await this.#client.ask("filterMessages", text);
+      if (turn !== this.#turn) return;
+      this.#restart(shown);
+    } catch (error) {
+      if (turn !== this.#turn) return;
+      failure = messageOf(error);
+      if (document.activeElement === this.#element) this.#box.focus();
+    }
+    const [number, total] = [this.#list.count, this.#total].map((count) => count.toLocaleString("en"));
+    byId("message-shown").textContent = `${number} of ${total} shown`;
+    byId("message-filter-error").hidden = failure === "";
+    byId("message-filter-error").textContent = failure;
+    this.#box.setAttribute("aria-invalid", String(failure !== ""));
+  }
+
+  /** Lists some messages or all, and selects the first. */
+  #restart(shown: Uint32Array | undefined): void {
+    const number = shown?.length ?? this.#total;
+    this.#shown = shown;
+    this.#row = -1;
+    this.#element.setAttribute("aria-rowcount", String(number));
+    this.#element.removeAttribute("aria-activedescendant");
+    this.#list.rewind();
+    this.#list.reset(number);
+    byId("message-none").hidden = number > 0;
+    byId("message-none").textContent = this.#total === 0 ? this.#whyNone : "No message matches the filter.";
+    if (number > 0) void this.#choose(0);
+    else byId("message-detail").hidden = true;
+  }
+
+  #indexOf(row: number): number {
+    return this.#shown?.[row] ?? row;
+  }
+
+  #fill(element: HTMLElement, row: number): void {
+    const texts = this.#texts.get(this.#indexOf(row)) ?? [];
+    element.id = `message-${row}`;
+    element.dataset["row"] = String(row);
+    element.className = row === this.#row ? "row selected" : "row";
+    element.setAttribute("role", "row");
+    element.setAttribute("aria-rowindex", String(row + 1));
+    element.setAttribute("aria-selected", String(row === this.#row));
+    texts.forEach((text, at) => {
+      const cell = element.children[at] ?? element.appendChild(make("span", ""));
+      cell.setAttribute("role", "gridcell");
+      cell.className = at === FATE ? `fate ${text}` : "";
+      cell.textContent = text;
+    });
+    if (texts.length === 0) element.replaceChildren();
+  }
+
+  /** Requests the texts of the visible rows. */
+  async #ask(first: number, end: number): Promise<void> {
+    if (this.#texts.size > KEPT) this.#texts = new Map();
+    const known = this.#texts;
+    const visible = Array.from({ length: Math.max(0, end - first) }, (_, at) => this.#indexOf(first + at));
+    const missing = visible.filter((index) => !known.has(index));
+    if (missing.length === 0) return;
+    for (const index of missing) known.set(index, undefined);
+    // The request fails if another capture was opened.
+    const rows = await this.#client.ask("messageRows", missing).catch(() => []);
+    missing.forEach((index, at) => known.set(index, rows[at]));
+    this.#list.refresh();
+  }
+
+  async #choose(row: number): Promise<void> {
+    const shown = this.#shown;
+    const index = this.#indexOf(row);
+    this.#row = row;
+    this.#list.refresh();
+    if (this.#element.clientHeight > 0) this.#list.reveal(row);
+    this.#element.setAttribute("aria-activedescendant", `message-${row}`);
+    const detail = await this.#client.ask("message", index).catch(() => undefined);
+    if (detail !== undefined && shown === this.#shown && row === this.#row) this.#show(index, detail);
+  }
+
+  #show(index: number, { facts, frames, payload }: MessageDetail): void {
+    byId("message-facts").replaceChildren(...facts.flatMap(([name, value]) => [make("dt", "", name), make("dd", "", value)]));
+    byId("message-frames").hidden = frames === "";
+    byId("message-frames").onclick = frames === "" ? null : () => this.onFrames(frames);
+    byId("payload-title").textContent = payload?.title ?? "The payload was not captured";
+    byId("payload").textContent = payload?.text ?? "";
+    byId("save-payload").hidden = payload === undefined;
+    byId("save-payload").onclick = async () => {
+      download(await this.#client.ask("payload", index), `payload-${index + 1}.${payload?.extension}`);
+    };
+    byId("message-detail").hidden = false;
+  }
+}

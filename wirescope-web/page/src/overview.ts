@@ -1,0 +1,127 @@
+/** The overview of a capture: its problems, its messages over time, and its clients. */
+
+import type { ClientRow, Fate, Overview } from "broker-codecs";
+import { byId, make } from "./dom";
+import { connection } from "./expression";
+import { showGraph } from "./graph";
+import { consumersOf, deliveredTo, problemsOf, type Actions, type Consumer, type Summary } from "./problems";
+import { count, duration, plain, queueName, shorten } from "./text";
+
+/** The maximum number of rows of a table. */
+const ROWS = 200;
+
+/** The maximum number of characters of a name that a client has chosen. */
+const LONGEST = 160;
+
+const FATES: Record<Fate, string> = {
+  confirmed: "Each application that got them has confirmed them",
+  delivered: "They need no confirmation, as in a broadcast",
+  accepted: "The broker accepted them. They were not seen delivered",
+  unconfirmed: "An application that got them had not settled them when the capture ended",
+  rejected: "An application rejected them",
+  refused: "The broker answered the producer with an error",
+  unknown: "A fate is unknown if the capture lacks what would decide it, such as an answer or a whole direction.",
+};
+
+const PROTOCOLS = { bmq: "BlazingMQ", fila: "Fila", mx: "MessageX" };
+
+type Column<Row> = [title: string, cell: (row: Row) => string | number | undefined];
+
+const CLIENT_COLUMNS: Column<ClientRow>[] = [
+  ["Connection", ({ conn }) => conn],
+  ["Protocol", ({ protocol }) => PROTOCOLS[protocol]],
+  ["Address", ({ address }) => address],
+  ["Process", processOf],
+  ["End", ({ end }) => end],
+  ["Published", ({ published }) => published],
+  ["Refused messages", ({ refused }) => refused],
+  ["Refused requests", ({ refusedRequests }) => refusedRequests],
+];
+
+const CONSUMER_COLUMNS: Column<Consumer>[] = [
+  ["Connection", ({ conn }) => conn],
+  ["Queue", (consumer) => consumer.queue ?? queueName(consumer)],
+  ["App", ({ app }) => app],
+  ["Window", ({ windows }) => windows.map(({ messages }) => messages.toLocaleString("en")).join(" → ")],
+  ["Deliveries", ({ deliveries }) => deliveries],
+  ["Most unconfirmed", ({ mostUnconfirmed }) => mostUnconfirmed],
+  ["Last unconfirmed", ({ lastUnconfirmed }) => lastUnconfirmed],
+  ["Window full", ({ fullWindow }) => (fullWindow ? duration(fullWindow) : undefined)],
+  ["Time to confirm", ({ latency }) => latency && `mean ${duration(latency.mean)}, max ${duration(latency.max)}`],
+];
+
+/** Shows only a text that says why there is no overview. */
+export function clearOverview(text: string): void {
+  byId("overview-body").hidden = true;
+  byId("overview-summary").textContent = text;
+}
+
+export function showOverview(summary: Summary, actions: Actions): void {
+  showFates(summary.overview, actions);
+  const items = problemsOf(summary, actions).map(({ text, place, show }) => {
+    const button = make("button", "problem");
+    button.append(make("span", "", plain(shorten(text, LONGEST))), make("small", "", `Show ${place}`));
+    button.onclick = show;
+    const item = make("li", "");
+    item.append(button);
+    return item;
+  });
+  byId("problems").replaceChildren(...(items.length > 0 ? items : [make("li", "none", "None found.")]));
+  showGraph(summary.overview.timeline);
+  // A table may be too long to show, so the rows with trouble are chosen first.
+  const clients = summary.clients.toSorted((a, b) => b.refused + b.refusedRequests - a.refused - a.refusedRequests);
+  const consumers = consumersOf(summary.clients);
+  consumers.sort((a, b) => b.lastUnconfirmed - a.lastUnconfirmed || (b.fullWindow ?? 0) - (a.fullWindow ?? 0));
+  const showFrames = ({ conn }: ClientRow) => actions.frames(conn === undefined ? "" : connection(conn));
+  table("clients", CLIENT_COLUMNS, clients, "frames", showFrames);
+  table("consumers", CONSUMER_COLUMNS, consumers, "messages", (consumer) => actions.messages(deliveredTo(consumer)));
+  byId("overview-body").hidden = false;
+}
+
+function showFates({ fates, omitted }: Overview, actions: Actions): void {
+  const total = Object.values(fates).reduce((sum, number) => sum + number, 0);
+  const heading = byId("overview-summary");
+  heading.textContent = total === 0 ? "No messages in this capture" : `${count(total, "message", "messages")}:`;
+  for (const fate of Object.keys(FATES) as Fate[]) {
+    const number = fates[fate];
+    if (number === undefined) continue;
+    const button = make("button", `fate ${fate}`, `${number.toLocaleString("en")} ${fate}`);
+    button.title = FATES[fate];
+    button.onclick = () => actions.messages(`fate = ${fate}`);
+    heading.append(" ", button);
+  }
+  if (fates.unknown) heading.append(" ", make("small", "", FATES.unknown));
+  const rest = `The list and the graph lack ${omitted.toLocaleString("en")} of them, because of the limit on memory.`;
+  if (omitted > 0) heading.append(" ", make("small", "", rest));
+}
+
+function processOf({ process, pid, host, isBroker }: ClientRow): string {
+  return [process, pid && `pid ${pid}`, host && `on ${host}`, isBroker && "(broker)"].filter(Boolean).join(" ");
+}
+
+/** Fills a table, without the columns that are empty. Each row has a button that leads to `place`. */
+function table<Row extends ClientRow | Consumer>(
+  id: string,
+  all: Column<Row>[],
+  rows: Row[],
+  place: keyof Actions,
+  show: (row: Row) => void,
+): void {
+  byId(`${id}-section`).hidden = rows.length === 0;
+  const shown = rows.slice(0, ROWS).sort((a, b) => (a.conn ?? 0) - (b.conn ?? 0));
+  const columns = all.filter(([, cell]) => shown.some((row) => (cell(row) ?? "") !== ""));
+  const element = byId<HTMLTableElement>(id);
+  element.replaceChildren();
+  element.createTHead().insertRow().append(...columns.map(([title]) => make("th", "", title)), make("td", ""));
+  const body = element.createTBody();
+  for (const row of shown) {
+    const texts = columns.map(([, cell]) => plain(shorten(cell(row)?.toLocaleString("en") ?? "", LONGEST)));
+    const line = body.insertRow();
+    line.append(...texts.map((text) => make("td", "", text || "–")));
+    const button = make("button", "small", `Show ${place}`);
+    button.onclick = () => show(row);
+    line.insertCell().append(button);
+  }
+  const more = rows.length - shown.length;
+  byId(`${id}-more`).textContent = more > 0 ? `and ${more.toLocaleString("en")} more; “wirescope clients” lists all` : "";
+}

@@ -1,0 +1,69 @@
+/** Switches between the overview, the messages and the frames. */
+
+import { byId } from "./dom";
+
+/** The elements of each view: its container, its filter box, and the panes that take the focus. */
+const VIEWS = {
+  overview: { container: "overview", filter: undefined, panes: ["overview"] },
+  messages: { container: "message-panes", filter: "message-filter", panes: ["message-list", "message-facts", "payload"] },
+  frames: { container: "panes", filter: "filter", panes: ["list", "tree", "hex"] },
+} as const;
+
+export type View = keyof typeof VIEWS;
+
+const NAMES = Object.keys(VIEWS) as View[];
+
+let current: View | undefined;
+
+/** Returns the visible view, or undefined if there is nothing to show. */
+export const currentView = (): View | undefined => current;
+
+/** Returns the view that a capture opens with. An address such as `index.html#frames` chooses it. */
+export const firstView = (): View => NAMES.find((name) => location.hash === `#${name}`) ?? "overview";
+
+/** Shows a view, or none. */
+export function showView(view: View | undefined): void {
+  current = view;
+  for (const name of NAMES) {
+    byId(VIEWS[name].container).hidden = name !== view;
+    byId(`view-${name}`).setAttribute("aria-pressed", String(name === view));
+  }
+  byId("views").hidden = view === undefined;
+  byId("filterbar").hidden = view !== "frames";
+  byId("message-filterbar").hidden = view !== "messages";
+}
+
+/** Shows a view, and moves the focus into it. */
+export function enterView(view: View): void {
+  showView(view);
+  focusPane(0);
+}
+
+/** Enters the next or previous view. */
+export function cycleViews(step: 1 | -1): void {
+  if (current !== undefined) enterView(NAMES.at((NAMES.indexOf(current) + step) % NAMES.length) ?? current);
+}
+
+const panes = (): HTMLElement[] => (current === undefined ? [] : VIEWS[current].panes.map((id) => byId(id)));
+
+export function focusPane(index: number): void {
+  panes()[index]?.focus();
+}
+
+/** Moves the focus to the next or previous pane. */
+export function cyclePanes(step: 1 | -1): void {
+  const all = panes();
+  const at = all.findIndex((pane) => pane.contains(document.activeElement));
+  focusPane((at + step + all.length) % all.length);
+}
+
+/** Moves the focus to the filter. The overview has none, so it changes to the messages. */
+export function focusFilter(): void {
+  if (current === "overview") showView("messages");
+  const id = current && VIEWS[current].filter;
+  if (id !== undefined) byId(id).focus();
+}
+
+export function listenForViews(): void {
+  for (const name of NAMES) byId(`view-${name}`).onclick = () => enterView(name);
+}

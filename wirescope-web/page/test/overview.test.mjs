@@ -1,0 +1,204 @@
+// Tests the overview, the list of messages, and opening several or compressed files.
+
+import assert from "node:assert/strict";
+import { readFileSync } from "node:fs";
+import { execFileSync } from "node:child_process";
+import { after, before, test } from "node:test";
+import { gzipSync } from "node:zlib";
+import { load, stringify } from "broker-codecs";
+import { linesOf, openPage, pick, read } from "./harness.mjs";
+
+const data = (name) => readFileSync(new URL(`../../../testdata/${name}`, import.meta.url));
+const hex = (text) => Buffer.from(text).toString("hex");
+
+let browser;
+let page;
+
+before(async () => {
+  browser = await openPage({ path: "" });
+  page = browser.page;
+  await page.waitForSelector("#sample-list .sample");
+});
+
+after(async () => {
+  await browser?.close();
+});
+
+/** Waits until an element contains a text. */
+const shows = (selector, text) => page.locator(selector, { hasText: text }).first().waitFor();
+
+const focused = () => page.evaluate(() => document.activeElement.id);
+
+/** Drops files on the page. Each is a name and bytes. */
+function drop(...files) {
+  const dispatch = (files) => {
+    const dataTransfer = new DataTransfer();
+    for (const [name, bytes] of files) dataTransfer.items.add(new File([new Uint8Array(bytes)], name));
+    document.querySelector("main").dispatchEvent(new DragEvent("drop", { dataTransfer, bubbles: true, cancelable: true }));
+  };
+  return read(page, () => page.evaluate(dispatch, files.map(([name, bytes]) => [name, [...bytes]])));
+}
+
+/** Returns a zstd frame with a window of 64 KiB and one stored block. */
+function zstd(bytes) {
+  const block = (bytes.length << 3) | 1;
+  return Buffer.concat([Buffer.from([0x28, 0xb5, 0x2f, 0xfd, 0, 0x30, block & 255, block >> 8, 0]), bytes]);
+}
+
+test("the first sample opens with its problems, which set the filter", async () => {
+  await read(page, () => page.click("#sample-list .sample"));
+  await shows("#overview-summary", "12 messages: 8 confirmed 4 unconfirmed");
+  await shows("#problems", "Full window for 3.05 s: fl on connection 0");
+  await shows("#clients", "closed by client");
+  await shows("#consumers", "mean 1.60 s, max 2.55 s");
+  await shows("#graph-unconfirmed-text", "up to 5");
+  await browser.shot("overview");
+  await page.click('.problem:has-text("not confirmed")');
+  await shows("#message-shown", "4 of 12 shown");
+  await shows("#payload", "m8");
+  await page.click("#message-1");
+  await shows("#payload", "m9");
+  await page.click("#message-frames");
+  await shows("#shown", "3 of 26 shown");
+  await shows("#frame-0.selected", '"m9"');
+  await page.fill("#filter", "queue = fl");
+  await shows("#shown", `${linesOf(data("bmq/broker/flow.pcap"), "--where", "queue = fl").length} of 26 shown`);
+});
+
+test("the keyboard leads from a problem to its message and its frames", async () => {
+  await pick(page, "poison.pcap", data("bmq/broker/poison.pcap"));
+  assert.equal(await focused(), "overview");
+  for (const key of ["Tab", "Tab", "Enter"]) await page.keyboard.press(key);
+  await shows("#message-facts", "Delivery 3");
+  assert.equal(await page.inputValue("#message-filter"), "fate = unconfirmed");
+  const steps = [["F6", "message-facts"], ["3", "payload"], ["/", "message-filter"], ["Enter", "message-list"], ["Enter", "list"]];
+  for (const [key, id] of [...steps, ["v", "overview"], ["V", "list"], ["V", "message-list"]]) {
+    await page.keyboard.press(key);
+    assert.equal(await focused(), id, key);
+  }
+  assert.match(await page.inputValue("#filter"), /^guid = /);
+});
+
+test("each problem shows as many messages or frames as it counts", async () => {
+  const cases = [
+    ["bmq/broker/refusals.pcap", "9 requests refused", "#shown", "9 of 30 shown"],
+    ["bmq/broker/full.pcap", "4 messages refused", "#message-shown", "4 of 11 shown"],
+    ["pcap/three-protocols.pcap", "5 requests refused", "#shown", "5 of 299 shown"],
+    ["pcap/three-protocols.pcap", "1 message rejected", "#message-shown", "1 of 39 shown"],
+    ["pcap/gap-across-frames.pcap", "1 malformed", "#shown", /^1 shown/],
+  ];
+  for (const [name, problem, place, text] of cases) {
+    await pick(page, name, data(name));
+    await page.click(`.problem:has-text("${problem}")`);
+    await shows(place, text);
+  }
+  // The button for errors is still pressed, and must not hide the frames of a client.
+  await page.click("#view-overview");
+  await page.click("#clients button");
+  await shows("#shown", "25 of 25 shown");
+});
+
+test("messages are filtered by their payloads, which are indented and can be saved", async () => {
+  await pick(page, "batch.pcap", data("operators/batch.pcap"));
+  await page.click("#view-messages");
+  await shows("#payload", "orderId");
+  await browser.shot("messages");
+  await page.fill("#message-filter", "payload.orderId = 1234");
+  await shows("#message-shown", "1 of 7 shown");
+  await shows("#payload", /^\{\n {2}"orderId": 1234,\n/);
+  const [download] = await Promise.all([page.waitForEvent("download"), page.click("#save-payload")]);
+  assert.equal(JSON.parse(readFileSync(await download.path(), "utf8")).orderId, 1234);
+  await page.fill("#message-filter", "fate = lost");
+  await shows("#message-filter-error", "expected refused");
+  await page.fill("#message-filter", "queue = nowhere");
+  await shows("#message-none", "No message matches");
+});
+
+test("all examples are valid filters for messages", async () => {
+  const examples = await page.locator("#message-filters .example").allTextContents();
+  assert.ok(examples.length > 0);
+  for (const example of examples) {
+    await page.click("#message-filter-help");
+    await page.getByRole("button", { name: example, exact: true }).click();
+    await shows("#message-shown", "of 7 shown");
+    assert.equal(await page.textContent("#message-filter-error"), "", example);
+  }
+});
+
+test("hostile names and payloads stay text", async () => {
+  const markup = '<img src=x onerror="alert(1)">\u202e\u001b';
+  const name = markup.slice(0, -2);
+  const payloads = [markup, `${"[".repeat(50_000)}1e999${"]".repeat(50_000)}`, "\0\x01name"];
+  const lines = linesOf(data("operators/clean.pcap"));
+  for (const { type, message } of lines) {
+    if (message.control?.clientIdentity) message.control.clientIdentity.processName = markup;
+    if (type !== "PUT" && type !== "PUSH") continue;
+    const [one] = message.messages;
+    const properties = [{ name: `a${name}`, type: "STRING", value: markup }];
+    message.messages = [{ queueId: 0, guid: one.guid, flags: one.flags, properties, payload: hex(payloads[one.payload.at(-1)]) }];
+  }
+  const input = lines.map((line) => stringify(line)).join("\n").replaceAll('/orders"', `/${stringify(markup).slice(1)}`);
+  await pick(page, `${name}.pcap`, execFileSync(process.env.WIRESCOPE, ["encode"], { input }));
+  const escaped = `${name}\\u{202e}\\u{1b}`;
+  await shows("#clients", escaped);
+  await shows("#consumers", escaped);
+  await browser.shot("hostile-overview");
+  await page.click("#consumers button");
+  await shows("#message-shown", "3 of 3 shown");
+  for (const place of ["#message-0", "#message-facts", "#payload"]) await shows(place, escaped);
+  await browser.shot("hostile-messages");
+  await page.click("#message-1");
+  await shows("#payload-title", "only the start is shown");
+  await page.click("#message-2");
+  await shows("#payload", /^0000 {2}00 01 6e 61 6d 65 +\.\.name$/);
+  assert.equal(await page.locator("img").count(), 0);
+  assert.doesNotMatch(await page.textContent("main"), /\u202e/);
+  assert.doesNotMatch(await page.inputValue("#message-filter"), /\u202e/);
+});
+
+test("several dropped files are merged, also compressed ones", async () => {
+  await drop(["sent.pcap.gz", gzipSync(data("operators/sent.pcap"))], ["received.pcap.zst", zstd(data("operators/received.pcap"))]);
+  await shows("#overview-summary", "3 messages: 3 confirmed");
+  await shows("#problems", "None found");
+  await shows("#status", `${linesOf(data("operators/clean.pcap")).length} frames`);
+});
+
+test("a file that cannot be merged, and the end of a damaged one, are problems", async () => {
+  const flow = data("bmq/broker/flow.pcap");
+  const cases = [
+    [[["flow.pcap", flow], ["notes.txt", Buffer.from("some text")]], "not a pcap"],
+    [[["flow.pcap.gz", gzipSync(flow).subarray(0, -200)]], "flow.pcap.gz: cannot decompress"],
+    [[["flow.pcap.zst", Buffer.concat([zstd(flow), zstd(flow).subarray(0, 99)])]], "flow.pcap.zst: cannot decompress"],
+  ];
+  for (const [files, note] of cases) {
+    await drop(...files);
+    await shows("#overview-summary", "12 messages");
+    await page.click('.problem:has-text("missing or was not read")');
+    await shows("#note-list .loss", note);
+    await page.keyboard.press("Escape");
+  }
+});
+
+test("the search goes to each compressed payload that contains a text", async () => {
+  const { bmq } = await load();
+  const message = (word) => ({ queueId: 1, guid: "40".repeat(16), compression: "ZLIB", payload: hex(`${word} `.repeat(500)) });
+  const put = (...words) => bmq.encode({ type: "PUT", message: { messages: words.map(message) } });
+  const bytes = Buffer.concat([put("other"), put("needle", "other", "needle")]);
+  assert.ok(!bytes.includes("needle needle"));
+  await pick(page, "zlib.bin", bytes);
+  await page.click("#view-frames");
+  await page.fill("#find", "needle needle");
+  for (const [key, item] of [["Enter", 0], ["Enter", 2], ["Shift+Enter", 0]]) {
+    await page.press("#find", key);
+    await page.waitForSelector(`#tree .row.selected[data-pointer="/message/messages/${item}/payload"]`);
+    await shows("#status", "Found in frame 2, in a compressed payload.");
+  }
+  // The digits of the payload contain these, but not at the start of a byte.
+  await page.fill("#find", `0x${hex("needle needle").slice(1, -1)}`);
+  await page.press("#find", "Enter");
+  await shows("#status", "was not found");
+});
+
+test("the page sent no requests to other servers, and had no errors", () => {
+  assert.deepEqual([browser.strays, browser.faults], [[], []]);
+});
