@@ -2,7 +2,7 @@
 
 import { bytesIn, isBytes, kindOf, textOf } from "./bytes.js";
 import { jsonOf, toHex } from "./json.js";
-import { MemberError, Names, within, wrongType, type Step } from "./members.js";
+import { enter, MemberError, Names, within, wrongType, type Parent, type Step } from "./members.js";
 
 /**
  * The type of a member. `anyText` need not be UTF-8, and `scalar` is a number, a boolean or a name. An array
@@ -41,15 +41,15 @@ const HEX_TEXT = /* @__PURE__ */ new Members({ hex: "bytes" });
  * Returns a copy of a value for `stringify`, or throws an error that names the member. The codecs check the
  * rest. Only lines have hexadecimal text for bytes, and may set several selections of a choice.
  */
-export function convert(value: unknown, shape: Shape, at: Step, isLine: boolean): unknown {
+export function convert(value: unknown, shape: Shape, at: Step, isLine: boolean, parent?: Parent): unknown {
   try {
-    return converted(value, typeof shape === "function" ? shape(value) : shape, isLine);
+    return converted(value, typeof shape === "function" ? shape(value) : shape, isLine, parent);
   } catch (error) {
     throw within(at, error);
   }
 }
 
-function converted(given: unknown, shape: Shape, isLine: boolean): unknown {
+function converted(given: unknown, shape: Shape, isLine: boolean, parent: Parent | undefined): unknown {
   if (typeof given === "object" && isBytes(given)) return fromBytes(bytesIn(given), shape, isLine);
   const value = jsonOf(given);
   if (value === undefined || value === null) return value;
@@ -57,27 +57,29 @@ function converted(given: unknown, shape: Shape, isLine: boolean): unknown {
   if (typeof value === "number" && !Number.isFinite(value)) throw new MemberError("", `${value} is not JSON`);
   if (typeof value === "function" || typeof value === "symbol") throw wrongType(value, "JSON", "");
   if (typeof value !== "object") return value;
+  const self = enter(given, parent);
   if (Array.isArray(value)) {
     const item: Shape = Array.isArray(shape) ? shape[0] : "json";
     return Array.from(value, (part, index) => {
       if (part === undefined) throw wrongType(part, "JSON", index);
-      return convert(part, item, index, isLine);
+      return convert(part, item, index, isLine, self);
     });
   }
   // JSON would have `{}` for a Map, a Set, a Blob or a Promise.
   if (kindOf(value) !== "Object") throw wrongType(value, Array.isArray(shape) ? "an array" : "JSON", "");
   const members = shape === "anyText" ? HEX_TEXT : shape;
-  if (members instanceof Members) return fromObject(value, members, isLine);
-  return Object.fromEntries(Object.entries(value).map(([name, part]) => [name, convert(part, "json", name, isLine)]));
+  if (members instanceof Members) return fromObject(value, members, isLine, self);
+  const entries = Object.entries(value).map(([name, part]) => [name, convert(part, "json", name, isLine, self)]);
+  return Object.fromEntries(entries);
 }
 
-function fromObject(value: object, { shapes, names, selections }: Members, isLine: boolean): object {
+function fromObject(value: object, { shapes, names, selections }: Members, isLine: boolean, self: Parent): object {
   const object = names.check(value);
   const [first, second] = selections.filter((name) => object[name] !== undefined);
   if (second !== undefined && !isLine) throw new MemberError(second, `cannot be set together with ${first}`);
   const entries = Object.entries(object).map(([name, part]) => {
     const shape = shapes.get(name);
-    return [name, shape === undefined ? part : convert(part, shape, name, isLine)];
+    return [name, shape === undefined ? part : convert(part, shape, name, isLine, self)];
   });
   return Object.fromEntries(entries);
 }

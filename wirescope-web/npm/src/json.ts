@@ -1,6 +1,7 @@
 /** JSON without rounded integers: integers that a number cannot represent exactly are bigints. */
 
 import { bytesIn, isBytes, type Bytes, type OwnBytes } from "./bytes.js";
+import { enter, type Parent } from "./members.js";
 
 /** An integer: a number if that is exact, or else a bigint. `JSON.stringify` writes a decoded bigint as a string. */
 export type Integer = number | bigint;
@@ -94,6 +95,10 @@ export function jsonOf(value: unknown): unknown {
  * out, and `toJSON` methods are used.
  */
 export function stringify(given: unknown): string {
+  return written(given, undefined);
+}
+
+function written(given: unknown, parent: Parent | undefined): string {
   const value = jsonOf(given);
   switch (typeof value) {
     case "bigint":
@@ -105,17 +110,17 @@ export function stringify(given: unknown): string {
     case "boolean":
       return JSON.stringify(value);
     case "object":
-      return value === null ? "null" : composite(value);
+      return value === null ? "null" : composite(value, enter(given, parent));
     default:
       throw new TypeError(`a ${typeof value} is not JSON`);
   }
 }
 
-function composite(value: object): string {
+function composite(value: object, self: Parent): string {
   if (isBytes(value)) return `"${toHex(value)}"`;
-  if (Array.isArray(value)) return `[${value.map(stringify).join(",")}]`;
+  if (Array.isArray(value)) return `[${value.map((item) => written(item, self)).join(",")}]`;
   const members = Object.entries(value).filter(([, member]) => member !== undefined);
-  return `{${members.map(([name, member]) => `${JSON.stringify(name)}:${stringify(member)}`).join(",")}}`;
+  return `{${members.map(([name, member]) => `${JSON.stringify(name)}:${written(member, self)}`).join(",")}}`;
 }
 
 const DIGITS = Array.from({ length: 256 }, (_, byte) => byte.toString(16).padStart(2, "0"));

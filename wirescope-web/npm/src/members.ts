@@ -40,6 +40,20 @@ export function wrongType(value: unknown, expected: string, at: Step): MemberErr
   return new MemberError(at, value === undefined ? "is missing" : `must be ${expected}, not ${kindOf(value)}`);
 }
 
+/** An object or array that is being converted, and those that contain it. */
+export interface Parent {
+  readonly value: unknown;
+  readonly parent: Parent | undefined;
+}
+
+/** Returns the parent for the parts of a value. Throws an error if the value is a part of itself. */
+export function enter(value: unknown, parent: Parent | undefined): Parent {
+  for (let outer = parent; outer !== undefined; outer = outer.parent) {
+    if (outer.value === value) throw new MemberError("", "a circular reference is not JSON");
+  }
+  return { value, parent };
+}
+
 /** The names of the members of one kind of object. */
 export class Names {
   readonly #names: readonly string[];

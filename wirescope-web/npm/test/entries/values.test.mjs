@@ -89,6 +89,23 @@ test("wrong values are refused with their member", () => {
   for (const [encode, message] of cases) assert.throws(encode, { name: "TypeError", message });
 });
 
+test("a circular value is refused, but one that appears twice is not", () => {
+  const order = { items: [] };
+  order.items.push({ order });
+  const circular = { name: "TypeError", message: "payload.message.items[0].order: a circular reference is not JSON" };
+  assert.throws(() => publish(order), circular);
+  const wrapper = { toJSON: () => ({ wrapper }) };
+  const others = [
+    () => publish(wrapper),
+    () => mx.encode({ type: "EVENT", event: "MESSAGE", unknown: order }),
+    () => control({ rId: 1, disconnect: { unknown: order } }),
+    () => inspector.mx.encode({ message: { version: 1, type: "EVENT", event: "MESSAGE", payload: order } }),
+  ];
+  for (const encode of others) assert.throws(encode, { name: "TypeError", message: /circular reference/ });
+  const item = { id: 1 };
+  assert.deepEqual(mx.decoder().feed(publish([item, item]))[0].payload.message, [item, item]);
+});
+
 test("a getter that uses the codec cannot damage a frame", () => {
   const message = {
     queueId: 1,
