@@ -97,7 +97,12 @@ async fn serve(mut socket: TcpStream, id: [u8; 6], storage: Storage, mut records
                 0 => break,
                 len => input.received(len, start.elapsed(), &mut output),
             },
-            len = writer.write(&unsent), if !unsent.is_empty() => drop(unsent.drain(..len?)),
+            len = writer.write(&unsent), if !unsent.is_empty() => {
+                unsent.drain(..len?);
+                if !unsent.is_empty() {
+                    output.wrote_part();
+                }
+            }
             Some((put, status)) = acks.recv() => output.ack(put, status),
             // A client that falls 1,024 messages behind is disconnected.
             record = records.recv(), if !output.is_congested() => {
