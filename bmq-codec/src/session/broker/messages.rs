@@ -141,7 +141,7 @@ impl Output {
     #[must_use]
     #[inline]
     pub fn is_subscribed(&self, handle: Handle, subscription: u32) -> bool {
-        self.queues.consumer(handle).is_some_and(|consumer| consumer.subscriptions.contains(&subscription))
+        self.queues.is_subscribed(handle, subscription)
     }
 }
 

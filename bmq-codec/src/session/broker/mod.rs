@@ -59,6 +59,7 @@
 //! REJECT events are ignored, also those of a proxy. They only reduce the remaining delivery attempts of a message,
 //! which this session announces as unlimited. The message stays unconfirmed. Admin commands are refused.
 
+mod handles;
 mod options;
 mod queues;
 

@@ -2,10 +2,12 @@
 //!
 //! A client can open a handle several times. As in the official broker, readers and writers add up.
 
+use super::handles::HandleMap;
 use super::requests::{INVALID, NOT_OPEN, Refusal};
 use crate::schema::{QueueHandleParameters, StatusCategory};
 use crate::session::{Handle, Subscription};
-use alloc::collections::{BTreeMap, BTreeSet};
+use alloc::boxed::Box;
+use alloc::collections::BTreeSet;
 use alloc::string::String;
 use core::mem;
 
@@ -15,7 +17,7 @@ pub(super) const TOO_MANY_SUBSCRIPTIONS: Refusal<'_> =
 /// The handles that are open, or that unanswered requests want to open.
 #[derive(Debug, Default)]
 pub(super) struct Queues {
-    slots: BTreeMap<Handle, Slot>,
+    slots: HandleMap<Slot>,
     /// The queue id, `Names::stream` and sub-queue id of each open handle.
     streams: BTreeSet<(u32, String, u32)>,
     last_grant: Grant,
@@ -29,9 +31,10 @@ pub(super) struct Queues {
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub(super) struct Grant(u64);
 
+/// Each message reads a slot, so the rest is in boxes: then 10,000 slots fit into the processor's cache.
 #[derive(Debug)]
 struct Slot {
-    names: Names,
+    names: Box<Names>,
     /// The number of unanswered requests to open the handle.
     opening: usize,
     open: Option<Queue>,
@@ -52,7 +55,9 @@ pub(super) struct Names {
 pub(super) struct Queue {
     pub(super) grant: Grant,
     pub(super) writers: u64,
-    pub(super) consumer: Option<Consumer>,
+    pub(super) consumer: Option<Box<Consumer>>,
+    /// One of the consumer's subscriptions. Most have no other.
+    first_subscription: Option<u32>,
 }
 
 /// The reading side of an open handle.
@@ -60,7 +65,7 @@ pub(super) struct Queue {
 pub(super) struct Consumer {
     grant: Grant,
     readers: u64,
-    pub(super) subscriptions: BTreeSet<u32>,
+    subscriptions: BTreeSet<u32>,
     /// The `Change::number` of the last request, and that of the accepted one.
     requested: u64,
     accepted: u64,
@@ -109,22 +114,34 @@ pub(super) enum Closed {
 impl Queues {
     #[inline]
     pub(super) fn get(&self, handle: Handle) -> Option<&Queue> {
-        self.slots.get(&handle)?.open.as_ref()
+        self.slots.get(handle)?.open.as_ref()
     }
 
     #[inline]
     pub(super) fn consumer(&self, handle: Handle) -> Option<&Consumer> {
-        self.get(handle)?.consumer.as_ref()
+        self.get(handle)?.consumer.as_deref()
+    }
+
+    #[inline]
+    pub(super) fn is_subscribed(&self, handle: Handle, id: u32) -> bool {
+        self.get(handle).is_some_and(|queue| {
+            queue.first_subscription == Some(id)
+                || queue.consumer.as_ref().is_some_and(|consumer| consumer.subscriptions.contains(&id))
+        })
+    }
+
+    fn get_mut(&mut self, handle: Handle) -> Option<&mut Queue> {
+        self.slots.get_mut(handle)?.open.as_mut()
     }
 
     fn consumer_mut(&mut self, handle: Handle) -> Option<&mut Consumer> {
-        self.slots.get_mut(&handle)?.open.as_mut()?.consumer.as_mut()
+        self.get_mut(handle)?.consumer.as_deref_mut()
     }
 
     pub(super) fn names(&self, handle: Handle) -> Option<&Names> {
         match &self.closed {
             Some((closed, names)) if *closed == handle => Some(names),
-            _ => self.slots.get(&handle).map(|slot| &slot.names),
+            _ => self.slots.get(handle).map(|slot| &*slot.names),
         }
     }
 
@@ -160,6 +177,8 @@ impl Queues {
             consumer.accepted = change.number;
             consumer.count = change.count;
             consumer.subscriptions = mem::take(&mut change.ids);
+            let first = consumer.subscriptions.first().copied();
+            self.get_mut(change.handle).ok_or(NOT_OPEN)?.first_subscription = first;
         }
         self.withdraw(&change);
         if is_newest {
@@ -200,20 +219,19 @@ impl Queues {
         names: Names,
         max: usize,
     ) -> Result<(), Refusal<'static>> {
-        if self.slots.len() >= max && !self.slots.contains_key(&handle) {
+        if self.slots.len() >= max && self.slots.get(handle).is_none() {
             return Err((StatusCategory::E_REFUSED, "the connection has too many open queues"));
         }
-        let sibling = self.slots.range(Handle { sub_queue_id: 0, ..handle }..).next();
-        if sibling
-            .is_some_and(|(other, slot)| other.queue_id == handle.queue_id && slot.names.uri != names.uri)
-        {
+        if self.slots.of_queue(handle.queue_id).is_some_and(|slot| slot.names.uri != names.uri) {
             return Err((INVALID, "the queue id belongs to another queue"));
         }
-        if self.slots.get(&handle).is_some_and(|slot| slot.names != names) {
+        if self.slots.get(handle).is_some_and(|slot| *slot.names != names) {
             return Err((INVALID, "the sub-queue id belongs to another application"));
         }
-        let slot = self.slots.entry(handle).or_insert(Slot { names, opening: 0, open: None });
-        slot.opening = slot.opening.saturating_add(1);
+        match self.slots.get_mut(handle) {
+            Some(slot) => slot.opening = slot.opening.saturating_add(1),
+            None => self.slots.insert(handle, Slot { names: Box::new(names), opening: 1, open: None }),
+        }
         Ok(())
     }
 
@@ -222,7 +240,7 @@ impl Queues {
         if end_reservation(&mut self.slots, handle)
             .is_some_and(|slot| slot.opening == 0 && slot.open.is_none())
         {
-            self.slots.remove(&handle);
+            self.slots.remove(handle);
         }
     }
 
@@ -232,23 +250,28 @@ impl Queues {
         let grant = Grant(self.last_grant.0.wrapping_add(1));
         self.last_grant = grant;
         self.streams.insert((handle.queue_id, slot.names.stream.clone(), handle.sub_queue_id));
-        let queue = slot.open.get_or_insert(Queue { grant, writers: 0, consumer: None });
+        let queue =
+            slot.open.get_or_insert(Queue { grant, writers: 0, consumer: None, first_subscription: None });
         queue.writers = queue.writers.saturating_add(users.writers);
         if users.readers > 0 {
-            let consumer = queue.consumer.get_or_insert(Consumer { grant, ..Consumer::default() });
+            let consumer =
+                queue.consumer.get_or_insert_with(|| Box::new(Consumer { grant, ..Consumer::default() }));
             consumer.readers = consumer.readers.saturating_add(users.readers);
         }
     }
 
     /// Removes users from a handle.
     pub(super) fn close(&mut self, handle: Handle, users: Users) -> Option<Closed> {
-        let slot = self.slots.get_mut(&handle)?;
+        let slot = self.slots.get_mut(handle)?;
         let queue = slot.open.as_mut()?;
         queue.writers = queue.writers.saturating_sub(users.writers);
         let ended = queue.consumer.take_if(|consumer| {
             consumer.readers = consumer.readers.saturating_sub(users.readers);
             consumer.readers == 0
         });
+        if ended.is_some() {
+            queue.first_subscription = None;
+        }
         let freed = ended.as_ref().map_or(0, |consumer| consumer.reserved);
         self.subscriptions = self.subscriptions.saturating_sub(freed);
         if queue.writers > 0 || queue.consumer.is_some() {
@@ -257,14 +280,14 @@ impl Queues {
         slot.open = None;
         self.streams.remove(&(handle.queue_id, slot.names.stream.clone(), handle.sub_queue_id));
         if slot.opening == 0 {
-            self.closed = self.slots.remove(&handle).map(|slot| (handle, slot.names));
+            self.closed = self.slots.remove(handle).map(|slot| (handle, *slot.names));
         }
         Some(Closed::Handle)
     }
 }
 
-fn end_reservation(slots: &mut BTreeMap<Handle, Slot>, handle: Handle) -> Option<&mut Slot> {
-    let slot = slots.get_mut(&handle).filter(|slot| slot.opening > 0);
+fn end_reservation(slots: &mut HandleMap<Slot>, handle: Handle) -> Option<&mut Slot> {
+    let slot = slots.get_mut(handle).filter(|slot| slot.opening > 0);
     debug_assert!(slot.is_some(), "each request of this session has a reservation");
     let slot = slot?;
     slot.opening = slot.opening.saturating_sub(1);

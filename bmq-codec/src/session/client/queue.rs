@@ -39,25 +39,27 @@ pub struct QueueStatus<'o> {
     pub held_confirmations: usize,
 }
 
+/// The fields that each message reads are last, from `remote.stage` on. With many queues, it then misses the cache once.
 #[derive(Debug, Default)]
+#[repr(C)]
 pub(super) struct Queue {
     pub(super) uri: String,
-    pub(super) flags: QueueFlags,
-    pub(super) goal: Goal,
     /// The subscriptions of `open`, or of the last successful `configure`.
     pub(super) subscriptions: Vec<Subscription>,
     /// The subscriptions of a `configure` that waits for its result.
     pub(super) change: Option<Vec<Subscription>>,
     /// True after `open` has succeeded. From then on, only a refusal takes the queue from the application.
     pub(super) was_open: bool,
-    pub(super) backlog: Backlog,
     pub(super) confirmations: Confirmations,
     /// The number of subscriptions that count towards the limit.
     pub(super) counted: usize,
+    pub(super) remote: Remote,
+    pub(super) flags: QueueFlags,
+    pub(super) goal: Goal,
     pub(super) is_broadcast: bool,
     /// The time for which the broker recognises a repeated message.
     pub(super) deduplication: Duration,
-    pub(super) remote: Remote,
+    pub(super) backlog: Backlog,
 }
 
 /// The wish of the application.
@@ -72,8 +74,8 @@ pub(super) enum Goal {
 
 /// The broker's side of a queue. It ends with the connection.
 #[derive(Debug, Default)]
+#[repr(C)]
 pub(super) struct Remote {
-    pub(super) stage: Stage,
     pub(super) stream: Stream,
     /// The request whose answer counts, with its id.
     pub(super) request: Option<(i32, Request)>,
@@ -83,6 +85,7 @@ pub(super) struct Remote {
     pub(super) refusal: Option<Refusal>,
     /// The time of the first refusal that can end the queue.
     pub(super) refused_since: Option<Duration>,
+    pub(super) stage: Stage,
 }
 
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
