@@ -26,6 +26,8 @@ pub trait Side {
     fn read(&mut self, bytes: &mut &[u8]) -> usize;
     /// Replaces `wire`, which the peer has read, with the bytes to send.
     fn transmit(&mut self, wire: &mut Vec<u8>);
+    /// Lets a second pass, if the side keeps memory for that long.
+    fn rest(&mut self) {}
 }
 
 /// All protocols carry the same payload: a JSON object.
@@ -190,5 +192,6 @@ pub fn kept_after([mut client, mut server]: Pair, len: usize) -> u64 {
     server.transmit(&mut wire);
     assert_eq!(read_all(&mut *client, &wire), 1);
     client.transmit(&mut Vec::new());
+    client.rest();
     codec_testkit::alloc_count::owned_by(client)
 }

@@ -10,7 +10,7 @@ use futures_core::Stream;
 
 use crate::message::Work;
 use crate::queue::{self, Queue};
-use crate::{Error, Message, MessageGuid, Subscription};
+use crate::{Bytes, Error, Message, MessageGuid, Subscription};
 
 /// A stream of the messages of a queue. Each message goes to one of the clones.
 ///
@@ -27,7 +27,7 @@ pub struct Consumer {
 }
 
 /// A message in work, and its bytes.
-type Taken = (Work, Box<[u8]>);
+type Taken = (Work, Bytes);
 
 impl Consumer {
     pub(crate) fn new(queue: Arc<Queue>) -> Self {

@@ -2,7 +2,7 @@
 
 use std::convert::Infallible;
 use std::future::{pending, poll_fn};
-use std::io::{self, Cursor, ErrorKind};
+use std::io::{self, ErrorKind};
 use std::mem;
 use std::pin::{Pin, pin};
 use std::sync::Arc;
@@ -10,7 +10,9 @@ use std::task::Poll;
 use std::time::Duration;
 
 use bmq_codec::schema::StatusCategory;
+use bmq_codec::session::Transmission;
 use bmq_codec::session::client::{Ack, ClientEvent, Input};
+use bytes::Buf;
 use tokio::io::{AsyncRead, AsyncReadExt, AsyncWrite, AsyncWriteExt};
 use tokio::task::{coop, yield_now};
 use tokio::time::{Instant, Sleep, sleep, timeout};
@@ -29,6 +31,9 @@ const STABLE: Duration = Duration::from_secs(1);
 /// The most bytes that are read before due timers run. Sockets buffer less.
 const CATCH_UP: usize = 16 << 20;
 
+/// The most bytes that are read before other tasks run.
+const IN_A_ROW: usize = 256 * 1024;
+
 /// The time without a turn that counts as a stall.
 const STALL: Duration = Duration::from_millis(50);
 
@@ -42,8 +47,9 @@ pub(crate) struct Driver {
     timer: Pin<Box<Sleep>>,
     /// The time of the next timeout. The timer may be earlier.
     due: Instant,
-    /// The transmission that is being written.
-    unwritten: Cursor<Vec<u8>>,
+    transmission: Transmission,
+    /// True until the transmission is written and flushed.
+    is_writing: bool,
     has_logged_in: bool,
     /// The failed attempts since the last login.
     failures: u32,
@@ -62,7 +68,8 @@ impl Driver {
             start,
             timer,
             due: start + IDLE,
-            unwritten: Cursor::default(),
+            transmission: Transmission::default(),
+            is_writing: false,
             has_logged_in: false,
             failures: 0,
             waits: 0,
@@ -151,8 +158,10 @@ impl Driver {
 
     /// The loop of the session. It reads while it writes, because a broker may stop reading until its answers were read.
     async fn online(&mut self, stream: impl AsyncRead + AsyncWrite) -> Result<Infallible, Error> {
-        let (mut reader, mut writer) = tokio::io::split(stream);
+        let (mut reader, writer) = tokio::io::split(stream);
+        let mut writer = transport::gathering(writer);
         let mut received = 0;
+        let mut in_a_row = 0;
         let (mut renews_at, mut renewal) = (None, self.renewal(None));
         loop {
             let mut now = Instant::now();
@@ -161,17 +170,29 @@ impl Driver {
                 now = refresh_readiness().await;
                 caught_up = self.catch_up(&mut reader, mem::take(&mut received), now).await;
             }
+            in_a_row += received;
             self.turn(mem::take(&mut received), now, true)?;
             caught_up?;
+            if in_a_row >= IN_A_ROW {
+                // Consumers drop these messages before the next ones arrive, so the same memory serves for all.
+                yield_now().await;
+                in_a_row = 0;
+            }
             let next = self.shared.lock().output.renews_at();
             if next.is_some() && next != renews_at {
                 (renews_at, renewal) = (next, self.renewal(next));
             }
             tokio::select! {
-                result = transport::write(&mut writer, &mut self.unwritten), if !self.unwritten.get_ref().is_empty() => result?,
+                result = transport::write(&mut writer, &mut self.transmission), if self.is_writing => {
+                    result?;
+                    self.is_writing = false;
+                }
                 len = reader.read(self.input.space()) => received = not_at_end(len)?,
                 // Further tasks get their turn first, so that their messages share one write.
-                () = self.shared.called.notified() => yield_now().await,
+                () = self.shared.called.notified() => {
+                    yield_now().await;
+                    in_a_row = 0;
+                }
                 () = &mut self.timer => {}
                 fresh = &mut renewal => {
                     renewal = self.renewal(None);
@@ -223,7 +244,7 @@ impl Driver {
     fn turn(&mut self, received: usize, now: Instant, is_online: bool) -> Result<(), Error> {
         let shared = self.shared.clone();
         let mut session = shared.lock();
-        let may_transmit = is_online && self.unwritten.get_ref().is_empty();
+        let may_transmit = is_online && !self.is_writing;
         if may_transmit {
             session.link.finished = session.link.taken;
         }
@@ -235,7 +256,8 @@ impl Driver {
         }
         if may_transmit {
             session.link.taken = session.last_transmission();
-            session.output.transmit_into(self.unwritten.get_mut());
+            session.output.transmit_vectored(&mut self.transmission);
+            self.is_writing = self.transmission.has_remaining();
         }
         let timeout = session.output.deadline().unwrap_or(Duration::MAX).min(now - self.start + IDLE);
         drop(session);
@@ -285,9 +307,9 @@ impl Driver {
     }
 
     fn lose_connection(&mut self, session: &mut Session) {
-        let unwritten = mem::take(&mut self.unwritten);
-        if !session.output.is_disconnect_answered() {
-            session.output.recall_confirmations(unwritten.get_ref());
+        let transmission = mem::take(&mut self.transmission);
+        if mem::take(&mut self.is_writing) && !session.output.is_disconnect_answered() {
+            session.output.recall_transmission(&transmission);
         }
         self.input.connection_lost(self.start.elapsed(), &mut session.output);
         session.connection_lost();

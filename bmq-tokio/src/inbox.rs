@@ -9,14 +9,14 @@ use bmq_codec::session::Handle;
 use bmq_codec::session::client::Unconfirmed;
 use tokio::time::Instant;
 
-use crate::Error;
 use crate::slot::Slot;
+use crate::{Bytes, Error};
 
 /// The time after which a message that its reader has not taken is offered to all others.
 const PATIENCE: Duration = Duration::from_millis(20);
 
 /// A message as it arrived. The consumer inflates it, so that this costs the driver neither time nor memory.
-pub(crate) type Delivery = (Unconfirmed, Box<[u8]>);
+pub(crate) type Delivery = (Unconfirmed, Bytes);
 
 #[derive(Default)]
 pub(crate) struct Inbox {

@@ -4,13 +4,13 @@ use std::cell::RefCell;
 use std::ops::Deref;
 use std::sync::Arc;
 
+use bmq_codec::DecodeError;
 use bmq_codec::compression::Inflater;
 use bmq_codec::session::client::Unconfirmed;
-use bmq_codec::{DecodeError, PushMessage};
 
 use crate::queue::Queue;
 use crate::session::Session;
-use crate::{Error, OwnedMessage};
+use crate::{Bytes, Error, OwnedMessage};
 
 /// The longest inflated message whose buffer is kept for the next one.
 const KEPT: usize = 256 * 1024;
@@ -47,7 +47,7 @@ pub(crate) struct Work {
 
 impl Message {
     /// Decodes a delivery. If that fails, it is set aside for [`discard`](crate::Consumer::discard).
-    pub(crate) fn read(mut work: Work, bytes: &[u8]) -> Result<Self, Error> {
+    pub(crate) fn read(mut work: Work, bytes: &Bytes) -> Result<Self, Error> {
         let unconfirmed = work.unconfirmed.as_ref().ok_or(Error::Closed)?;
         let guid = unconfirmed.id();
         let subscription = unconfirmed.subscription();
@@ -94,10 +94,9 @@ impl Message {
     }
 }
 
-fn decode(bytes: &[u8], limit: usize) -> Result<OwnedMessage, DecodeError> {
-    let message = PushMessage::decode(bytes)?;
+fn decode(bytes: &Bytes, limit: usize) -> Result<OwnedMessage, DecodeError> {
     INFLATER.with_borrow_mut(|inflater| {
-        let result = OwnedMessage::new(&message, inflater, limit);
+        let result = OwnedMessage::from_push(bytes, inflater, limit);
         if result.is_err() || inflater.inflated().len() > KEPT {
             *inflater = Inflater::new();
         }
@@ -178,9 +177,9 @@ mod tests {
         let mut event = PushBuilder::new(Vec::new());
         let push = NewPush { payload: &[0; 1 << 20], ..NewPush::default() };
         event.push_compressed(&push, &mut Deflater::default()).unwrap();
-        let bytes = event.into_buffer();
+        let bytes = Bytes::from(event.into_buffer());
         assert!(bytes.len() < 1 << 16);
-        assert_eq!(decode(&bytes[8..], usize::MAX).unwrap().payload().len(), 1 << 20);
+        assert_eq!(decode(&bytes.slice(8..), usize::MAX).unwrap().payload().len(), 1 << 20);
         assert_eq!(alloc_count::owned_by(INFLATER.take()), 0);
     }
 }

@@ -51,13 +51,13 @@ impl Outbox {
         output: &mut Output,
         handle: Handle,
         properties: &[NewProperty<'_>],
-        payload: &[u8],
+        payload: &Bytes,
         timeout: Duration,
     ) -> Result<Receipt, Error> {
         if self.head(handle).is_some() {
             return Err(Error::Full);
         }
-        match output.put_with(handle, properties, payload, PutOptions::default().timeout(timeout)) {
+        match output.put_shared(handle, properties, payload, PutOptions::default().timeout(timeout)) {
             Ok(number) => Ok(self.receipt(number, self.epoch)),
             Err(session::Error::Full) => Err(Error::Full),
             Err(error) => Err(error.into()),
@@ -173,7 +173,7 @@ impl Waiting {
         }
         let properties: Vec<_> = self.properties.iter().map(OwnedProperty::as_new).collect();
         let timeout = self.deadline.map_or(Duration::ZERO, |deadline| deadline - now);
-        match output.put_with(handle, &properties, &self.payload, PutOptions::default().timeout(timeout)) {
+        match output.put_shared(handle, &properties, &self.payload, PutOptions::default().timeout(timeout)) {
             Err(session::Error::Full) => {
                 self.len = output.refused_len();
                 None

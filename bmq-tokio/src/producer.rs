@@ -31,6 +31,9 @@ impl Producer {
     /// This waits only while the client is [full](crate::Options::max_unacknowledged_bytes), and never once the
     /// message is accepted. Dropping the future withdraws a message that still waits for room.
     ///
+    /// The client keeps a long payload until its result, instead of copying it. It drops the payload under its lock,
+    /// so the `Drop` of a [custom owner](Bytes::from_owner) must not use this client.
+    ///
     /// # Errors
     /// If the message is empty or invalid, the queue is closed, or there was no room within the
     /// [`send_timeout`](crate::Options::send_timeout). Nothing is sent then.
@@ -85,7 +88,7 @@ impl Producer {
         &self,
         session: &mut Session,
         properties: &[NewProperty<'_>],
-        payload: &[u8],
+        payload: &Bytes,
     ) -> Result<Receipt, Error> {
         session.slot(self.0.handle)?;
         if !session.takes_sends() {

@@ -158,7 +158,7 @@ impl Session {
         let Some(slot) = self.queues.get_mut(&handle).filter(|slot| !slot.inbox.is_stopped()) else { return };
         let limit = self.output.is_broadcast(handle).then_some(options.max_broadcast_bytes);
         slot.window.delivered(message.bytes().len());
-        slot.inbox.push((unconfirmed, message.bytes().into()), limit);
+        slot.inbox.push((unconfirmed, self.output.copy_message(message)), limit);
         self.unclaimed.watch(handle, &mut slot.inbox);
     }
 

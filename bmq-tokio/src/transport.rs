@@ -1,18 +1,25 @@
 //! Writing to a connection.
 
-use std::io::{self, Cursor};
+use std::io;
 
-use tokio::io::{AsyncWrite, AsyncWriteExt};
+use bmq_codec::session::Transmission;
+use tokio::io::{AsyncWrite, AsyncWriteExt, BufWriter};
 
-/// Writes and empties a buffer. After a cancellation, the next call continues.
+/// The size of the writes to a stream that cannot write several pieces at once.
+const GATHERED: usize = 64 * 1024;
+
+/// Makes sure that the pieces of a transmission share their writes.
+pub(crate) fn gathering<W: AsyncWrite>(writer: W) -> BufWriter<W> {
+    let capacity = if writer.is_write_vectored() { 0 } else { GATHERED };
+    BufWriter::with_capacity(capacity, writer)
+}
+
+/// Writes a transmission. After a cancellation, the next call continues.
 pub(crate) async fn write(
     writer: &mut (impl AsyncWrite + Unpin),
-    bytes: &mut Cursor<Vec<u8>>,
+    bytes: &mut Transmission,
 ) -> io::Result<()> {
     writer.write_all_buf(bytes).await?;
     // TLS keeps bytes until it is flushed.
-    writer.flush().await?;
-    bytes.get_mut().clear();
-    bytes.set_position(0);
-    Ok(())
+    writer.flush().await
 }

@@ -41,6 +41,11 @@ impl Side for Client {
     fn transmit(&mut self, wire: &mut Vec<u8>) {
         transmit(&mut self.output, wire);
     }
+
+    fn rest(&mut self) {
+        self.output.timed_out(NOW + std::time::Duration::from_secs(1));
+        assert!(self.input.next(&mut self.output).unwrap().is_none());
+    }
 }
 
 struct Broker {

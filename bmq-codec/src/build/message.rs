@@ -126,7 +126,7 @@ macro_rules! build {
             ) -> Result<(), EncodeError> {
                 let (flags, schema_id) = message.check()?;
                 let none = CompressionAlgorithmType::NONE;
-                event.append(message, flags, schema_id, message.properties, none, message.payload)
+                event.append::<true>(message, flags, schema_id, message.properties, none, message.payload)
             }
         }
     )*};
@@ -192,7 +192,7 @@ impl<B: Buffer> EventBuilder<B, Push> {
                 }
             }
         }
-        self.append(push, flags, schema_id, &[], message.compression(), message.app_data())
+        self.append::<true>(push, flags, schema_id, &[], message.compression(), message.app_data())
     }
 }
 
@@ -225,12 +225,20 @@ where
             let mut area = alloc::vec::Vec::with_capacity(len);
             write_area(message.properties, PropertyStyle::Old, &mut area);
             if let Some(deflated) = deflater.worthwhile(&[&area, message.payload]) {
-                return self.append(message, flags, schema_id, &[], zlib, deflated);
+                return self.append::<true>(message, flags, schema_id, &[], zlib, deflated);
             }
         } else if let Some(deflated) = deflater.worthwhile(&[message.payload]) {
-            return self.append(message, flags, schema_id, message.properties, zlib, deflated);
+            return self.append::<true>(message, flags, schema_id, message.properties, zlib, deflated);
         }
         self.push(message)
+    }
+
+    /// Adds all of a message except the bytes of its payload, which the length of the event lacks too.
+    #[cfg(feature = "alloc")]
+    pub(crate) fn push_without_payload(&mut self, message: &NewMessage<'_, K>) -> Result<(), EncodeError> {
+        let (flags, schema_id) = message.check()?;
+        let none = CompressionAlgorithmType::NONE;
+        self.append::<false>(message, flags, schema_id, message.properties, none, message.payload)
     }
 
     /// The style of the properties; always old in the dialect of the Node.js SDK.
@@ -240,7 +248,7 @@ where
 
     /// Appends a message. `data` is the payload, or the compressed data, which may include the properties.
     #[inline]
-    fn append(
+    fn append<const WRITES_DATA: bool>(
         &mut self,
         message: &NewMessage<'_, K>,
         flags: u32,
@@ -260,7 +268,7 @@ where
         let padding = word_padding(app_len);
         let message_len =
             K::HEADER_LEN.saturating_add(options_len).saturating_add(app_len).saturating_add(padding.len());
-        self.grow(message_len)?;
+        self.grow(if WRITES_DATA { message_len } else { message_len.saturating_sub(data.len()) })?;
 
         // The length of the longer header, that of PUT.
         let mut header = [0; Put::HEADER_LEN];
@@ -296,7 +304,9 @@ where
                 K::CRC.set_bytes(header, crc.to_be_bytes());
             }
         }
-        buffer.put(data);
+        if WRITES_DATA {
+            buffer.put(data);
+        }
         buffer.put(padding);
         Ok(())
     }

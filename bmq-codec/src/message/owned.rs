@@ -1,9 +1,9 @@
 //! A message that outlives the receive buffer.
 
-use super::{Kind, Message};
+use super::{CompressionAlgorithmType, Kind, Message};
 use crate::compression::Inflater;
 use crate::debug::Hidden;
-use crate::{DecodeError, MessageGuid, Properties, Property, PropertyValue};
+use crate::{DecodeError, MessageGuid, Properties, Property, PropertyValue, PushMessage};
 use bytes::Bytes;
 use core::fmt;
 
@@ -26,10 +26,31 @@ impl OwnedMessage {
         inflater: &mut Inflater,
         limit: usize,
     ) -> Result<Self, DecodeError> {
+        Self::keeping(message, inflater, limit, Bytes::copy_from_slice)
+    }
+
+    /// Decodes the [bytes](Message::bytes) of a PUSH message, and shares them. Only a compressed message is copied:
+    /// it is inflated to at most `limit` bytes.
+    ///
+    /// # Errors
+    /// Those of [`Message::decode`] and [`Message::contents`].
+    pub fn from_push(bytes: &Bytes, inflater: &mut Inflater, limit: usize) -> Result<Self, DecodeError> {
+        let message = PushMessage::decode(bytes)?;
+        if message.compression() != CompressionAlgorithmType::NONE {
+            return Self::new(&message, inflater, limit);
+        }
+        Self::keeping(&message, inflater, limit, |part| bytes.slice_ref(part))
+    }
+
+    fn keeping<K: Kind>(
+        message: &Message<'_, K>,
+        inflater: &mut Inflater,
+        limit: usize,
+        keep: impl Fn(&[u8]) -> Bytes,
+    ) -> Result<Self, DecodeError> {
         let contents = message.contents(inflater, limit)?;
-        let properties =
-            contents.properties.map(|area| (area.with_bytes(&[]), Bytes::copy_from_slice(area.bytes())));
-        Ok(Self { guid: message.guid(), properties, payload: Bytes::copy_from_slice(contents.payload) })
+        let properties = contents.properties.map(|area| (area.with_bytes(&[]), keep(area.bytes())));
+        Ok(Self { guid: message.guid(), properties, payload: keep(contents.payload) })
     }
 
     /// Returns the GUID, which stays the same when the message is delivered again.

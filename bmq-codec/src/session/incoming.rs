@@ -23,6 +23,12 @@ impl Incoming {
         self.frames.set_limits(limits);
     }
 
+    /// Keeps the memory for `len` bytes, and makes the reads long enough for them.
+    #[inline]
+    pub(super) const fn expect(&mut self, len: usize) {
+        self.frames.expect(len);
+    }
+
     /// Returns the buffer to read into. It grows while a long event arrives.
     pub(super) fn space(&mut self) -> &mut [u8] {
         space(&mut self.frames)

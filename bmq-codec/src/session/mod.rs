@@ -22,14 +22,16 @@
 //!
 //! The receive buffer grows with the received bytes, up to the size of one event and one read. The bytes to
 //! send grow with your requests and those of the peer. [`SessionLimits`] bounds both, and an idle session
-//! releases its large buffers.
+//! releases its large buffers: a client after one second, and a broker at once.
 
 pub mod broker;
 pub mod client;
 mod incoming;
 mod outgoing;
+mod transmission;
 
 pub use codec_common::session::{Fill, Session, SessionLimits};
+pub use transmission::Transmission;
 
 use crate::schema::{ClientIdentity, ClientType};
 use crate::{DecodeError, EncodeError, FrameError, FrameReason, MessageGuid, Reason};

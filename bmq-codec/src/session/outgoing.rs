@@ -1,78 +1,115 @@
 //! The send buffer of clients and brokers.
 
+use super::Transmission;
 use crate::build::{Build, EventBuilder};
 use crate::{EventHeader, EventType};
 use alloc::vec::Vec;
+use bytes::Bytes;
 use codec_common::Secret;
 use codec_common::invariant::{certain, lossless};
-use codec_common::session::transmit_into;
-use core::mem;
+use codec_common::padding::split_padding;
 
 /// The length at which an event is complete.
 const LONG: usize = 64 * 1024;
+
+/// A complete PUT event with one message, which can be sent again.
+#[derive(Debug)]
+pub(super) struct PutEvent {
+    pub(super) bytes: Secret<Vec<u8>>,
+    /// A payload that is missing from `bytes`, where it belongs before the padding.
+    pub(super) payload: Secret<Option<Bytes>>,
+}
+
+impl PutEvent {
+    #[inline]
+    pub(super) fn len(&self) -> usize {
+        self.bytes.0.len().saturating_add(self.payload.0.as_ref().map_or(0, Bytes::len))
+    }
+}
 
 /// Events to send.
 ///
 /// Consecutive messages of one type share an event until it is long or has been transmitted.
 #[derive(Debug, Default)]
 pub(super) struct Outgoing {
-    // It may contain credentials and payloads.
-    buffer: Secret<Vec<u8>>,
-    /// The type of the last event, and its start in the buffer.
-    last: Option<(EventType, usize)>,
+    buffer: Transmission,
+    last: Option<Last>,
+}
+
+/// The event at the end of the buffer.
+#[derive(Clone, Copy, Debug)]
+struct Last {
+    event_type: EventType,
+    /// Its start in the buffer's own bytes.
+    start: usize,
+    /// The number of all preceding bytes.
+    preceding: usize,
 }
 
 impl Outgoing {
     /// Returns the buffer, to append whole events.
     pub(super) fn events(&mut self) -> &mut Vec<u8> {
         self.last = None;
-        &mut self.buffer.0
+        &mut self.buffer.own
     }
 
     /// Returns a builder that adds messages to the last event if it has their type, and otherwise to a new one.
     #[inline]
     pub(super) fn messages<M: Build>(&mut self) -> EventBuilder<&mut Vec<u8>, M> {
-        let start = self.start(M::EVENT_TYPE);
-        EventBuilder::resume(&mut self.buffer.0, start)
+        let start = self.event(M::EVENT_TYPE).start;
+        EventBuilder::resume(&mut self.buffer.own, start)
     }
 
-    /// Adds the messages of a PUT event.
+    /// Adds the message of a PUT event.
     #[inline]
-    pub(super) fn put(&mut self, event: &[u8]) {
-        let start = self.start(EventType::PUT);
-        let bytes = &mut self.buffer.0;
-        let skipped = if start == bytes.len() { 0 } else { EventHeader::LEN };
-        bytes.extend_from_slice(certain(event.get(skipped..)));
-        let len = lossless::<u32>(bytes.len().saturating_sub(start));
-        EventHeader::LENGTH.set_bytes(certain(bytes.get_mut(start..)), len.to_be_bytes());
+    pub(super) fn put(&mut self, event: &PutEvent) {
+        let Last { start, preceding, .. } = self.event(EventType::PUT);
+        let skipped = if start == self.buffer.own.len() { 0 } else { EventHeader::LEN };
+        let mut rest = certain(event.bytes.0.get(skipped..));
+        if let Some(payload) = &event.payload.0 {
+            let (head, padding) = split_padding(rest);
+            self.buffer.own.extend_from_slice(head);
+            self.buffer.share(payload.clone());
+            rest = padding;
+        }
+        self.buffer.own.extend_from_slice(rest);
+        let len = lossless::<u32>(self.len().saturating_sub(preceding));
+        EventHeader::LENGTH.set_bytes(certain(self.buffer.own.get_mut(start..)), len.to_be_bytes());
     }
 
-    /// Returns the start of the event to which the next message of this type is added.
+    /// Returns the event to which the next message of this type is added.
     #[inline]
-    fn start(&mut self, event_type: EventType) -> usize {
-        let end = self.buffer.0.len();
-        let start = match self.last {
-            Some((last, start)) if last == event_type && end.saturating_sub(start) < LONG => start,
-            _ => end,
-        };
-        self.last = Some((event_type, start));
-        start
+    fn event(&mut self, event_type: EventType) -> Last {
+        let end = self.len();
+        match self.last {
+            Some(last) if last.event_type == event_type && end.saturating_sub(last.preceding) < LONG => last,
+            _ => *self.last.insert(Last { event_type, start: self.buffer.own.len(), preceding: end }),
+        }
     }
 
     /// Removes and returns all events.
     pub(super) fn transmit(&mut self) -> Vec<u8> {
-        self.last = None;
-        mem::take(&mut self.buffer.0)
+        let mut bytes = Vec::new();
+        self.transmit_into(&mut bytes);
+        bytes
     }
 
     /// Moves all events to the end of `buffer`.
     pub(super) fn transmit_into(&mut self, buffer: &mut Vec<u8>) {
-        transmit_into(self.events(), buffer);
+        self.last = None;
+        self.buffer.copy_into(buffer);
+    }
+
+    /// Moves all events to the end of `transmission`.
+    pub(super) fn transmit_vectored(&mut self, transmission: &mut Transmission) {
+        self.last = None;
+        self.buffer.move_into(transmission);
     }
 
     /// Returns the number of bytes to send.
+    #[inline]
     pub(super) const fn len(&self) -> usize {
-        self.buffer.0.len()
+        self.buffer.len()
     }
 }
 

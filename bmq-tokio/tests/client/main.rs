@@ -1,5 +1,6 @@
 //! The client with mini-broker, or with the broker in `BMQ_BROKER`.
 
+mod cost;
 mod ending;
 mod isolation;
 mod load;

@@ -20,6 +20,8 @@ pub(super) struct Buffer {
     memory: Vec<u8>,
     head: usize,
     filled: usize,
+    /// The number of bytes for which memory is kept, although they have not arrived.
+    pub(super) expected: usize,
     /// The number of bytes that were written or moved, including those for growth.
     #[cfg(test)]
     pub(super) copied: usize,
@@ -31,6 +33,7 @@ impl Buffer {
             memory: Vec::new(),
             head: 0,
             filled: 0,
+            expected: 0,
             #[cfg(test)]
             copied: 0,
         }
@@ -104,7 +107,9 @@ impl Buffer {
     pub(super) fn release(&mut self, frame_len: usize) {
         let kept = if self.is_empty() { KEPT } else { KEPT_IN_USE };
         // In a stream of long frames, the next one would only allocate the same memory again.
-        if self.memory.len() > kept && self.len().max(frame_len.min(EXPECTED)) < self.memory.len() / 4 {
+        if self.memory.len() > kept
+            && self.len().max(frame_len.min(EXPECTED)).max(self.expected) < self.memory.len() / 4
+        {
             self.shrink();
         }
     }

@@ -181,6 +181,17 @@ impl<H: FrameHeader> FrameDecoder<H> {
         self.offset = offset;
     }
 
+    /// Keeps the memory for `len` bytes while the buffer is empty.
+    #[doc(hidden)]
+    #[inline]
+    pub const fn expect(&mut self, len: usize) {
+        self.buffer.expected = len;
+    }
+
+    pub(crate) const fn expected(&self) -> usize {
+        self.buffer.expected
+    }
+
     /// Returns the number of received bytes after the current frame.
     #[inline]
     pub(crate) fn backlog(&self) -> usize {

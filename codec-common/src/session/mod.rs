@@ -3,11 +3,14 @@
 //! [`Pending`], [`Heartbeat`], [`space`] and [`transmit_into`] are parts from which the codecs build their
 //! sessions. Programs do not need them: use the module `session` of your protocol's crate.
 
+mod burst;
 mod contract;
 mod guard;
 mod limits;
 mod pending;
 
+#[doc(hidden)]
+pub use burst::Burst;
 pub use contract::Session;
 #[doc(hidden)]
 pub use guard::{Guard, LOGIN_FRAME, LOGIN_UNSENT, Overrun};
@@ -52,13 +55,14 @@ impl Fill {
 /// The minimum size of a read.
 const SMALL: usize = 8 * 1024;
 
-/// The maximum size of a read.
-const LARGE: usize = 256 * 1024;
+/// The maximum size of a read, and the memory that an empty send buffer keeps.
+#[doc(hidden)]
+pub const LARGE: usize = 256 * 1024;
 
-/// Returns the buffer to read into. It grows with the received part of a long frame.
+/// Returns the buffer to read into. It grows with the received part of a long frame, and with a burst.
 pub fn space<H: FrameHeader>(frames: &mut FrameDecoder<H>) -> &mut [u8] {
-    let len = frames.missing().min(frames.buffered()).clamp(SMALL, LARGE);
-    frames.space(len)
+    let len = frames.missing().min(frames.buffered()).max(frames.expected().saturating_mul(2));
+    frames.space(len.clamp(SMALL, LARGE))
 }
 
 /// Moves the bytes to send to the end of `buffer`. An empty buffer is exchanged, which copies nothing.

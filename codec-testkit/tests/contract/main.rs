@@ -123,6 +123,7 @@ fn gives_memory_back<S: Side>() {
     let (mut end, mut peer) = End::<S>::ready();
     end.feed(&[&peer.message(1_000_000)[..], &[0]].concat());
     assert_eq!(end.seen, [Seen::Message]);
+    end.wait(SECOND, true);
     let kept = alloc_count::owned_by(end);
     assert!(kept < 100_000, "{kept}");
 }

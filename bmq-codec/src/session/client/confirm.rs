@@ -5,7 +5,7 @@ use super::errors::{DISCONNECTED, NOT_OPEN};
 use super::output::Output;
 use super::queue::{Goal, Queue, Stage};
 use crate::schema::QueueFlags;
-use crate::session::{Error, Handle};
+use crate::session::{Error, Handle, Transmission};
 use crate::{Body, ConfirmMessage, MessageGuid, Split, limits, split_frame};
 use alloc::collections::BTreeSet;
 use core::mem;
@@ -89,6 +89,12 @@ impl Output {
             }
             transmission = rest;
         }
+    }
+
+    /// Does the same as [`recall_confirmations`](Self::recall_confirmations) for
+    /// [`transmit_vectored`](Self::transmit_vectored).
+    pub fn recall_transmission(&mut self, transmission: &Transmission) {
+        transmission.events().for_each(|event| self.recall_confirmations(event));
     }
 
     #[inline]

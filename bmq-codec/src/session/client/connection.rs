@@ -11,13 +11,13 @@ use crate::schema::{
     AuthenticationMessage, AuthenticationRequest, BrokerResponse, ClientLanguage, ClientType, ControlMessage,
     Disconnect, GuidInfo, NegotiationMessage, Status, StatusCategory,
 };
-use crate::session::{Credentials, Error, Identity};
+use crate::session::{Credentials, Error, Identity, Transmission};
 use crate::{EncodingType, Features, Limits, SchemaEvent};
 use alloc::format;
 use alloc::string::{String, ToString};
 use alloc::vec::Vec;
 use codec_common::Secret;
-use codec_common::session::{Heartbeat, IdMap, Pending};
+use codec_common::session::{Burst, Heartbeat, IdMap, Pending};
 use core::time::Duration;
 
 /// The shortest time between renewals, even if the broker announces a shorter lifetime.
@@ -223,8 +223,9 @@ impl Output {
     /// Drops the state of the connection, and keeps the queues and messages.
     pub(super) fn connection_lost(&mut self, now: Duration) {
         self.queues.handles().into_iter().for_each(|handle| self.recall_messages(handle));
-        let untransmitted = self.outgoing.transmit();
-        self.recall_confirmations(&untransmitted);
+        let mut untransmitted = Transmission::default();
+        self.outgoing.transmit_vectored(&mut untransmitted);
+        self.recall_transmission(&untransmitted);
         // The outage may have been long, so the last messages count as sent before it.
         self.unacknowledged.messages.start(self.guard.now());
         let now = self.guard.set_time(now);
@@ -241,6 +242,7 @@ impl Output {
         self.timers = Pending::default();
         self.heartbeat = Heartbeat::new(Duration::ZERO, 0, now);
         self.renews_at = None;
+        self.burst = Burst::default();
         self.routes = Routes::default();
         self.delivering = Delivering::default();
         self.broker = Broker { has_answered_disconnect: self.is_disconnect_answered(), ..Broker::default() };

@@ -1,12 +1,14 @@
 //! Receiving messages.
 
 use super::Unconfirmed;
+use super::copies::Copies;
 use super::fill::KEPT;
 use super::output::Output;
 use crate::message::cursor::Cursor;
 use crate::session::Handle;
-use crate::{DecodeError, MessageOption, Options, Push};
+use crate::{DecodeError, MessageOption, Options, Push, PushMessage};
 use alloc::collections::VecDeque;
+use bytes::Bytes;
 
 /// The PUSH event that is being delivered. The broker sends a message once for all applications of a connection.
 #[derive(Debug, Default)]
@@ -14,12 +16,16 @@ pub(super) struct Delivering {
     pub(super) messages: Cursor,
     /// The subscriptions that have yet to get the current message.
     wire_ids: VecDeque<u32>,
+    copies: Copies,
 }
 
 impl Delivering {
     #[inline]
-    pub(super) fn release_memory(&mut self) {
+    pub(super) fn release_memory(&mut self, is_busy: bool) {
         self.wire_ids.shrink_to(KEPT);
+        if !is_busy {
+            self.copies.release();
+        }
     }
 
     /// Returns the first subscription of a message, and keeps the others.
@@ -46,6 +52,16 @@ impl Output {
     #[must_use]
     pub fn is_broadcast(&self, handle: Handle) -> bool {
         self.queues.get(handle).is_some_and(|queue| queue.is_broadcast)
+    }
+
+    /// Copies the bytes of a delivered message, for [`OwnedMessage::from_push`](crate::OwnedMessage::from_push).
+    ///
+    /// While many bytes arrive, the session uses the memory of dropped copies again. A copy keeps at most twice
+    /// its length alive.
+    #[inline]
+    pub fn copy_message(&mut self, message: &PushMessage<'_>) -> Bytes {
+        // A consumer on another thread is a few reads behind.
+        self.delivering.copies.copy(message.bytes(), self.burst.expected().saturating_mul(4))
     }
 
     /// Finds the next consumer of the current message, or of a later one in its event.

@@ -69,7 +69,7 @@ impl Output {
     #[inline]
     pub(super) fn release_memory(&mut self) {
         self.events.shrink_to(KEPT);
-        self.delivering.release_memory();
+        self.delivering.release_memory(self.burst.expected() > 0);
         self.unacknowledged.release_memory();
         if self.requests.is_empty() && self.requests.capacity() > KEPT && self.timers.is_empty() {
             self.requests = IdMap::default();

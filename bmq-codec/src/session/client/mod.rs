@@ -66,6 +66,7 @@
 //! | `max_requests` | `put`, `open` and `configure` fail with [`Error::Full`]. The default allows 4,194,304 messages |
 //! | `max_subscriptions` | `open` and `configure` fail with [`Error::Usage`] |
 
+mod copies;
 mod errors;
 mod events;
 mod options;
@@ -171,6 +172,9 @@ impl Input {
         output.received(len, now);
         if output.link.reads() {
             self.incoming.received(len);
+            if len > 0 {
+                output.burst.received(self.incoming.buffered(), output.guard.now());
+            }
             if let Err(overrun) = output.guard.received(len, self.incoming.frames()) {
                 output.fail(Error::Ended(overrun.text()));
             }
@@ -218,6 +222,7 @@ impl Input {
     fn take_event(&mut self, output: &mut Output) -> Result<bool, Error> {
         let max_frame = output.guard.limits.max_frame().min(limits::EVENT_SOFT_MAX);
         self.incoming.set_limits(limits::client().with_max_frame(max_frame));
+        self.incoming.expect(output.burst.expected());
         match self.incoming.next(|event, position| output.take(event, position)) {
             Ok(Some(())) => {}
             Ok(None) => {

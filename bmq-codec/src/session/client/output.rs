@@ -11,11 +11,11 @@ use crate::build::{HEARTBEAT_REQ, HEARTBEAT_RSP};
 use crate::compression::Deflater;
 use crate::message::cursor::Cursor;
 use crate::session::outgoing::Outgoing;
-use crate::session::{Error, Guids, Handle};
+use crate::session::{Error, Guids, Handle, Transmission};
 use crate::{Body, Event, Push, Strictness};
 use alloc::collections::{BTreeSet, VecDeque};
 use alloc::vec::Vec;
-use codec_common::session::{Guard, Heartbeat, IdMap, Pending};
+use codec_common::session::{Burst, Guard, Heartbeat, IdMap, Pending};
 use core::time::Duration;
 
 /// The number of unsent bytes from which the broker counts as not reading.
@@ -60,6 +60,7 @@ pub struct Output {
     pub(super) timers: Pending<Timer, ()>,
     pub(super) heartbeat: Heartbeat,
     pub(super) renews_at: Option<Duration>,
+    pub(super) burst: Burst,
     pub(super) routes: Routes,
     pub(super) delivering: Delivering,
 }
@@ -105,6 +106,7 @@ impl Output {
             timers: Pending::default(),
             heartbeat: Heartbeat::new(Duration::ZERO, 0, now),
             renews_at: None,
+            burst: Burst::default(),
             routes: Routes::default(),
             delivering: Delivering::default(),
         };
@@ -123,6 +125,13 @@ impl Output {
     pub fn transmit_into(&mut self, buffer: &mut Vec<u8>) {
         self.transmission = self.transmission.wrapping_add(1);
         self.outgoing.transmit_into(buffer);
+    }
+
+    /// Moves the bytes to send to the end of `transmission`, without copying the payloads of
+    /// [`put_shared`](Self::put_shared). If all its bytes are written, it starts again and reuses its memory.
+    pub fn transmit_vectored(&mut self, transmission: &mut Transmission) {
+        self.transmission = self.transmission.wrapping_add(1);
+        self.outgoing.transmit_vectored(transmission);
     }
 
     /// Returns the time at which to call [`timed_out`](Self::timed_out) if no bytes arrive before.
@@ -148,6 +157,7 @@ impl Output {
             self.heartbeat.deadline(),
             self.renews_at,
             self.guard.input_deadline(),
+            self.burst.deadline(),
         ];
         deadlines.into_iter().flatten().min()
     }
@@ -176,6 +186,7 @@ impl Output {
 
     fn set_time(&mut self, now: Duration) {
         let now = self.guard.set_time(now);
+        self.burst.set_time(now);
         self.timers.start(now);
         self.unacknowledged.time_limits.start(now);
         // A loop that missed a heartbeat was stalled. Its last messages must not count as newer than they are.

@@ -5,11 +5,20 @@ use super::queue::{Goal, Stage};
 use super::unacknowledged::Message;
 use super::{Ack, ClientEvent, PutError, PutOptions};
 use crate::schema::QueueFlags;
+use crate::session::outgoing::PutEvent;
 use crate::session::{Error, Handle};
 use crate::{AckMessage, AckStatus, MessageGuid, NewProperty, NewPut, PutBuilder, PutFlags, SchemaId};
 use alloc::vec::Vec;
+use bytes::Bytes;
 use codec_common::Secret;
 use core::time::Duration;
+
+/// The length from which a payload is shared. Copying a shorter one is faster than writing a further piece.
+const SHARED: usize = 1024;
+
+/// The number of unsent bytes from which copies need fresh memory, so that sharing pays for shorter payloads.
+const BACKLOG: usize = 1 << 20;
+const SHARED_IN_BACKLOG: usize = 256;
 
 /// # Sending
 impl Output {
@@ -42,6 +51,36 @@ impl Output {
         payload: &[u8],
         options: PutOptions,
     ) -> Result<u64, Error> {
+        self.accept(handle, properties, payload, None, options)
+    }
+
+    /// Sends a message without copying a long payload, if you use [`transmit_vectored`](Self::transmit_vectored).
+    ///
+    /// The session keeps a clone of `payload` until the message has its result. The limits count its length, and
+    /// not a larger buffer of which it may be a part. A short payload, or one to compress, is copied.
+    ///
+    /// # Errors
+    /// Those of [`put`](Self::put).
+    pub fn put_shared(
+        &mut self,
+        handle: Handle,
+        properties: &[NewProperty<'_>],
+        payload: &Bytes,
+        options: PutOptions,
+    ) -> Result<u64, Error> {
+        let min = if self.outgoing.len() < BACKLOG { SHARED } else { SHARED_IN_BACKLOG };
+        self.accept(handle, properties, payload, (payload.len() >= min).then_some(payload), options)
+    }
+
+    /// Stores a message, and sends it if its queue is ready. `shared` has the same bytes as `payload`.
+    fn accept(
+        &mut self,
+        handle: Handle,
+        properties: &[NewProperty<'_>],
+        payload: &[u8],
+        mut shared: Option<&Bytes>,
+        options: PutOptions,
+    ) -> Result<u64, Error> {
         self.link.check_call()?;
         let queue = self.queues.wanted(handle)?;
         if !queue.flags.contains(QueueFlags::WRITE) {
@@ -64,14 +103,17 @@ impl Output {
         if options.compresses.unwrap_or(self.settings.compresses) {
             self.has_deflated_much |= payload.len() > CONGESTED;
             event.push_compressed(&put, self.deflater.get_or_insert_default())?;
+            shared = None;
+        } else if shared.is_some() {
+            event.push_without_payload(&put)?;
         } else {
             event.push(&put)?;
         }
-        let event = Secret(event.into_buffer());
-        let is_extra = !self.has_room(event.0.len());
-        if is_extra && !self.fits(handle, event.0.len()) {
-            self.refused_len = event.0.len();
-            self.unacknowledged.recycle(event.0);
+        let event = PutEvent { bytes: Secret(event.into_buffer()), payload: Secret(shared.cloned()) };
+        let is_extra = !self.has_room(event.len());
+        if is_extra && !self.fits(handle, event.len()) {
+            self.refused_len = event.len();
+            self.unacknowledged.recycle(event);
             return Err(Error::Full);
         }
         self.refused_len = 0;
@@ -110,7 +152,7 @@ impl Output {
 
     #[inline]
     fn send_first_time(&mut self, id: MessageGuid, mut message: Message, deduplication: Duration) {
-        self.outgoing.put(&message.event.0);
+        self.outgoing.put(&message.event);
         message.transmission = Some(self.transmission);
         if message.wants_ack {
             let timeout = if deduplication.is_zero() { self.settings.timeout } else { deduplication };
@@ -132,7 +174,7 @@ impl Output {
         }
         for id in self.backlog(handle) {
             if let Some(message) = self.unacknowledged.messages.get(id).filter(|message| message.was_sent()) {
-                self.outgoing.put(&message.event.0);
+                self.outgoing.put(&message.event);
             } else if let Some(message) = self.unacknowledged.remove(id) {
                 self.send_first_time(id, message, deduplication);
             }
@@ -201,7 +243,7 @@ impl Output {
     #[inline]
     fn report(&mut self, message: Message, guid: MessageGuid, status: Option<AckStatus>) -> Option<Handle> {
         let Message { handle, number, event, .. } = message;
-        self.unacknowledged.recycle(event.0);
+        self.unacknowledged.recycle(event);
         self.events.push_back(ClientEvent::Ack(Ack { handle, number, guid, status }));
         let queue = self.queues.get_mut(handle)?;
         queue.backlog.removed();

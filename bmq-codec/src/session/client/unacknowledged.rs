@@ -1,6 +1,7 @@
 //! The store of messages that wait for their result.
 
 use super::fill::KEPT;
+use crate::session::outgoing::PutEvent;
 use crate::session::{Guids, Handle};
 use crate::{CorrelationId, MessageGuid};
 use alloc::collections::VecDeque;
@@ -47,8 +48,7 @@ pub(super) struct Unacknowledged {
 pub(super) struct Message {
     pub(super) handle: Handle,
     pub(super) number: u64,
-    /// A complete event, which can be sent again.
-    pub(super) event: Secret<Vec<u8>>,
+    pub(super) event: PutEvent,
     pub(super) wants_ack: bool,
     /// True if the message was accepted beyond the limit, as the only one of its queue.
     pub(super) is_extra: bool,
@@ -118,9 +118,10 @@ impl Unacknowledged {
     /// Stores a message. It never expires if the timeout is 0.
     #[inline]
     pub(super) fn insert(&mut self, id: MessageGuid, mut message: Message, timeout: Duration) {
-        let len = message.event.0.len();
+        let len = message.event.len();
         // A small message must not occupy the buffer of a large one, which the limit would not count.
-        message.event.0.shrink_to(len.saturating_mul(4));
+        let Secret(buffer) = &mut message.event.bytes;
+        buffer.shrink_to(buffer.len().saturating_mul(4));
         self.bytes = self.bytes.saturating_add(len);
         if message.is_extra {
             self.extra_bytes = self.extra_bytes.saturating_add(len);
@@ -173,8 +174,9 @@ impl Unacknowledged {
         }
     }
 
-    const fn subtract(&mut self, message: &Message) {
-        let len = message.event.0.len();
+    #[inline]
+    fn subtract(&mut self, message: &Message) {
+        let len = message.event.len();
         self.bytes = self.bytes.saturating_sub(len);
         if message.is_extra {
             self.extra_bytes = self.extra_bytes.saturating_sub(len);
@@ -191,7 +193,7 @@ impl Unacknowledged {
         self.stop_time_limit(id);
         self.untracked_order.push_back(id);
         self.untracked.insert(id, (message.handle, message.number));
-        self.recycle(message.event.0);
+        self.recycle(message.event);
     }
 
     pub(super) fn remove_untracked(&mut self, id: MessageGuid) -> Option<(Handle, u64)> {
@@ -207,7 +209,8 @@ impl Unacknowledged {
     }
 
     #[inline]
-    pub(super) fn recycle(&mut self, mut buffer: Vec<u8>) {
+    pub(super) fn recycle(&mut self, event: PutEvent) {
+        let Secret(mut buffer) = event.bytes;
         let bytes = self.spare_bytes.saturating_add(buffer.capacity());
         if bytes <= MAX_SPARE_BYTES {
             buffer.clear();
@@ -272,11 +275,10 @@ mod tests {
     use super::*;
 
     fn message(number: u64) -> Message {
-        let (handle, event) = (Handle::default(), Secret([0; 9].into()));
         Message {
-            handle,
+            handle: Handle::default(),
             number,
-            event,
+            event: PutEvent { bytes: Secret([0; 9].into()), payload: Secret(None) },
             wants_ack: true,
             is_extra: false,
             has_new_properties: false,

@@ -2,6 +2,7 @@
 
 mod contract;
 mod laws;
+mod long;
 mod rig;
 
 use bmq_codec::build::authentication_event;

@@ -1,0 +1,223 @@
+//! What long messages cost, as far as it can be counted: allocations, peak memory and wake-ups.
+
+use std::io::{self, IoSlice};
+use std::pin::Pin;
+use std::sync::Arc;
+use std::sync::atomic::{AtomicUsize, Ordering::Relaxed};
+use std::task::{Context, Poll};
+use std::time::Duration;
+
+use bmq_tokio::{Bytes, Client, NewProperty, Options, Producer};
+use codec_testkit::alloc_count::{count, owned_by};
+use mini_broker::MiniBroker;
+use tokio::io::{AsyncRead, AsyncWrite, ReadBuf};
+use tokio::net::TcpStream;
+use tokio::runtime::Runtime;
+
+use crate::{Broker, PRIORITY, soon, uri};
+
+const MIB: usize = 1 << 20;
+const QUEUE: &str = "bmq://bmq.test.mem.priority/cost";
+
+/// A client on this thread, whose allocations are counted. The broker has a thread of its own.
+fn connect(options: Options) -> (MiniBroker, Runtime, Client) {
+    let broker = MiniBroker::start().unwrap();
+    let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build().unwrap();
+    let client = runtime.block_on(options.connect(broker.bmq_address())).unwrap();
+    (broker, runtime, client)
+}
+
+async fn send(producer: &Producer, payload: &Bytes, count: usize) {
+    let mut receipts = Vec::with_capacity(count);
+    for _ in 0..count {
+        receipts.push(producer.post(&[], payload.clone()).await.unwrap());
+    }
+    for receipt in receipts {
+        soon(receipt).await.unwrap();
+    }
+}
+
+#[test]
+fn long_messages_pass_through_little_memory_and_leave_none() {
+    for len in [64 << 10, MIB] {
+        let messages = 24 * MIB / len;
+        let (_broker, runtime, client) = connect(Options::new());
+        let payload = Bytes::from(vec![7; len]);
+        let producer = runtime.block_on(client.producer(QUEUE)).unwrap();
+        let ((), sent) = count(|| runtime.block_on(send(&producer, &payload, messages)));
+        assert!(
+            sent.bytes < 2048 * messages as u64 && sent.count < 4 * messages as u64 + 50,
+            "{len}: {sent:?}"
+        );
+        runtime.block_on(producer.close());
+
+        let (consumer, received) = count(|| {
+            runtime.block_on(async {
+                let mut consumer = client.consumer(QUEUE).await.unwrap();
+                for _ in 0..messages {
+                    let message = soon(consumer.receive()).await.unwrap();
+                    assert!(*message.payload() == payload);
+                    message.confirm();
+                }
+                consumer
+            })
+        });
+        // All allocations together, so this limits the peak too.
+        assert!(received.bytes < 8 * MIB as u64, "{len}: {received:?}");
+
+        runtime.block_on(async {
+            client.flush().await.unwrap();
+            tokio::time::pause();
+            tokio::time::sleep(Duration::from_millis(1100)).await;
+        });
+        let kept = owned_by((consumer, producer, client, runtime));
+        assert!((1..600_000).contains(&kept), "{len}: {kept}");
+    }
+}
+
+#[test]
+fn posting_without_waiting_needs_little_more_than_the_limit() {
+    const LIMIT: usize = 8 * MIB;
+    for (len, most) in [(MIB, 1.2), (64 << 10, 1.1), (2000, 1.6)] {
+        let (_broker, runtime, client) = connect(Options::new().max_unacknowledged_bytes(LIMIT));
+        let producer = runtime.block_on(client.producer(QUEUE)).unwrap();
+        let ((), allocations) = count(|| {
+            runtime.block_on(async {
+                for _ in 0..3 * LIMIT / len {
+                    drop(soon(producer.post(&[], vec![7; len])).await.unwrap());
+                }
+                soon(client.flush()).await.unwrap();
+            });
+        });
+        let ratio = allocations.peak as f64 / LIMIT as f64;
+        assert!((0.9..most).contains(&ratio), "{len}: {ratio}");
+    }
+}
+
+#[test]
+fn a_consumer_needs_about_as_much_memory_as_a_producer() {
+    let (_broker, runtime, client) = connect(Options::new());
+    let uris: Vec<_> = (0..200).map(|n| format!("{QUEUE}{n}")).collect();
+    let open = |uri: &String| runtime.block_on(client.consumer(uri)).unwrap();
+    let (consumers, allocations) = count(|| uris.iter().map(open).collect::<Vec<_>>());
+    assert!(allocations.peak < 4096 * consumers.len() as u64, "{allocations:?}");
+}
+
+#[derive(Default)]
+struct Calls {
+    /// Reads that found no bytes, after each of which the client sleeps or has other work.
+    waits: AtomicUsize,
+    writes: AtomicUsize,
+}
+
+/// A socket that counts its calls.
+struct Counted {
+    stream: TcpStream,
+    calls: Arc<Calls>,
+    is_vectored: bool,
+}
+
+impl AsyncRead for Counted {
+    fn poll_read(mut self: Pin<&mut Self>, cx: &mut Context, buffer: &mut ReadBuf) -> Poll<io::Result<()>> {
+        let result = Pin::new(&mut self.stream).poll_read(cx, buffer);
+        self.calls.waits.fetch_add(result.is_pending().into(), Relaxed);
+        result
+    }
+}
+
+impl AsyncWrite for Counted {
+    fn poll_write(self: Pin<&mut Self>, cx: &mut Context, bytes: &[u8]) -> Poll<io::Result<usize>> {
+        self.poll_write_vectored(cx, &[IoSlice::new(bytes)])
+    }
+
+    fn poll_write_vectored(
+        mut self: Pin<&mut Self>,
+        cx: &mut Context,
+        all: &[IoSlice],
+    ) -> Poll<io::Result<usize>> {
+        assert!(self.is_vectored || all.len() == 1);
+        let result = Pin::new(&mut self.stream).poll_write_vectored(cx, all);
+        self.calls.writes.fetch_add(result.is_ready().into(), Relaxed);
+        result
+    }
+
+    fn is_write_vectored(&self) -> bool {
+        self.is_vectored
+    }
+
+    fn poll_flush(mut self: Pin<&mut Self>, cx: &mut Context) -> Poll<io::Result<()>> {
+        Pin::new(&mut self.stream).poll_flush(cx)
+    }
+
+    fn poll_shutdown(mut self: Pin<&mut Self>, cx: &mut Context) -> Poll<io::Result<()>> {
+        Pin::new(&mut self.stream).poll_shutdown(cx)
+    }
+}
+
+async fn counted(broker: &MiniBroker, is_vectored: bool) -> (Client, Arc<Calls>) {
+    let (address, calls) = (broker.bmq_address(), Arc::<Calls>::default());
+    let counters = calls.clone();
+    let open = move || {
+        let calls = counters.clone();
+        async move {
+            let stream = TcpStream::connect(address).await?;
+            stream.set_nodelay(true)?;
+            Ok(Counted { stream, calls, is_vectored })
+        }
+    };
+    (Options::new().connect_with(open).await.unwrap(), calls)
+}
+
+#[tokio::test]
+async fn messages_share_their_writes_on_any_stream() {
+    for is_vectored in [true, false] {
+        let broker = MiniBroker::start().unwrap();
+        let (client, calls) = counted(&broker, is_vectored).await;
+        send(&client.producer(QUEUE).await.unwrap(), &vec![7; 2000].into(), 1000).await;
+        let writes = calls.writes.load(Relaxed);
+        assert!(writes < 100, "{writes}");
+    }
+}
+
+#[tokio::test]
+async fn a_send_takes_one_write_and_few_wake_ups() {
+    let broker = MiniBroker::start().unwrap();
+    let (client, calls) = counted(&broker, true).await;
+    let producer = client.producer(QUEUE).await.unwrap();
+    for len in [100, 8000] {
+        calls.waits.store(0, Relaxed);
+        calls.writes.store(0, Relaxed);
+        for _ in 0..100 {
+            producer.send(vec![7; len]).await.unwrap();
+        }
+        let (waits, writes) = (calls.waits.load(Relaxed), calls.writes.load(Relaxed));
+        // Heartbeats can add a few.
+        assert!((100..110).contains(&writes) && waits < 450, "{len}: {writes} writes, {waits} waits");
+    }
+}
+
+#[tokio::test]
+async fn long_messages_arrive_whole_after_a_lost_connection() {
+    let broker = Broker::new();
+    let client = broker.client_with(Options::new()).await;
+    let (producer, mut consumer) = client.open(&uri(PRIORITY)).await.unwrap();
+    let lengths = [1023, 1024, 70_001, 5, 300_002, 4099, 200_000];
+    let payloads = lengths.map(|len| (0..len).map(|n| (n % 251) as u8).collect::<Bytes>());
+    for payload in &payloads {
+        let properties = [NewProperty::new("len", (payload.len() as i64).into())];
+        drop(producer.post(&properties, payload.clone()).await.unwrap());
+        tokio::task::yield_now().await;
+    }
+    assert_eq!(broker.cut(), 1);
+    soon(client.flush()).await.unwrap();
+    let mut held = Vec::new();
+    for _ in &payloads {
+        held.push(soon(consumer.receive()).await.unwrap());
+    }
+    for (message, payload) in held.into_iter().zip(payloads) {
+        assert_eq!(message.property("len"), Some((payload.len() as i64).into()));
+        assert!(*message.payload() == payload);
+        message.confirm();
+    }
+    client.close().await.unwrap();
+}

@@ -1,0 +1,50 @@
+//! The size of recent input, for which a session keeps its receive buffer.
+
+use core::time::Duration;
+
+/// The time after the last long read at which the memory is given back.
+const PATIENCE: Duration = Duration::from_secs(1);
+
+/// Tracks how many bytes a busy connection has had in its receive buffer.
+///
+/// Fresh memory costs several times as much as reading into it, so a stream of long frames must not release the
+/// buffer whenever that is empty.
+#[derive(Debug, Default)]
+pub struct Burst {
+    len: usize,
+    end: Option<Duration>,
+}
+
+impl Burst {
+    /// Records the number of bytes in the buffer after a read.
+    #[inline]
+    pub fn received(&mut self, buffered: usize, now: Duration) {
+        // Short frames do not keep the memory of long ones.
+        if buffered >= super::SMALL.max(self.len / 2) {
+            self.len = self.len.max(buffered);
+            self.end = Some(now.saturating_add(PATIENCE));
+        }
+    }
+
+    /// Ends the burst if its time is over.
+    #[inline]
+    pub fn set_time(&mut self, now: Duration) {
+        if self.end.is_some_and(|end| end <= now) {
+            *self = Self::default();
+        }
+    }
+
+    /// Returns the number of bytes to [expect](crate::frame::FrameDecoder::expect).
+    #[inline]
+    #[must_use]
+    pub const fn expected(&self) -> usize {
+        self.len
+    }
+
+    /// Returns the time at which the burst ends.
+    #[inline]
+    #[must_use]
+    pub const fn deadline(&self) -> Option<Duration> {
+        self.end
+    }
+}
