@@ -1,4 +1,4 @@
-"""The work of cpu.rs with the official client. Prints its CPU time. Usage: official.py HOST:PORT URI BATCHES"""
+"""Round trips with the official client. Prints its CPU time. Usage: official.py HOST:PORT URI BATCHES"""
 
 import queue
 import sys
