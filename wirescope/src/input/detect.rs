@@ -1,7 +1,7 @@
 //! Detects the protocol of a stream by its first bytes, or by a frame in the middle.
 
 use super::Context;
-use super::stream::Part;
+use super::stream::{After, Part, Place};
 use crate::protocol::Protocol;
 use crate::time::Time;
 
@@ -19,6 +19,8 @@ pub(super) struct Held {
     parts: Vec<(usize, Option<Time>, Option<u64>)>,
     /// The number of searches so far. Each looks at twice as many bytes as the one before.
     looks: u32,
+    /// For each protocol, the number of bytes in which none of its frames begins.
+    searched: [usize; Protocol::ALL.len()],
     /// The number of bytes before the first gap.
     first_gap: Option<usize>,
 }
@@ -93,6 +95,7 @@ impl Held {
             return Some(0);
         };
         self.bytes.drain(..len);
+        self.searched = Default::default();
         self.first_gap = self.first_gap.map(|at| at - len);
         self.parts.retain(|(end, _, gap)| *end > len || gap.is_some());
         self.parts.iter_mut().for_each(|(end, ..)| *end -= len);
@@ -141,15 +144,26 @@ impl Held {
     }
 
     /// Searches the first `len` bytes. A frame has no gaps.
-    fn search_first(&self, len: usize, has_ended: bool, cx: &mut Context<'_>) -> Option<(Protocol, u64)> {
+    fn search_first(&mut self, len: usize, has_ended: bool, cx: &mut Context<'_>) -> Option<(Protocol, u64)> {
         let (mut start, mut missing) = (0, 0);
         let last = (self.bytes.len(), None, None);
         for (end, _, gap) in self.parts.iter().filter(|(_, _, gap)| gap.is_some()).chain([&last]) {
             let run = self.bytes.get(start..(*end).min(len)).unwrap_or_default();
             // A run that ends at a gap will not grow.
             let is_whole = *end <= len && (gap.is_some() || has_ended);
-            if let Some((protocol, at)) = cx.search.detect(run, cx.options, is_whole) {
-                return Some((protocol, missing + (start + at) as u64));
+            let protocols = Protocol::ALL.iter().zip(&mut self.searched);
+            let found = protocols.filter(|(protocol, _)| cx.options.may_be(**protocol)).filter_map(
+                |(protocol, searched)| {
+                    let from = searched.saturating_sub(start).min(run.len());
+                    let place = cx.search.find_of(*protocol, cx.options, run, from, After::of(is_whole));
+                    let (Place::Found(at) | Place::Open(at)) = place;
+                    *searched = (start + at).max(*searched);
+                    matches!(place, Place::Found(_)).then_some((*protocol, missing + (start + at) as u64))
+                },
+            );
+            let first = found.min_by_key(|(_, at)| *at);
+            if first.is_some() || !is_whole {
+                return first;
             }
             start = *end;
             missing += gap.unwrap_or(0);

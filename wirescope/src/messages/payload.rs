@@ -52,30 +52,40 @@ pub(crate) fn compact(json: &str) -> String {
 fn format(json: &str, is_indented: bool) -> String {
     let mut out = String::with_capacity(json.len());
     let mut depth = 0_usize;
-    let mut is_string = false;
-    let mut is_escaped = false;
     let mut previous = ' ';
-    for char in json.chars() {
-        if is_string {
-            is_string = is_escaped || char != '"';
-            is_escaped = !is_escaped && char == '\\';
-            out.push(char);
-        } else if !char.is_ascii_whitespace() {
-            let closes = matches!(char, '}' | ']');
-            depth = depth.saturating_sub(usize::from(closes));
-            if is_indented && (previous == ',' || matches!(previous, '{' | '[') != closes) {
-                out.push('\n');
-                out.extend(std::iter::repeat_n(' ', 2 * depth.min(DEEPEST)));
-            } else if is_indented && previous == ':' {
-                out.push(' ');
-            }
-            out.push(char);
-            depth += usize::from(matches!(char, '{' | '['));
-            is_string = char == '"';
-            previous = char;
+    let mut rest = json;
+    while let Some(first) = rest.chars().next() {
+        let token;
+        (token, rest) =
+            rest.split_at(if first == '"' { string_len(rest.as_bytes()) } else { first.len_utf8() });
+        if first.is_ascii_whitespace() {
+            continue;
         }
+        let closes = matches!(first, '}' | ']');
+        depth = depth.saturating_sub(usize::from(closes));
+        if is_indented && (previous == ',' || matches!(previous, '{' | '[') != closes) {
+            out.push('\n');
+            out.extend(std::iter::repeat_n(' ', 2 * depth.min(DEEPEST)));
+        } else if is_indented && previous == ':' {
+            out.push(' ');
+        }
+        out.push_str(token);
+        depth += usize::from(matches!(first, '{' | '['));
+        previous = first;
     }
     out
+}
+
+/// Returns the length of the string at the start of JSON text, with its quotes.
+fn string_len(json: &[u8]) -> usize {
+    let mut at = 1;
+    while let Some(found) = json.get(at..).and_then(|rest| memchr::memchr2(b'"', b'\\', rest)) {
+        if json[at + found] == b'"' {
+            return at + found + 1;
+        }
+        at += found + 2;
+    }
+    json.len()
 }
 
 #[cfg(test)]

@@ -61,7 +61,8 @@ pub(crate) trait Framing {
 
     fn limits(options: &Options) -> Limits;
 
-    /// Returns false if no frame has these two bytes after its length. A search asks this for most bytes.
+    /// Returns false if no frame has these two bytes after its length. A search asks this for most bytes, so it
+    /// should have no branches.
     fn may_follow_length(_first: u8, _second: u8) -> bool {
         true
     }

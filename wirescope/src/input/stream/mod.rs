@@ -4,7 +4,7 @@ mod framed;
 mod search;
 mod searching;
 
-pub(super) use search::Search;
+pub(super) use search::{After, Place, Search};
 
 use super::{Context, Event, Shared};
 use crate::model::Origin;

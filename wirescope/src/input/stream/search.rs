@@ -134,40 +134,43 @@ impl Search {
         Verdict::Frame
     }
 
-    /// Detects the protocol in the middle of a stream: the first one with a frame in it.
-    pub(crate) fn detect(&mut self, bytes: &[u8], options: &Options, end: bool) -> Option<(Protocol, usize)> {
-        let candidates = Protocol::ALL.iter().filter(|protocol| options.may_be(**protocol));
-        candidates
-            .filter_map(|protocol| {
-                let place = match protocol {
-                    Protocol::Bmq => self.find::<Bmq>(options, bytes, 0, After::of(end)),
-                    Protocol::Fila => self.find::<Fila>(options, bytes, 0, After::of(end)),
-                    Protocol::Mx => self.find::<MessageX>(options, bytes, 0, After::of(end)),
-                };
-                match place {
-                    Place::Found(place) => Some((*protocol, place)),
-                    Place::Open(_) => None,
-                }
-            })
-            .min_by_key(|(_, place)| *place)
+    /// Like [`find`](Self::find), for a protocol that is chosen at run time.
+    pub(crate) fn find_of(
+        &mut self,
+        protocol: Protocol,
+        options: &Options,
+        bytes: &[u8],
+        from: usize,
+        after: After,
+    ) -> Place {
+        match protocol {
+            Protocol::Bmq => self.find::<Bmq>(options, bytes, from, after),
+            Protocol::Fila => self.find::<Fila>(options, bytes, from, after),
+            Protocol::Mx => self.find::<MessageX>(options, bytes, from, after),
+        }
     }
 }
 
 /// Returns the next place where a frame may begin, or the end. A length of at most [`LONGEST`] begins with a zero, which
 /// is rare in text and in encrypted data. Binary data is full of zeros, so the bytes after the length count too.
 fn candidate<F: Framing>(bytes: &[u8], mut from: usize) -> usize {
-    const RUN: usize = 256;
-    let may_begin = |head: &[u8]| head[PREFIX] != 0 && head[0] == 0 && F::may_follow_length(head[4], head[5]);
+    const HEAD: usize = PREFIX + 2;
+    const RUN: usize = 32;
+    // Without branches, the processor tests the places of a run at once.
+    let may_begin = |head: &[u8]| {
+        (head[0] == 0) & (head[1] | head[2] | head[3] != 0) & F::may_follow_length(head[4], head[5])
+    };
     loop {
         from = memchr::memchr(0, &bytes[from..]).map_or(bytes.len(), |at| from + at);
-        let run = &bytes[from..bytes.len().min(from + RUN)];
-        if run.len() < PREFIX + 2 {
-            return from;
+        let Some(run) = bytes[from..].first_chunk::<{ RUN + HEAD - 1 }>() else { return from };
+        let mut marks = [false; RUN];
+        for (at, mark) in marks.iter_mut().enumerate() {
+            *mark = may_begin(&run[at..at + HEAD]);
         }
-        match run.windows(PREFIX + 2).position(may_begin) {
-            Some(at) => return from + at,
-            None => from += run.len() - (PREFIX + 1),
+        if marks != [false; RUN] {
+            return from + marks.iter().take_while(|mark| !**mark).count();
         }
+        from += RUN;
     }
 }
 

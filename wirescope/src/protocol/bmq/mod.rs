@@ -33,7 +33,7 @@ impl Framing for Bmq {
     }
 
     fn may_follow_length(version_and_type: u8, header_words: u8) -> bool {
-        version_and_type >> 6 == EventHeader::PROTOCOL_VERSION && matches!(header_words, 2..=3)
+        (version_and_type >> 6 == EventHeader::PROTOCOL_VERSION) & matches!(header_words, 2..=3)
     }
 
     fn recognise(head: &[u8]) -> Option<String> {

@@ -38,7 +38,7 @@ impl Framing for Fila {
     }
 
     fn may_follow_length(opcode: u8, flags: u8) -> bool {
-        flags <= 1 && Opcode(opcode).name().is_some()
+        (opcode != 0) & (flags <= 1)
     }
 
     fn recognise(head: &[u8]) -> Option<String> {

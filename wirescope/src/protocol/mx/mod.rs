@@ -77,7 +77,7 @@ impl Framing for MessageX {
     }
 
     fn may_follow_length(first: u8, _: u8) -> bool {
-        first == b'{' || first.is_ascii_whitespace()
+        (first == b'{') | (first == b' ') | matches!(first, b'\t'..=b'\r')
     }
 
     fn recognise(head: &[u8]) -> Option<String> {
