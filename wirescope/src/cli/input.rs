@@ -55,6 +55,19 @@ pub(super) fn unreadable(path: &Path, error: &io::Error) -> Failure {
     Failure::Usage(format!("cannot read {}: {error}{advice}", Plain(path.display())))
 }
 
+/// Removes empty files, unless all are empty. tcpdump can leave one, which must not keep the others from being merged.
+fn without_empty(files: &[PathBuf], is_quiet: bool) -> Vec<PathBuf> {
+    let is_empty = |path: &PathBuf| path.metadata().is_ok_and(|file| file.is_file() && file.len() == 0);
+    let (empty, others): (Vec<_>, Vec<_>) = files.iter().cloned().partition(is_empty);
+    if others.is_empty() {
+        return empty;
+    }
+    if !is_quiet {
+        empty.iter().for_each(|path| say!("{}: the input is empty", Plain(path.display())));
+    }
+    others
+}
+
 /// Sorts captures by their first packets, because the names of rotated files are not in that order. Other files keep
 /// their places. If all files are captures, also returns the times of these packets.
 fn in_order_of_time(files: &[PathBuf], is_quiet: bool) -> (Vec<PathBuf>, Option<Vec<Time>>) {
@@ -137,7 +150,8 @@ impl Input {
         args: &InputArgs,
         options: &Options,
     ) -> Result<Self, Failure> {
-        let (mut files, starts) = in_order_of_time(files, args.read.quiet);
+        let files = if args.follow { files.to_vec() } else { without_empty(files, args.read.quiet) };
+        let (mut files, starts) = in_order_of_time(&files, args.read.quiet);
         let is_capture = matches!(options.format, None | Some(Format::Pcap | Format::PcapNg));
         let mut merged = Vec::new();
         let session = match (direction, starts) {
@@ -263,7 +277,9 @@ impl Input {
                     "; a dump must show hexadecimal bytes in their order, as xxd, hexdump -C and od -t x1 do. \
                     If it begins inside a frame, use --resync"
                 }
-                (true, false) => "; set it with --protocol",
+                (true, false) => {
+                    "; set it with --protocol, or convert a capture of another format with editcap"
+                }
                 (false, _) => "",
             };
             let text = format!("cannot detect the protocol of {name}: {}{advice}", note.text);

@@ -7,11 +7,12 @@ use super::output::{self, plain};
 use super::{Failure, Outcome, interrupt};
 use crate::Options;
 use crate::filter::MessageFilter;
-use crate::messages::table::{Wanted, message_table};
+use crate::messages::table::{PREVIEW, Wanted, client_tables, message_table};
 use crate::messages::{Ledger, Message};
 use crate::sink::JsonText;
 use crate::text::table::Table;
 use clap::Args;
+use serde_json::Value;
 use std::io::{self, BufWriter, IsTerminal, StdoutLock, Write};
 use std::time::Duration;
 
@@ -64,9 +65,15 @@ pub(super) fn messages(args: &MessagesArgs) -> Result<Outcome, Failure> {
     let mut ledger = Ledger::with_max_memory(args.rows.max_memory);
     ledger.measures_consumers = false;
     let mut rows = Rows::new(args);
-    let mut watches_queues =
-        !read.quiet && (!args.rows.queues.is_empty() || filters.iter().any(MessageFilter::tests_queue));
-    let outcome = record(&args.rows.input, &mut ledger, &mut |ledger, messages| {
+    let tests = |name: &str| filters.iter().any(|filter| filter.mentions(name));
+    if matches!(rows.form, Form::Table(..)) && !tests("payload") && !tests("payloadFormat") {
+        ledger.max_payload = PREVIEW;
+    }
+    if !read.quiet && ["properties", "name", "value"].into_iter().all(tests) {
+        say!("the properties of a message are members with their own names, as in `properties.region = eu`");
+    }
+    let mut watches_queues = !read.quiet && (!args.rows.queues.is_empty() || tests("queue"));
+    record(&args.rows.input, &mut ledger, &mut |ledger, messages| {
         for message in &messages {
             if read.limit.is_some_and(|limit| rows.count >= limit) {
                 break;
@@ -82,23 +89,22 @@ pub(super) fn messages(args: &MessagesArgs) -> Result<Outcome, Failure> {
             }
         }
         rows.flush()
-    })?;
-    Ok(outcome)
+    })
 }
 
 pub(super) fn clients(args: &ClientsArgs) -> Result<Outcome, Failure> {
     let mut ledger = Ledger::with_max_memory(args.max_memory);
-    ledger.keeps_payloads = false;
+    ledger.max_payload = 0;
     let outcome = record(&args.input, &mut ledger, &mut |_, _| Ok(()))?;
     let most = args.input.read.limit.and_then(|limit| limit.try_into().ok()).unwrap_or(usize::MAX);
-    let (chosen, [mut clients, mut consumers]) = ledger.client_tables(&args.wanted(), most);
+    let mut rows: Vec<_> = ledger.clients().into_iter().map(Value::Object).collect();
+    rows.retain_mut(|client| args.wanted().select_client(client));
+    rows.truncate(most);
     let mut out = plain();
     if args.json {
-        let all = ledger.clients();
-        chosen.iter().try_for_each(|index| output::json(&all[*index], &mut out))?;
+        rows.iter().try_for_each(|row| output::json(row, &mut out))?;
     } else {
-        let between = if consumers.has_rows() { "\n" } else { "" };
-        write!(out, "{}{between}{}", clients.take(), consumers.take())?;
+        out.write_all(client_tables(&rows).as_bytes())?;
     }
     out.flush()?;
     Ok(outcome)

@@ -14,6 +14,8 @@ pub(super) const BYTES: [&str; 8] = ["payload", "body", "bytes", "raw", "chunk",
 struct Place {
     /// True if payloads are JSON instead of bytes in hexadecimal.
     json_payloads: bool,
+    /// True if the path leads to a time, of which a filter may give only a part.
+    is_time: bool,
 }
 
 impl Expr {
@@ -60,21 +62,16 @@ impl Expr {
 impl Path {
     /// Returns true if any value at the path in `line` satisfies `check`.
     pub(super) fn any(&self, line: &Map<String, Value>, check: &Check) -> bool {
-        let place = Place { json_payloads: line.get("protocol").is_some_and(|protocol| protocol == "mx") };
-        // The line's own `bytes` and `raw` are hexadecimal in every protocol.
-        let own = Place { json_payloads: false };
+        let is_mx = line.get("protocol").is_some_and(|protocol| protocol == "mx");
+        let place = if is_mx { Place::JSON } else { Place::BYTES };
         match line.get(&self.first) {
             Some(Value::String(kind)) if self.is("type") => {
                 let control = line.get("message").and_then(|message| selection(&message["control"]));
                 compare::any_name(type_names(kind, control), check)
             }
-            Some(Value::String(time)) if self.is("time") => match check {
-                Check::Compare(how, Wanted::Text(wanted)) if !how.is_part() => {
-                    compare::time(time, *how, wanted)
-                }
-                check => compare::any(&time.as_str().into(), false, check),
-            },
-            Some(value) => place.follow(value, own.is_bytes(&self.first, line), &self.steps, check),
+            Some(time) if self.is("time") => in_times(time, &[], check),
+            // The line's own `bytes` and `raw` are hexadecimal in every protocol.
+            Some(value) => place.follow(value, Place::BYTES.is_bytes(&self.first, line), &self.steps, check),
             None if self.anchored => false,
             None => line.values().any(|value| place.search(value, self, check)),
         }
@@ -87,10 +84,19 @@ pub(super) fn in_payload(payload: &[u8], steps: &[Step], check: &Check) -> bool 
 }
 
 pub(super) fn in_json(json: &Value, steps: &[Step], check: &Check) -> bool {
-    Place { json_payloads: true }.follow(json, false, steps, check)
+    Place::JSON.follow(json, false, steps, check)
+}
+
+/// Like [`in_json`], for steps that lead to times.
+pub(super) fn in_times(json: &Value, steps: &[Step], check: &Check) -> bool {
+    Place::TIME.follow(json, false, steps, check)
 }
 
 impl Place {
+    const BYTES: Self = Self { json_payloads: false, is_time: false };
+    const JSON: Self = Self { json_payloads: true, is_time: false };
+    const TIME: Self = Self { json_payloads: true, is_time: true };
+
     /// Searches `value` for the first name of the path, at any depth.
     fn search(self, value: &Value, path: &Path, check: &Check) -> bool {
         match value {
@@ -106,7 +112,16 @@ impl Place {
 
     /// Follows the remaining steps from `value`.
     fn follow(self, value: &Value, bytes: bool, steps: &[Step], check: &Check) -> bool {
-        let Some((step, rest)) = steps.split_first() else { return compare::any(value, bytes, check) };
+        let Some((step, rest)) = steps.split_first() else {
+            return match (value, check) {
+                (Value::String(time), Check::Compare(how, Wanted::Text(wanted)))
+                    if self.is_time && !how.is_part() =>
+                {
+                    compare::time(time, *how, wanted)
+                }
+                _ => compare::any(value, bytes, check),
+            };
+        };
         match (step, value) {
             (_, Value::String(digits)) if bytes => {
                 hex::decode(digits).is_some_and(|payload| in_payload(&payload, steps, check))

@@ -54,16 +54,18 @@ fn is_open(path: &Path) -> bool {
 }
 
 impl MessageFilter {
+    /// Returns true if it contains a path with this name.
     #[cfg(feature = "cli")]
-    pub(crate) fn tests_queue(&self) -> bool {
-        self.0.mentions("queue")
+    pub(crate) fn mentions(&self, name: &str) -> bool {
+        self.0.mentions(name)
     }
 
     /// Returns true if a row satisfies the filter. `json` makes its members, without the payload.
     pub(crate) fn matches(&self, row: &Row<'_>, json: &dyn Fn() -> Map<String, Value>) -> bool {
         let json = LazyCell::new(|| Value::Object(json()));
         let test = |path: &Path, check: &Check| {
-            let member = |owner: &Value, name: &str| find::in_json(&owner[name], &path.steps, check);
+            let find = if path.last() == "time" && !is_open(path) { find::in_times } else { find::in_json };
+            let member = |owner: &Value, name: &str| find(&owner[name], &path.steps, check);
             Some(match path.first.as_str() {
                 "fate" => compare::any_name([row.fate].into_iter(), check),
                 "queue" if row.queue.is_some() => {

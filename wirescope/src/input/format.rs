@@ -26,7 +26,7 @@ const PACKED: [(usize, &[u8], &str); 8] = [
 ];
 
 /// Captures that Wireshark can convert: their magic bytes, and the program that writes them.
-const FOREIGN: [(&[u8], &str); 8] = [
+const FOREIGN: [(&[u8], &str); 10] = [
     (b"GMBU", "Network Monitor"),
     (b"RTSS", "Network Monitor"),
     (b"snoop\0\0\0", "snoop"),
@@ -35,6 +35,8 @@ const FOREIGN: [(&[u8], &str); 8] = [
     (b"TRSNIFF data", "Sniffer"),
     (b"\x7Fver", "OmniPeek"),
     (b"ObserverPktBuffer", "Observer"),
+    (b"TR\0d\0\0\0", "nettl"),
+    (b"\x05VNF", "Visual UpTime"),
 ];
 
 /// Returns the format of a capture that begins with these bytes.
@@ -79,9 +81,12 @@ pub(super) fn detect(head: &[u8], options: &Options, end: bool) -> Option<Result
     // Without a byte order mark, the version of pcap follows a magic number that has grown.
     let has_grown =
         head.first() >= Some(&0x80) && head.windows(4).take(13).skip(5).any(|at| at == [2, 0, 4, 0]);
-    if has_grown || has_mark && text.contains(&0) {
+    // ASCII has no characters for that magic number, and the one of pcapng consists of line ends.
+    let is_replaced =
+        head.starts_with(b"????\x02\0") || head.starts_with(b"\r\n\r\n\r\n") && head.contains(&0);
+    if has_grown || is_replaced || has_mark && text.contains(&0) {
         return Some(Err(
-            "binary data that was converted to UTF-16 or UTF-8, as `>` of PowerShell does; it cannot \
+            "binary data that was converted to UTF-16 or other text, as `>` of PowerShell does; it cannot \
             be repaired, so capture again with -w FILE, or redirect in cmd.exe"
                 .into(),
         ));

@@ -2,15 +2,17 @@
 
 use super::Ledger;
 use super::consumer::{Change, Window};
-use super::entries::Entries;
-use super::record::{Answer, Delivery, Fate, Id, Message, Place, Settlement, Via};
+use super::entries::{Entries, Entry};
+use super::record::{Answer, Content, Delivery, Fate, Id, Message, Place, Settlement, Via};
 use super::requests::{Half, Key, Outcome, Request};
 use crate::Direction::{self, ClientToServer, ServerToClient};
+use crate::model::Item;
 use crate::model::Protocol::Bmq;
 use crate::model::control::is_answer;
 use crate::protocol::ReadFrame;
 use crate::sink::Values;
 use crate::text::names::cut;
+use bmq_codec::MessageGuid;
 use serde_json::Value;
 
 impl Ledger {
@@ -31,12 +33,10 @@ impl Ledger {
             }
             _ => return,
         };
-        // Between brokers, both sides open queues.
-        let user = facts.origin.dir.unwrap_or(usual);
-        let sides = [if user == usual { ClientToServer } else { ServerToClient }, user];
-        self.clients.all[client].sides[user as usize].is_seen = true;
+        let sides = self.sides(at, frame, usual);
+        let is_between_brokers = self.clients.all[client].is_broker || sides[1] != usual;
         let has_content = matches!(&*facts.kind, "PUT" | "PUSH");
-        let entries = if has_content { Entries::of(frame, self.keeps_payloads).all } else { Vec::new() };
+        let entries = if has_content { Entries::of(frame, self.max_payload).all } else { Vec::new() };
         let mut entries = entries.into_iter();
         let mut last = None;
         for item in &facts.items {
@@ -47,57 +47,61 @@ impl Ledger {
                 _ => self.clients.numbered(client, sides, number),
             };
             last = Some((number, queue));
-            let id = (!guid.is_unset()).then_some(Id::Guid(guid));
-            let correlation =
-                (item.correlation_id != 0).then_some(Key::Correlation(queue, item.correlation_id));
-            let key = (Bmq, queue, Id::Guid(guid));
-            match (&*facts.kind, correlation) {
-                ("PUT", correlation) => {
-                    let new = Message::new(Bmq, Some(queue), at.time);
-                    let message = Message { id, producer: Some(at), content: entry.content, ..new };
-                    match correlation {
-                        Some(key) => {
-                            self.join(key, at, Half::Asked(vec![Request::Publish(Box::new(message))]))
-                        }
-                        None => self.publish(message),
-                    }
-                }
-                ("ACK", correlation) => {
-                    let outcome = Outcome::new(item.status.map_or("", |status| &facts[status]));
-                    // The answer counts even if its PUT was not captured.
-                    if id.is_some() || correlation.is_none() {
-                        let answer = Some(Answer { status: outcome.status.clone(), at });
-                        self.publish(Message {
-                            id: id.clone(),
-                            answer,
-                            ..Message::new(Bmq, Some(queue), at.time)
-                        });
-                    }
-                    if let Some(key) = correlation {
-                        self.join(key, at, Half::Answered(vec![Outcome { id, ..outcome }]));
-                    }
-                }
-                _ if self.clients.all[client].is_broker || user != usual => {}
-                ("PUSH", _) => self.records.change(key, at.time, &self.clients.queues, |message| {
-                    message.fill(entry.content);
-                    let ids = if entry.subscriptions.is_empty() { &[0] } else { &entry.subscriptions[..] };
-                    for (position, id) in (0..).zip(ids) {
-                        let position = (ids.len() > 1).then_some(position);
-                        message.deliver(Delivery {
-                            position,
-                            ..Delivery::new(at, queue, Via::Subscription(*id))
-                        });
-                    }
-                }),
-                (kind, _) => {
+            match &*facts.kind {
+                "PUT" => self.put(at, queue, item, entry.content),
+                "ACK" => self.ack(at, queue, item, item.status.map_or("", |status| &facts[status])),
+                _ if is_between_brokers => {}
+                "PUSH" => self.push(at, queue, guid, entry),
+                kind => {
                     self.clients.queues[queue].is_broadcast.get_or_insert(false);
                     let outcome = if kind == "CONFIRM" { Fate::Confirmed } else { Fate::Rejected };
                     let settlement = Settlement { at, queue, via: Via::SubQueue(item.sub_queue_id), outcome };
-                    self.records
-                        .change(key, at.time, &self.clients.queues, |message| message.settle(settlement));
+                    self.update((Bmq, queue, Id::Guid(guid)), at.time, |message| message.settle(settlement));
                 }
             }
         }
+    }
+
+    /// Returns the side that opened the queues of a frame, and its sender. Between brokers, both sides open queues.
+    fn sides(&mut self, at: Place, frame: &ReadFrame<'_>, usual: Direction) -> [Direction; 2] {
+        let sender = frame.facts.origin.dir.unwrap_or(usual);
+        self.clients.all[at.client].sides[sender as usize].is_seen = true;
+        [if sender == usual { ClientToServer } else { ServerToClient }, sender]
+    }
+
+    fn put(&mut self, at: Place, queue: usize, item: &Item, content: Content) {
+        let message = Message { producer: Some(at), content, ..Message::new(Bmq, Some(queue), at.time) };
+        match item.correlation_id {
+            0 => self.publish(Message { id: guid(item), ..message }),
+            // This number takes the place of the GUID, which only the ACK tells.
+            number => {
+                let request = Request::Publish(Box::new(message));
+                self.join(Key::Correlation(queue, number), at, Half::Asked(vec![request]));
+            }
+        }
+    }
+
+    fn ack(&mut self, at: Place, queue: usize, item: &Item, status: &str) {
+        let outcome = Outcome { id: guid(item), ..Outcome::new(status) };
+        // The answer counts even if its PUT was not captured.
+        if outcome.id.is_some() || item.correlation_id == 0 {
+            let answer = Some(Answer { status: outcome.status.clone(), at });
+            self.publish(Message { id: guid(item), answer, ..Message::new(Bmq, Some(queue), at.time) });
+        }
+        if item.correlation_id != 0 {
+            self.join(Key::Correlation(queue, item.correlation_id), at, Half::Answered(vec![outcome]));
+        }
+    }
+
+    fn push(&mut self, at: Place, queue: usize, guid: MessageGuid, entry: Entry) {
+        let ids = if entry.subscriptions.is_empty() { &[0] } else { &entry.subscriptions[..] };
+        self.update((Bmq, queue, Id::Guid(guid)), at.time, |message| {
+            message.fill(entry.content);
+            for (position, id) in (0..).zip(ids) {
+                let position = (ids.len() > 1).then_some(position);
+                message.deliver(Delivery { position, ..Delivery::new(at, queue, Via::Subscription(*id)) });
+            }
+        });
     }
 
     fn bmq_control(&mut self, at: Place, frame: &ReadFrame<'_>) {
@@ -106,17 +110,15 @@ impl Ledger {
         let line = Value::Object(Values::collect(|sink| decoded.write(sink)));
         let control = &line["message"]["control"];
         let body = &control[name];
-        let usual = if is_answer(name) { ServerToClient } else { ClientToServer };
-        let user = facts.origin.dir.unwrap_or(usual);
-        let sides: [Direction; 2] = [if user == usual { ClientToServer } else { ServerToClient }, user];
+        let has_requests = self.clients.all[at.client].sides[ClientToServer as usize].is_seen;
+        let sides = self.sides(at, frame, if is_answer(name) { ServerToClient } else { ClientToServer });
         let client = &mut self.clients.all[at.client];
         let text =
             |value: &Value| value.as_str().filter(|text| !text.is_empty()).map(|text| cut(text).into());
         let category =
             [body, &body["result"], &body["status"]].iter().find_map(|status| status["category"].as_str());
         client.refused_requests += u64::from(category.is_some_and(|category| category != "E_SUCCESS"));
-        let has_requests = client.sides[ClientToServer as usize].is_seen;
-        client.sides[user as usize].is_seen = true;
+        client.is_broker |= control.get("clusterMessage").is_some();
         match name {
             "clientIdentity" => {
                 client.is_broker = body["clientType"] == "E_TCPBROKER";
@@ -178,6 +180,10 @@ impl Ledger {
 /// Returns the member `appId`, or nothing for the only application of a queue.
 fn app(owner: &Value) -> &str {
     owner["appId"].as_str().filter(|app| *app != "__default").unwrap_or_default()
+}
+
+fn guid(item: &Item) -> Option<Id> {
+    item.guid.filter(|guid| !guid.is_unset()).map(Id::Guid)
 }
 
 fn id(number: &Value) -> u32 {

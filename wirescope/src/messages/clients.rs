@@ -11,9 +11,6 @@ use bmq_codec::EventType;
 use std::collections::HashMap;
 use std::net::SocketAddr;
 
-/// No frame that delivers or settles a message is shorter. So a lost heartbeat changes nothing.
-const SHORTEST: u64 = 30;
-
 /// The approximate memory of an entry in any of the tables.
 pub(super) const ENTRY: usize = 512;
 
@@ -34,6 +31,10 @@ pub(super) struct Client {
     /// True if it repeats the packets of another connection.
     pub(super) is_copy: bool,
     pub(super) has_disconnected: bool,
+    /// Fila: true if the handshake shows that the results of an `Ack` are right.
+    pub(super) has_true_results: bool,
+    /// True if its start is missing, or any frame of the client is damaged.
+    is_patchy: bool,
     pub(super) published: u64,
     pub(super) refused: u64,
     pub(super) refused_requests: u64,
@@ -55,7 +56,13 @@ impl Client {
     /// Returns the latest time at which a settlement or a delivery may be missing in this direction.
     pub(super) fn lacks_until(&self, direction: Direction) -> Option<Time> {
         let side = &self.sides[direction as usize];
-        if !side.is_seen || side.lost_to >= side.next + SHORTEST { Some(END) } else { side.lacks_until }
+        let lacks_end = side.lost_to >= side.next + shortest(self.protocol);
+        if !side.is_seen || lacks_end { Some(END) } else { side.lacks_until }
+    }
+
+    /// Returns true if the client may have sent requests that the input lacks.
+    pub(super) fn lacks_requests(&self) -> bool {
+        self.is_patchy || self.lacks_until(Direction::ClientToServer).is_some()
     }
 }
 
@@ -102,12 +109,16 @@ impl Clients {
     }
 
     pub(super) fn note(&mut self, note: &Note) {
-        if !matches!(note.kind, NoteKind::Duplicate | NoteKind::Gap | NoteKind::Lost) {
+        if !matches!(note.kind, NoteKind::Duplicate | NoteKind::MidStream | NoteKind::Gap | NoteKind::Lost) {
             return;
         }
         let index = self.client(note.conn);
         let client = &mut self.all[index];
-        client.is_copy |= note.kind == NoteKind::Duplicate;
+        match note.kind {
+            NoteKind::Duplicate => return client.is_copy = true,
+            NoteKind::MidStream => return client.is_patchy = true,
+            _ => {}
+        }
         let end = note.offset.unwrap_or(0).saturating_add(note.length.unwrap_or(0));
         for direction in directions(note.dir) {
             let side = &mut client.sides[direction as usize];
@@ -124,9 +135,10 @@ impl Clients {
         let client = &mut self.all[index];
         client.protocol = Some(frame.protocol);
         for direction in directions(facts.origin.dir) {
+            client.is_patchy |= facts.error.is_some() && direction == Direction::ClientToServer;
             let side = &mut client.sides[direction as usize];
             let is_damaged = facts.error.is_some() && may_matter(frame);
-            if is_damaged || facts.offset >= side.next + SHORTEST {
+            if is_damaged || facts.offset >= side.next + shortest(client.protocol) {
                 side.lacks_until = side.lacks_until.max(facts.origin.time.or(Some(END)));
             }
             side.next = facts.offset + facts.length;
@@ -197,18 +209,30 @@ impl Clients {
         }
     }
 
-    /// Returns the consumer that a frame names. With `may_guess`, the only known one of the queue will do.
-    pub(super) fn find(&mut self, client: usize, queue: usize, via: Via, may_guess: bool) -> usize {
+    /// Returns the consumer that a frame names, if its application is known. With `may_guess`, the only one of the
+    /// queue will do.
+    pub(super) fn route(&self, client: usize, queue: usize, via: Via, may_guess: bool) -> Option<usize> {
         let route = |via: Via| self.routes.get(&(client, queue, via)).copied().flatten();
         match via {
-            Via::Queue | Via::Tag(_) => {
-                route(Via::Queue).unwrap_or_else(|| self.consumer(client, queue, Some("")))
-            }
-            _ => match route(via).or_else(|| if may_guess { route(Via::Queue) } else { None }) {
-                Some(consumer) => consumer,
-                None => self.consumer(client, queue, None),
-            },
+            Via::Queue | Via::Tag(_) => route(Via::Queue),
+            _ => route(via).or_else(|| if may_guess { route(Via::Queue) } else { None }),
         }
+    }
+
+    /// Like [`route`](Self::route), but adds a consumer whose start the input lacks.
+    pub(super) fn find(&mut self, client: usize, queue: usize, via: Via, may_guess: bool) -> usize {
+        // Only BlazingMQ has queues with several applications.
+        let app = matches!(via, Via::Queue | Via::Tag(_)).then_some("");
+        self.route(client, queue, via, may_guess).unwrap_or_else(|| self.consumer(client, queue, app))
+    }
+}
+
+/// Returns a length that every frame has that delivers or settles a message. So a lost heartbeat changes nothing.
+const fn shortest(protocol: Option<Protocol>) -> u64 {
+    match protocol {
+        Some(Protocol::Bmq) => 30,
+        Some(Protocol::Mx) => 80,
+        Some(Protocol::Fila) | None => 18,
     }
 }
 

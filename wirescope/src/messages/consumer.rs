@@ -64,8 +64,8 @@ impl Consumer {
         }
     }
 
-    /// Counts a delivery. `next` is the time at which the same application got the message again.
-    pub(super) fn count(&mut self, delivery: &Delivery, size: usize, next: Option<Option<Time>>) {
+    /// Counts a delivery. It `is_released` if it was settled, or if the same application got the message again.
+    pub(super) fn count(&mut self, delivery: &Delivery, size: usize, is_released: bool) {
         self.deliveries += 1;
         self.confirmed += u64::from(delivery.outcome == Fate::Confirmed);
         self.rejected += u64::from(delivery.outcome == Fate::Rejected);
@@ -79,8 +79,8 @@ impl Consumer {
         }
         let size = u32::try_from(size).unwrap_or(u32::MAX);
         self.change(delivery.at.time, Change::Delivered(size));
-        if let Some(time) = if delivery.is_settled() { Some(delivery.settled) } else { next } {
-            self.change(time.max(delivery.at.time), Change::Released(size));
+        if is_released {
+            self.change(delivery.until.max(delivery.at.time), Change::Released(size));
         }
     }
 

@@ -25,7 +25,7 @@ pub(super) struct Entries {
     pub(super) all: Vec<Entry>,
     /// Fila: the credit that the frame grants.
     pub(super) credit: u32,
-    keeps_payloads: bool,
+    max_payload: usize,
     depth: usize,
     list: List,
     /// The properties of the current item, and whether a name waits for its value.
@@ -43,15 +43,15 @@ enum List {
 }
 
 impl Entries {
-    pub(super) fn of(frame: &ReadFrame<'_>, keeps_payloads: bool) -> Self {
+    pub(super) fn of(frame: &ReadFrame<'_>, max_payload: usize) -> Self {
         let all = Vec::with_capacity(frame.facts.items.len());
-        let mut entries = Self { all, keeps_payloads, ..Self::default() };
+        let mut entries = Self { all, max_payload, ..Self::default() };
         frame.decoded.iter().for_each(|decoded| decoded.write(&mut entries));
         entries
     }
 
     fn is_property(&self) -> bool {
-        self.list == List::Properties && self.keeps_payloads
+        self.list == List::Properties && self.max_payload > 0
     }
 
     /// Adds the name or the value of a property. They alternate.
@@ -122,7 +122,7 @@ impl Sink for Entries {
             self.property(&json!({ "hex": hex::encode(bytes) }));
         } else if let (Some(entry), "payload") = (self.all.last_mut(), name) {
             entry.content.size = Some(bytes.len());
-            entry.content.payload = if self.keeps_payloads { bytes.into() } else { Box::default() };
+            entry.content.payload = bytes[..bytes.len().min(self.max_payload)].into();
         }
     }
 

@@ -1,27 +1,55 @@
-//! Assigns settlements to deliveries, and decides the fate of each message.
+//! Decides the fate of each message.
 
-use super::record::{Delivery, Fate, Message, Settlement, Via};
+use super::clients::Client;
+use super::record::{Delivery, Fate, Message, NEAR};
 use super::{Ledger, mx};
 use crate::Direction::{ClientToServer, ServerToClient};
+use crate::model::Protocol;
 use crate::time::Time;
 use std::collections::HashMap;
 
-/// The maximum number of deliveries or applications that are searched for one of them, which keeps the time linear.
-const NEAR: usize = 256;
-
-/// The consumers whose deliveries the input may lack.
+/// The deliveries that the input may lack.
 #[derive(Default)]
 struct Blind {
-    by_queue: HashMap<usize, Vec<Unseen>>,
-    /// The time until which a delivery of any queue may be missing, as the start of its connection is.
-    anywhere: Option<Time>,
+    /// Those to the known applications of each queue.
+    by_queue: HashMap<usize, Vec<(Box<str>, Unseen)>>,
+    /// Those to consumers whose queue is unknown.
+    unplaced: HashMap<Protocol, Unseen>,
+    /// Those to any consumer.
+    all: HashMap<Protocol, Unseen>,
 }
 
+/// The time until which a delivery may be missing, and that until which its settlement may be missing too.
+#[derive(Clone, Copy, Default)]
 struct Unseen {
-    app: Box<str>,
-    /// The times until which a delivery may be missing, and its settlement too.
     delivery: Option<Time>,
     both: Option<Time>,
+}
+
+impl Blind {
+    /// Adds and returns what a consumer on this connection lacks. It `is_placed` if its queue is known.
+    fn add(&mut self, client: &Client, is_placed: bool) -> Option<Unseen> {
+        // A connection delivers nothing after its end.
+        let end = client.ending.and_then(|ending| ending.time).unwrap_or(Time(u64::MAX));
+        let delivery = Some(client.lacks_until(ServerToClient)?.min(end));
+        let unseen = Unseen { delivery, both: delivery.min(client.lacks_until(ClientToServer)) };
+        self.all.entry(client.protocol?).or_default().add(unseen);
+        if !is_placed {
+            self.unplaced.entry(client.protocol?).or_default().add(unseen);
+        }
+        Some(unseen)
+    }
+
+    fn apps(&self, queue: Option<usize>) -> &[(Box<str>, Unseen)] {
+        queue.and_then(|queue| self.by_queue.get(&queue)).map_or(&[], Vec::as_slice)
+    }
+}
+
+impl Unseen {
+    fn add(&mut self, other: Self) {
+        self.delivery = self.delivery.max(other.delivery);
+        self.both = self.both.max(other.both);
+    }
 }
 
 /// An application: its name, or its position in a PUSH if the name is unknown.
@@ -49,7 +77,7 @@ impl Ledger {
         mx::connect(&mut messages);
         self.place_settlements(&mut messages);
         messages.retain_mut(|message| {
-            self.assign(message);
+            self.clients.settle(message);
             // Other brokers get only copies.
             message.producer.is_some() || message.answer.is_some() || !message.deliveries.is_empty()
         });
@@ -66,124 +94,60 @@ impl Ledger {
             let open = message.deliveries.iter_mut().filter(|one| one.outcome == Fate::Unconfirmed);
             open.for_each(|one| one.outcome = Fate::Unknown);
         }
-        if let Some(at) = message.producer.or(message.answer.as_ref().map(|answer| answer.at)) {
+        let is_copy = message.content.route.as_ref().is_some_and(|route| !route.seen.is_empty());
+        if !is_copy && let Some(at) = message.producer.or(message.answer.as_ref().map(|answer| answer.at)) {
             self.clients.all[at.client].published += 1;
             self.clients.all[at.client].refused += u64::from(message.fate == Fate::Refused);
         }
-        for (index, delivery) in message.deliveries.iter().enumerate() {
-            let mut later =
-                message.deliveries[index + 1..].iter().take(if delivery.is_settled() { 0 } else { NEAR });
-            let next = later.find(|later| self.app(later) == self.app(delivery)).map(|later| later.at.time);
-            if self.measures_consumers {
-                self.clients.consumers[delivery.consumer].count(
-                    delivery,
-                    message.content.size.unwrap_or(0),
-                    next,
-                );
-            }
+        if self.measures_consumers {
+            self.measure(&mut message);
         }
-        match if message.queue.is_none() { self.other_queues(&message) } else { None } {
+        match self.other_queues(&message) {
             Some(queues) => {
-                self.done.extend(
-                    queues.into_iter().map(|queue| Message { queue: Some(queue), ..message.clone() }),
-                );
+                let copy = |queue| Message { queue: Some(queue), ..message.clone() };
+                self.done.extend(queues.into_iter().map(copy));
             }
             None => self.done.push(message),
         }
     }
 
-    /// Finds the consumer of each delivery, and the delivery of each settlement.
-    fn assign(&mut self, message: &mut Message) {
-        let clients = &mut self.clients;
-        let Message { deliveries, settlements, .. } = message;
-        deliveries.retain(|one| !clients.all[one.at.client].is_broker);
-        for one in deliveries.iter_mut() {
-            one.consumer = clients.find(one.at.client, one.queue, one.via, one.position.is_none());
-        }
-        deliveries.sort_by_key(|one| (Some(one.at.client), one.at.time));
-        let mut unseen = Vec::new();
-        // For each client, the deliveries before this position are settled.
-        let mut first_open = 0;
-        for Settlement { at, queue, via, outcome } in std::mem::take(settlements) {
-            if clients.all[at.client].is_broker {
-                continue;
+    /// Counts the deliveries of a message for their consumers.
+    fn measure(&mut self, message: &mut Message) {
+        let mut rest = &mut message.deliveries[..];
+        while let Some((delivery, later)) = rest.split_first_mut() {
+            let mut is_released = delivery.is_settled();
+            if !is_released
+                && let Some(next) = later.iter().take(NEAR).find(|one| self.app(one) == self.app(delivery))
+            {
+                delivery.until = next.at.time;
+                is_released = true;
             }
-            let start = deliveries.partition_point(|one| one.at.client < at.client);
-            let end = deliveries.partition_point(|one| one.at.client <= at.client);
-            let before = start + deliveries[start..end].partition_point(|one| one.at.time <= at.time);
-            first_open = if (start..end).contains(&first_open) { first_open } else { start };
-            first_open +=
-                deliveries[first_open..end].iter().take(NEAR).take_while(|one| one.is_settled()).count();
-            // With times, it is the latest delivery that is settled. Without, they are settled in order.
-            let latest = (start..before).rev().take(if at.time.is_some() { NEAR } else { 0 });
-            let own = latest.chain((first_open..end).take(NEAR));
-            let consumer = if start < end { Some(clients.find(at.client, queue, via, true)) } else { None };
-            let is_unnamed = |consumer: usize| clients.consumers[consumer].app.is_none();
-            let is_open = |index: &usize| !deliveries[*index].is_settled();
-            let is_own = |index: &usize| Some(deliveries[*index].consumer) == consumer;
-            let may_be_own =
-                |index: &usize| consumer.is_some_and(is_unnamed) || is_unnamed(deliveries[*index].consumer);
-            // In Fila, any connection can settle a message.
-            let others = (0..deliveries.len()).rev().take(if via == Via::Queue { NEAR } else { 0 });
-            let found = own.clone().filter(is_open).find(is_own);
-            let found = found.or_else(|| own.clone().filter(is_open).find(may_be_own));
-            let found = found.or_else(|| others.clone().find(is_open));
-            let repeated = (start..end).rev().take(NEAR).find(is_own);
-            match (found, repeated) {
-                (None, Some(index)) if deliveries[index].outcome == outcome => {}
-                (Some(index), _) | (None, Some(index)) => {
-                    deliveries[index].outcome = outcome;
-                    deliveries[index].settled = at.time;
-                }
-                (None, None) => {
-                    let consumer = clients.find(at.client, queue, via, true);
-                    let settled = at.time;
-                    unseen.push(Delivery {
-                        is_seen: false,
-                        consumer,
-                        outcome,
-                        settled,
-                        ..Delivery::new(at, queue, via)
-                    });
-                }
-            }
-        }
-        deliveries.append(&mut unseen);
-        deliveries.sort_by_key(|one| one.at.time);
-        for one in deliveries {
-            let may_be_settled =
-                clients.all[one.at.client].lacks_until(ClientToServer) >= one.at.time.or(Some(Time(0)));
-            let of_message = message.queue.and_then(|queue| clients.queues[queue].is_broadcast);
-            one.outcome = match of_message.or(clients.queues[one.queue].is_broadcast) {
-                Some(true) => Fate::Delivered,
-                _ if one.is_settled() => one.outcome,
-                Some(false) if !may_be_settled => Fate::Unconfirmed,
-                _ => Fate::Unknown,
-            };
+            self.clients.consumers[delivery.consumer].count(
+                delivery,
+                message.content.size.unwrap_or(0),
+                is_released,
+            );
+            rest = later;
         }
     }
 
     fn blind(&self) -> Blind {
         let mut blind = Blind::default();
         for consumer in &self.clients.consumers {
-            let client = &self.clients.all[consumer.client];
-            // A connection delivers nothing after its end.
-            let end = client.ending.and_then(|ending| ending.time).unwrap_or(Time(u64::MAX));
-            let Some(until) = client.lacks_until(ServerToClient) else { continue };
-            let delivery = Some(until.min(end));
-            let both = delivery.min(client.lacks_until(ClientToServer));
-            if self.clients.queues[consumer.queue].name.is_none() {
-                blind.anywhere = blind.anywhere.max(delivery);
+            let is_placed = self.queue_name(Some(consumer.queue)).is_some();
+            let Some(unseen) = blind.add(&self.clients.all[consumer.client], is_placed) else { continue };
+            let app = consumer.app.as_deref().unwrap_or_default();
+            let apps = blind.by_queue.entry(consumer.queue).or_default();
+            match apps.iter().position(|(known, _)| **known == *app).or((apps.len() >= NEAR).then_some(0)) {
+                Some(at) => apps[at].1.add(unseen),
+                None => apps.push((app.into(), unseen)),
             }
-            let app = consumer.app.clone().unwrap_or_default();
-            let all = blind.by_queue.entry(consumer.queue).or_default();
-            match all.iter().position(|known| known.app == app).or((all.len() >= NEAR).then_some(0)) {
-                Some(at) => {
-                    (all[at].delivery, all[at].both) =
-                        (all[at].delivery.max(delivery), all[at].both.max(both))
-                }
-                None => all.push(Unseen { app, delivery, both }),
-            }
+        }
+        // A missing request may have opened any queue.
+        for client in
+            self.clients.all.iter().filter(|one| one.lacks_requests() && !one.is_broker && !one.is_copy)
+        {
+            blind.add(client, false);
         }
         blind
     }
@@ -210,26 +174,28 @@ impl Ledger {
             if !one.is_settled() {
                 verdict.open =
                     if verdict.open == Some(Fate::Unknown) { verdict.open } else { Some(one.outcome) };
-            } else if verdict.settled.is_none_or(|(time, _)| time <= one.settled) {
-                verdict.settled = Some((one.settled, one.outcome));
+            } else if verdict.settled.is_none_or(|(time, _)| time <= one.until) {
+                verdict.settled = Some((one.until, one.outcome));
             }
         }
         all
     }
 
     fn fate(&self, message: &Message, blind: &Blind) -> Fate {
-        let unseen =
-            message.queue.and_then(|queue| blind.by_queue.get(&queue)).map_or(&[][..], Vec::as_slice);
+        // The consumer's connection may know the queue only by its number.
+        let alias = message.deliveries.first().map(|one| one.queue);
+        let apps = || blind.apps(message.queue).iter().chain(blind.apps(alias));
+        // If the name of its queue is unknown, any consumer may have got it.
+        let strangers = if self.queue_name(message.queue).is_some() { &blind.unplaced } else { &blind.all };
+        let strangers = strangers.get(&message.protocol).copied().unwrap_or_default();
         let is_after = |until: Option<Time>, time: Option<Time>| until.is_some() && until >= time;
+        // A delivery can precede the answer to the producer.
+        let published = message.producer.and_then(|at| at.time);
         if message.deliveries.is_empty() {
-            // If the name of its queue is unknown, any consumer may have got it.
-            let is_named = message.queue.is_some_and(|queue| self.clients.queues[queue].name.is_some());
-            let elsewhere = blind.by_queue.values().flatten().take(if is_named { 0 } else { NEAR });
-            let until =
-                unseen.iter().chain(elsewhere).map(|one| one.delivery).fold(blind.anywhere, Option::max);
+            let until = apps().map(|(_, unseen)| unseen.delivery).fold(strangers.delivery, Option::max);
             return match message.answer {
                 Some(_) if !message.is_accepted() => Fate::Refused,
-                Some(_) if !is_after(until, message.time) => Fate::Accepted,
+                Some(_) if !is_after(until, published) => Fate::Accepted,
                 _ => Fate::Unknown,
             };
         }
@@ -240,23 +206,22 @@ impl Ledger {
             && verdicts.iter().any(|one| one.settled.is_some())
             && verdicts.iter().any(|one| matches!(one.app, App::Named(name) if !name.is_empty()));
         let of_app = |verdict: &Verdict<'_>| {
-            let own = unseen.iter().find(|one| App::Named(&one.app) == verdict.app);
-            let lacks = |until: Option<Time>| is_after(until, verdict.last_delivery);
+            let own = apps().find(|(app, _)| App::Named(app) == verdict.app);
+            let until = own.and_then(|(_, unseen)| unseen.both).max(strangers.both);
             match (verdict.settled, verdict.open) {
                 (Some((_, Fate::Confirmed)), _) => Fate::Confirmed,
                 (_, Some(open @ (Fate::Unknown | Fate::Delivered))) => open,
-                _ if own.is_some_and(|own| lacks(own.both)) => Fate::Unknown,
+                _ if is_after(until, verdict.last_delivery) => Fate::Unknown,
                 (Some((_, settled)), _) => settled,
                 (None, _) if is_mixed => Fate::Unknown,
                 (None, _) => Fate::Unconfirmed,
             }
         };
-        let may_have_got = |one: &Unseen| {
-            let is_seen = verdicts.iter().take(NEAR).any(|verdict| verdict.app == App::Named(&one.app));
-            !one.app.is_empty() && !is_seen && is_after(one.delivery, message.time)
+        let may_have_got = |(app, unseen): &(Box<str>, Unseen)| {
+            let is_seen = verdicts.iter().take(NEAR).any(|verdict| verdict.app == App::Named(app));
+            !app.is_empty() && !is_seen && is_after(unseen.delivery, published)
         };
-        let fates =
-            verdicts.iter().map(of_app).chain(unseen.iter().any(may_have_got).then_some(Fate::Unknown));
+        let fates = verdicts.iter().map(of_app).chain(apps().any(may_have_got).then_some(Fate::Unknown));
         let worst = [Fate::Unconfirmed, Fate::Unknown, Fate::Rejected, Fate::Confirmed, Fate::Delivered];
         fates.min_by_key(|fate| worst.iter().position(|known| known == fate)).unwrap_or(Fate::Unknown)
     }

@@ -9,6 +9,7 @@ use crate::Direction::{ClientToServer, ServerToClient};
 use crate::model::Protocol::Fila;
 use crate::model::{QueueRef, RequestId};
 use crate::protocol::ReadFrame;
+use serde_json::Value;
 
 impl Ledger {
     pub(super) fn fila(&mut self, client: usize, frame: &ReadFrame<'_>) {
@@ -21,11 +22,16 @@ impl Ledger {
             "EnqueueResult" | "AckResult" | "NackResult" | "ConsumeOk" | "Delivery" | "Error" => {
                 ServerToClient
             }
+            "HandshakeOk" => {
+                let line = Value::Object(frame.line().json);
+                let is_cluster = line["layout"] == "deployed" && line["message"]["node_id"] != 0;
+                return self.clients.all[client].has_true_results = !is_cluster;
+            }
             "Disconnect" => return self.clients.all[client].has_disconnected = true,
             _ => return,
         };
         self.clients.all[client].sides[sender as usize].is_seen = true;
-        let Entries { all, credit, .. } = Entries::of(frame, self.keeps_payloads);
+        let Entries { all, credit, .. } = Entries::of(frame, self.max_payload);
         let mut entries = all.into_iter();
         let mut requests = Vec::new();
         let mut outcomes = Vec::new();
@@ -33,7 +39,15 @@ impl Ledger {
         for item in &facts.items {
             let entry = entries.next().unwrap_or_default();
             let Some(QueueRef::Name(name)) = item.queue else {
-                let outcome = Outcome::new(item.status.map_or("", |status| &facts[status]));
+                let outcome = Outcome::new(match item.status.map_or("", |status| &facts[status]) {
+                    // The leader of a cluster gives this answer although it deletes the message.
+                    "MessageNotFound"
+                        if kind == "AckResult" && !self.clients.all[client].has_true_results =>
+                    {
+                        SUCCESS
+                    }
+                    status => status,
+                });
                 let has_id = outcome.status == SUCCESS && !entry.id.is_empty();
                 outcomes.push(Outcome { id: has_id.then_some(Id::Text(entry.id)), ..outcome });
                 continue;
@@ -49,17 +63,10 @@ impl Ledger {
                     let message = Message { producer: Some(at), content: entry.content, ..new };
                     requests.push(Request::Publish(Box::new(message)));
                 }
-                "Delivery" => {
-                    self.records.change(
-                        (Fila, queue, Id::Text(entry.id)),
-                        at.time,
-                        &self.clients.queues,
-                        |message| {
-                            message.fill(entry.content);
-                            message.deliver(Delivery::new(at, queue, Via::Queue));
-                        },
-                    );
-                }
+                "Delivery" => self.update((Fila, queue, Id::Text(entry.id)), at.time, |message| {
+                    message.fill(entry.content);
+                    message.deliver(Delivery::new(at, queue, Via::Queue));
+                }),
                 _ => {
                     let outcome = if kind == "Ack" { Fate::Confirmed } else { Fate::Rejected };
                     let settlement = Settlement { at, queue, via: Via::Queue, outcome };
@@ -77,11 +84,8 @@ impl Ledger {
             ("Credit" | "CancelConsume", _) => {
                 let Some(queue) = self.clients.subscribed(client, request) else { return };
                 let consumer = self.clients.consumer(client, queue, Some(""));
-                return self.change(
-                    consumer,
-                    at,
-                    if kind == "Credit" { Change::Credit(credit) } else { Change::Window(None) },
-                );
+                let change = if kind == "Credit" { Change::Credit(credit) } else { Change::Window(None) };
+                return self.change(consumer, at, change);
             }
             ("Error", _) => {
                 self.clients.all[client].refused_requests += 1;

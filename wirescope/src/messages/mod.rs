@@ -26,6 +26,7 @@ pub(crate) mod payload;
 mod record;
 mod requests;
 mod row;
+mod settle;
 #[cfg(feature = "cli")]
 pub(crate) mod table;
 
@@ -37,7 +38,7 @@ use crate::protocol::ReadFrame;
 use crate::time::Time;
 use crate::{Given, Note, NoteKind, Session};
 use clients::Clients;
-use record::{Records, Settlement};
+use record::{Id, Records, Settlement};
 use requests::Requests;
 
 /// The messages and the clients of an input.
@@ -55,8 +56,9 @@ pub struct Ledger {
     /// True if clients and queues alone use too much memory. Later frames are ignored.
     is_stopped: bool,
     last_time: Option<Time>,
-    /// False to save the memory for payloads, and the time for the numbers of consumers.
-    pub(crate) keeps_payloads: bool,
+    /// The number of bytes of a payload that are needed. With 0, properties are not kept either.
+    pub(crate) max_payload: usize,
+    /// False to save the time and memory for the numbers of consumers.
     pub(crate) measures_consumers: bool,
 }
 
@@ -98,7 +100,7 @@ impl Ledger {
             is_limited: false,
             is_stopped: false,
             last_time: None,
-            keeps_payloads: true,
+            max_payload: usize::MAX,
             measures_consumers: true,
         }
     }
@@ -147,11 +149,18 @@ impl Ledger {
         }
     }
 
+    /// Changes the record of a message, which may be new.
+    fn update(&mut self, key: (Protocol, usize, Id), time: Option<Time>, change: impl FnOnce(&mut Message)) {
+        self.records.change(key, time, &self.clients.queues, change);
+    }
+
     /// Completes all messages, because the input has ended.
     pub(crate) fn finish(&mut self) {
         self.give_up_requests();
+        // Without times, a settlement may have been read long before its delivery, and be forgotten.
+        let is_early = self.is_stopped || self.is_limited && self.last_time.is_none();
         for message in self.judged() {
-            self.complete(message, self.is_stopped);
+            self.complete(message, is_early);
         }
         for consumer in &mut self.clients.consumers {
             let ending = self.clients.all[consumer.client].ending;

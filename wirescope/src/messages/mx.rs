@@ -11,6 +11,7 @@ use crate::model::Protocol::Mx;
 use crate::model::RequestId;
 use crate::protocol::ReadFrame;
 use crate::text::names::cut;
+use crate::time::Time;
 use mx_codec::json::{Object, Raw};
 use mx_codec::names;
 use serde_json::Value;
@@ -20,6 +21,9 @@ use std::hash::{DefaultHasher, Hash, Hasher};
 
 /// The maximum number of bindings of an exchange that are kept.
 const BINDINGS: usize = 64;
+
+/// The nanoseconds by which the clocks of a producer's and a consumer's capture may differ.
+const SKEW: u64 = 1_000_000_000;
 
 /// The routing keys and queues of each exchange.
 pub(super) type Bindings = HashMap<Box<str>, Vec<(Box<str>, usize)>>;
@@ -88,7 +92,7 @@ impl Ledger {
         let (Some(queue), Some(id), Some(tag)) = (text(queue), text(id), text(tag)) else { return };
         let queue = self.clients.queue(Mx, &queue);
         let content = self.mx_content(body, headers, None, key);
-        self.records.change((Mx, queue, Id::Text(id.into())), at.time, &self.clients.queues, |message| {
+        self.update((Mx, queue, Id::Text(id.into())), at.time, |message| {
             message.fill(content);
             message.deliver(Delivery::new(at, queue, Via::Tag(hash(&tag))));
         });
@@ -103,7 +107,7 @@ impl Ledger {
     ) -> Content {
         let payload = text(body).or(body.map(|body| body.as_str().into()));
         let size = payload.as_ref().map(|payload| payload.len());
-        if !self.keeps_payloads {
+        if self.max_payload == 0 {
             return Content { size, ..Content::default() };
         }
         let headers =
@@ -137,6 +141,9 @@ impl Ledger {
     /// Returns the queues whose copy of a published message was not seen, if the bindings show them.
     pub(super) fn other_queues(&self, message: &Message) -> Option<Vec<usize>> {
         let route = message.content.route.as_ref()?;
+        if message.queue.is_some() {
+            return None;
+        }
         let bound = self.bindings.get(route.exchange.as_ref()?)?;
         // The type of the exchange may be unknown, so the broker's count decides which reading is right.
         [true, false].into_iter().find_map(|by_key| {
@@ -156,7 +163,8 @@ impl Ledger {
 pub(super) fn connect(messages: &mut Vec<Message>) {
     let is_publish = |message: &Message| message.protocol == Mx && message.id.is_none();
     let lacks_publish = |message: &Message| message.protocol == Mx && message.producer.is_none();
-    // The broker writes the JSON anew, so it may differ in spaces, escapes and order. Comparing that is slow.
+    // The broker writes the JSON anew, so it may differ in spaces, escapes and order. Comparing that is slow,
+    // so it is left to a second round, which also allows for different clocks.
     for is_exact in [true, false] {
         let is_open = |message: &Message| is_publish(message) && has_copies(message);
         if !messages.iter().any(lacks_publish) || !messages.iter().any(is_open) {
@@ -180,24 +188,28 @@ pub(super) fn connect(messages: &mut Vec<Message>) {
             };
             *cursor += candidates[*cursor..].iter().take_while(|at| !is_free(&messages[**at])).count();
             let Some(&source) = candidates.get(*cursor) else { continue };
-            if messages[source].time > messages[index].time {
+            let skew = if is_exact { 0 } else { SKEW };
+            if messages[source].time > messages[index].time.map(|time| Time(time.0.saturating_add(skew))) {
                 continue;
             }
-            let exchange = messages[source].content.route.as_mut().and_then(|route| {
-                route.seen.push(queue);
-                route.exchange.clone()
-            });
-            let Message { time, producer, ref answer, .. } = messages[source];
-            let answer = answer.clone();
-            let message = &mut messages[index];
-            (message.time, message.producer, message.answer) = (time, producer, answer);
-            message.content.route.iter_mut().for_each(|route| route.exchange.clone_from(&exchange));
+            if let Ok([publish, copy]) = messages.get_disjoint_mut([source, index]) {
+                adopt(publish, copy, queue);
+            }
         }
     }
     messages.retain(|message| {
         let is_left = |route: &Route| route.seen.is_empty() || route.copies > Some(route.seen.len());
         !is_publish(message) || message.content.route.as_deref().is_none_or(is_left)
     });
+}
+
+/// Records that a delivered message is the copy of a published one in this queue.
+fn adopt(publish: &mut Message, copy: &mut Message, queue: usize) {
+    copy.time = publish.time;
+    copy.producer = publish.producer;
+    copy.answer.clone_from(&publish.answer);
+    copy.content.route.clone_from(&publish.content.route);
+    publish.content.route.iter_mut().for_each(|route| route.seen.push(queue));
 }
 
 /// Returns true if a published message may have a copy that was not seen yet.

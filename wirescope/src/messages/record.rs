@@ -11,6 +11,9 @@ use std::collections::hash_map::Entry;
 /// The status of a message that the broker has accepted, in all protocols.
 pub(super) const SUCCESS: &str = "SUCCESS";
 
+/// The maximum number of deliveries or applications that are searched for one of them, which keeps the time linear.
+pub(super) const NEAR: usize = 256;
+
 /// What became of a message.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 #[non_exhaustive]
@@ -101,6 +104,7 @@ pub(super) struct Answer {
 pub(super) struct Content {
     /// The length of the payload, if it was seen.
     pub(super) size: Option<usize>,
+    /// As much of the payload as the ledger keeps.
     pub(super) payload: Box<[u8]>,
     /// The text of a JSON object, or nothing.
     pub(super) properties: Box<str>,
@@ -112,8 +116,9 @@ pub(super) struct Content {
 pub(super) struct Route {
     pub(super) exchange: Option<Box<str>>,
     pub(super) key: Box<str>,
-    /// The number of queues that got a copy, if known, and those whose copy was seen.
+    /// The number of queues that got a copy, if known.
     pub(super) copies: Option<usize>,
+    /// The queues whose copies have other records, which came first.
     pub(super) seen: Vec<usize>,
 }
 
@@ -140,7 +145,8 @@ pub(super) struct Delivery {
     pub(super) is_seen: bool,
     pub(super) consumer: usize,
     pub(super) outcome: Fate,
-    pub(super) settled: Option<Time>,
+    /// The time of its settlement, or else of the next delivery to the same application.
+    pub(super) until: Option<Time>,
 }
 
 #[derive(Clone, Copy)]
@@ -155,7 +161,7 @@ pub(super) struct Settlement {
 impl Delivery {
     pub(super) const fn new(at: Place, queue: usize, via: Via) -> Self {
         let outcome = Fate::Unconfirmed;
-        Self { at, queue, via, position: None, is_seen: true, consumer: 0, outcome, settled: None }
+        Self { at, queue, via, position: None, is_seen: true, consumer: 0, outcome, until: None }
     }
 
     pub(super) const fn is_settled(&self) -> bool {
@@ -164,7 +170,7 @@ impl Delivery {
 
     /// Returns the nanoseconds until it was settled.
     pub(super) fn latency(&self) -> Option<u64> {
-        if self.is_seen { Some(self.settled?.since(self.at.time?)) } else { None }
+        if self.is_seen && self.is_settled() { Some(self.until?.since(self.at.time?)) } else { None }
     }
 }
 

@@ -78,32 +78,25 @@ impl Ledger {
     pub(super) fn join(&mut self, key: Key, at: Place, half: Half) {
         let key_cost = if let Key::Text(text) = &key { text.len() } else { 0 };
         let is_request = matches!(half, Half::Asked(_));
-        let mut stale = Vec::new();
+        // A result that is older than a request belongs to an earlier use of the id, or the clocks differ.
+        let may_be_stale = is_request && self.clients.all[at.client].lacks_requests();
         let mut entry = match self.requests.waiting.entry((at.client, key)) {
             Entry::Occupied(entry) => entry,
             Entry::Vacant(entry) => entry.insert_entry(VecDeque::with_capacity(1)),
         };
         let waiting = entry.get_mut();
         let mut other = None;
-        while let Some((then, first)) = waiting.pop_front() {
-            let is_counterpart = matches!(first, Half::Asked(_)) != is_request;
-            // A result that is older than a request belongs to an earlier use of the id.
-            let is_stale = is_request && is_counterpart && then.time.is_some() && then.time < at.time;
-            if !is_counterpart {
-                waiting.push_front((then, first));
-                break;
-            }
+        while other.is_none()
+            && waiting.front().is_some_and(|(_, first)| matches!(first, Half::Asked(_)) != is_request)
+            && let Some((then, first)) = waiting.pop_front()
+        {
             self.requests.cost -= first.cost() + key_cost;
-            if !is_stale {
-                other = Some((then, first));
-                break;
-            }
-            stale.push((then, first));
+            let is_stale = may_be_stale && then.time.is_some() && then.time < at.time;
+            other = (!is_stale).then_some((then, first));
         }
         let Some(other) = other else {
             self.requests.cost += half.cost() + key_cost;
-            waiting.push_back((at, half));
-            return stale.into_iter().for_each(|(at, half)| self.give_up(at, half));
+            return waiting.push_back((at, half));
         };
         if waiting.is_empty() {
             entry.remove();
@@ -111,10 +104,9 @@ impl Ledger {
         if let ((asked, Half::Asked(requests)), (answered, Half::Answered(outcomes)))
         | ((answered, Half::Answered(outcomes)), (asked, Half::Asked(requests))) = (other, (at, half))
         {
-            let for_all = if let [only] = &outcomes[..] {
-                Some(only).filter(|only| only.id.is_none()).cloned()
-            } else {
-                None
+            let for_all = match &outcomes[..] {
+                [only] if only.id.is_none() => Some(only.clone()),
+                _ => None,
             };
             let mut outcomes = outcomes.into_iter();
             for request in requests {
@@ -155,17 +147,15 @@ impl Ledger {
             _ if is_refused => {}
             Request::Settle(None, settlement) => self.tagged.push(settlement),
             Request::Settle(Some(id), settlement) => {
-                let key = (Protocol::Fila, settlement.queue, id);
-                self.records.change(key, at.time, &self.clients.queues, |message| message.settle(settlement));
+                self.update((Protocol::Fila, settlement.queue, id), at.time, |message| {
+                    message.settle(settlement)
+                });
             }
             Request::Consume(queue, credit) => {
                 let consumer = self.clients.consumer(at.client, queue, Some(""));
                 let messages = count.or((credit > 0).then_some(credit.into()));
-                self.change(
-                    consumer,
-                    at,
-                    Change::Window(messages.map(|messages| Window { messages, bytes: None })),
-                );
+                let window = messages.map(|messages| Window { messages, bytes: None });
+                self.change(consumer, at, Change::Window(window));
                 if credit > 0 {
                     self.change(consumer, at, Change::Credit(credit));
                 }

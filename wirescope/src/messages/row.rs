@@ -21,17 +21,10 @@ impl Message {
     }
 
     /// Returns the times during which a consumer had it and had not settled it: from a delivery to its settlement
-    /// or to the next delivery, if there is one.
+    /// or to the next delivery to the same application, if there is one.
     pub fn unconfirmed_times(&self) -> impl Iterator<Item = (Time, Option<Time>)> {
-        self.deliveries.iter().enumerate().filter_map(|(index, one)| {
-            let next =
-                || self.deliveries[index + 1..].iter().find(|later| later.at.time > one.at.time)?.at.time;
-            match one.outcome {
-                Fate::Unconfirmed => Some((one.at.time?, next())),
-                Fate::Confirmed | Fate::Rejected => Some((one.at.time?, one.settled)),
-                _ => None,
-            }
-        })
+        let held = self.deliveries.iter().filter(|one| one.is_settled() || one.outcome == Fate::Unconfirmed);
+        held.filter_map(|one| Some((one.at.time?, one.until)))
     }
 }
 
@@ -57,21 +50,13 @@ impl Ledger {
     /// complete when the input has ended.
     #[must_use]
     pub fn clients(&self) -> Vec<Map<String, Value>> {
-        let clients = self.listed().into_iter();
-        clients
-            .map(|(client, consumers)| Values::collect(|sink| self.client(client, &consumers, sink)))
-            .collect()
-    }
-
-    /// Returns the connections in the order of their numbers, with their consumers.
-    pub(super) fn listed(&self) -> Vec<(&Client, Vec<&Consumer>)> {
         let mut all: Vec<_> = self.clients.all.iter().map(|client| (client, Vec::new())).collect();
-        // A consumer that only a settlement has named is the same as another one.
+        // A consumer whose application was learnt later is the same as another one.
         let consumers = self.clients.consumers.iter().filter(|one| one.app.is_some() || one.deliveries > 0);
         consumers.for_each(|consumer| all[consumer.client].1.push(consumer));
         all.retain(|(client, _)| client.protocol.is_some() && !client.is_copy);
         all.sort_by_key(|(client, _)| client.conn);
-        all
+        all.iter().map(|(client, own)| Values::collect(|sink| self.client(client, own, sink))).collect()
     }
 
     pub(super) fn queue_name(&self, queue: Option<usize>) -> Option<&str> {
@@ -96,10 +81,9 @@ impl Ledger {
             sink.object("producer");
             self.place(at, true, sink);
             let answered = message.answer.as_ref().and_then(|answer| answer.at.time);
-            answered
-                .zip(at.time)
-                .iter()
-                .for_each(|(then, now)| sink.value("latency", seconds(then.since(*now))));
+            if let Some((then, now)) = answered.zip(at.time) {
+                sink.value("latency", seconds(then.since(now)));
+            }
             sink.end();
         }
         message.answer.iter().for_each(|answer| sink.text("status", &answer.status));
@@ -116,9 +100,9 @@ impl Ledger {
         if !message.content.properties.is_empty() {
             sink.raw("properties", &message.content.properties);
         }
-        let Some(bytes) = message.payload() else { return };
-        let payload = Payload::of(bytes);
-        sink.number("size", bytes.len() as u64);
+        let Some(size) = message.content.size else { return };
+        let payload = Payload::of(&message.content.payload);
+        sink.number("size", size as u64);
         sink.text("payloadFormat", payload.format());
         match payload {
             _ if !has_payload => {}
@@ -181,9 +165,9 @@ impl Ledger {
                 sink.number("mostUnconfirmed", consumer.most_unconfirmed);
                 sink.value("fullWindow", seconds(consumer.full));
             }
-            if let Some([mean, max]) = consumer.time_to_confirm() {
+            if let (count @ 1.., sum, max) = consumer.latency {
                 sink.object("latency");
-                sink.value("mean", seconds(mean));
+                sink.value("mean", seconds(u64::try_from(sum / u128::from(count)).unwrap_or(max)));
                 sink.value("max", seconds(max));
                 sink.end();
             }
@@ -195,7 +179,7 @@ impl Ledger {
 
 impl Client {
     /// Describes how the connection ended.
-    pub(super) fn end(&self) -> &'static str {
+    fn end(&self) -> &'static str {
         match self.ending.map(|ending| (ending.by, ending.is_reset)) {
             _ if self.has_disconnected => "disconnected",
             Some((Direction::ClientToServer, false)) => "closed by client",
@@ -205,14 +189,6 @@ impl Client {
             None if self.ends.is_some() => "open",
             None => "unknown",
         }
-    }
-}
-
-impl Consumer {
-    /// Returns the mean and the maximum in nanoseconds.
-    pub(super) fn time_to_confirm(&self) -> Option<[u64; 2]> {
-        let (count, sum, max) = self.latency;
-        Some([u64::try_from(sum.checked_div(count.into())?).ok()?, max])
     }
 }
 

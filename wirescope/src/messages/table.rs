@@ -8,13 +8,14 @@ use crate::model::control::short_queue;
 use crate::text::plain::{Plain, count};
 use crate::text::table::Table;
 use crate::time::span;
+use serde_json::Value;
 use std::fmt::Write as _;
 
 /// The maximum number of deliveries in a row.
 const DELIVERIES: usize = 3;
 
-/// The maximum number of bytes of a payload that are looked at for a row.
-const PREVIEW: usize = 400;
+/// The number of bytes of a payload that a row needs.
+pub(crate) const PREVIEW: usize = 400;
 
 /// The rows to show. Each list that is not empty must contain a value that matches.
 pub(crate) struct Wanted<'w> {
@@ -31,6 +32,14 @@ impl Wanted<'_> {
     fn has_conn(&self, conn: Option<u64>) -> bool {
         self.conns.is_empty() || conn.is_some_and(|conn| self.conns.contains(&conn))
     }
+
+    /// Removes the other consumers from the row of a connection. Returns true if the row is wanted.
+    pub(crate) fn select_client(&self, client: &mut Value) -> bool {
+        let has_conn = self.has_conn(client["conn"].as_u64());
+        let Some(consumers) = client["consumers"].as_array_mut() else { return false };
+        consumers.retain(|consumer| self.has_queue(consumer["queue"].as_str()));
+        has_conn && (self.queues.is_empty() || !consumers.is_empty())
+    }
 }
 
 pub(crate) fn message_table() -> Table {
@@ -45,7 +54,6 @@ impl Ledger {
             && places.any(|at| wanted.has_conn(self.clients.all[at.client].conn))
     }
 
-    /// Returns true if the message belongs to a BlazingMQ queue of which only the id is known.
     pub(crate) fn lacks_queue_name(&self, message: &Message) -> bool {
         self.queue_name(message.queue).is_none()
     }
@@ -59,7 +67,7 @@ impl Ledger {
             }
             None => table.text("-"),
         }
-        table.text(&self.queue_label(message.queue, message));
+        table.text(&self.queue_label(message));
         table.text(&id(message));
         table.text(&message.producer.map_or_else(|| "-".into(), |at| self.party(at)));
         table.text(message.answer.as_ref().map_or("-", |answer| &answer.status));
@@ -70,15 +78,9 @@ impl Ledger {
             deliveries.push(format!("and {more} more"));
         }
         table.text(&if deliveries.is_empty() { "-".into() } else { deliveries.join(", ") });
-        let start = |text: &'_ str| {
-            (0..=PREVIEW.min(text.len())).rfind(|end| text.is_char_boundary(*end)).unwrap_or(0)
-        };
-        match message.payload().map(Payload::of) {
-            Some(Payload::Json(json)) => table.text(&compact(&json[..start(json)])),
-            Some(Payload::Text(text)) => table.cell(format_args!("\"{}\"", &text[..start(text)])),
-            Some(Payload::Binary(bytes)) => table.text(&count(bytes.len() as u64, "byte", "bytes")),
-            None => table.text("-"),
-        }
+        table.text(
+            &message.content.size.map_or_else(|| "-".into(), |size| preview(&message.content.payload, size)),
+        );
     }
 
     /// Describes a message on several lines, with its whole payload.
@@ -91,7 +93,7 @@ impl Ledger {
             let parts = [client.process.as_deref(), client.address.as_deref(), time.as_deref()];
             parts.into_iter().flatten().fold(String::new(), |all, part| all + ", " + part)
         };
-        line("queue", self.queue_name(message.queue).unwrap_or(&self.queue_label(message.queue, message)));
+        line("queue", self.queue_name(message.queue).unwrap_or(&self.queue_label(message)));
         message.producer.iter().for_each(|place| line("producer", &(self.party(*place) + &at(*place))));
         message.answer.iter().for_each(|answer| line("status", &answer.status));
         message.deliveries.iter().for_each(|one| line("delivery", &(self.delivery(one) + &at(one.at))));
@@ -108,89 +110,10 @@ impl Ledger {
         text
     }
 
-    /// Returns the positions in [`clients`](Self::clients) of those that are wanted, and their tables.
-    pub(crate) fn client_tables(&self, wanted: &Wanted<'_>, most: usize) -> (Vec<usize>, [Table; 2]) {
-        let mut clients =
-            Table::new(5, &["conn", "protocol", "address", "process", "end", "published", "refused"]);
-        let head = [
-            "conn",
-            "queue",
-            "app",
-            "window",
-            "deliveries",
-            "most unconfirmed",
-            "last unconfirmed",
-            "window full",
-            "mean to confirm",
-            "max",
-        ];
-        let mut consumers = Table::new(4, &head);
-        let mut chosen = Vec::new();
-        let or_dash =
-            |text: Option<String>| text.filter(|text| !text.is_empty()).unwrap_or_else(|| "-".into());
-        for (index, (client, mut own)) in self.listed().into_iter().enumerate() {
-            own.retain(|consumer| wanted.has_queue(self.queue_name(Some(consumer.queue))));
-            if !wanted.has_conn(client.conn)
-                || own.is_empty() && !wanted.queues.is_empty()
-                || chosen.len() >= most
-            {
-                continue;
-            }
-            chosen.push(index);
-            let conn = or_dash(client.conn.map(|conn| conn.to_string()));
-            let process = [
-                client.process.as_deref().map(str::to_owned),
-                client.pid.map(|pid| format!("pid {pid}")),
-                client.host.as_ref().map(|host| format!("on {host}")),
-                client.is_broker.then(|| "(broker)".into()),
-            ];
-            clients.row(&[
-                conn.clone(),
-                or_dash(client.protocol.map(|protocol| protocol.name().into())),
-                or_dash(client.address.as_deref().map(str::to_owned)),
-                or_dash(Some(process.into_iter().flatten().collect::<Vec<_>>().join(" "))),
-                client.end().into(),
-                client.published.to_string(),
-                client.refused.to_string(),
-            ]);
-            for consumer in own {
-                let mut windows: Vec<_> =
-                    consumer.windows.iter().map(|window| window.messages.to_string()).collect();
-                windows.dedup();
-                let queue = &self.clients.queues[consumer.queue];
-                let [mean, max] =
-                    [0, 1].map(|at| or_dash(consumer.time_to_confirm().map(|times| span(times[at]))));
-                let unknown = if consumer.unknown > 0 {
-                    format!(" ({} unknown)", consumer.unknown)
-                } else {
-                    String::new()
-                };
-                consumers.row(&[
-                    conn.clone(),
-                    or_dash(
-                        queue
-                            .name
-                            .as_deref()
-                            .map(str::to_owned)
-                            .or(queue.number.map(|id| format!("queue {id}"))),
-                    ),
-                    or_dash(consumer.app.as_deref().map(str::to_owned)),
-                    or_dash(Some(windows.join(", "))),
-                    consumer.deliveries.to_string(),
-                    or_dash(consumer.now.map(|_| consumer.most_unconfirmed.to_string())),
-                    format!("{}{unknown}", consumer.unconfirmed),
-                    or_dash((consumer.full > 0).then(|| span(consumer.full))),
-                    mean,
-                    max,
-                ]);
-            }
-        }
-        (chosen, [clients, consumers])
-    }
-
-    fn queue_label(&self, queue: Option<usize>, message: &Message) -> String {
+    fn queue_label(&self, message: &Message) -> String {
         let exchange = || message.content.route.as_ref()?.exchange.as_ref();
-        match queue.map(|queue| &self.clients.queues[queue]).map(|queue| (&queue.name, queue.number)) {
+        match message.queue.map(|queue| &self.clients.queues[queue]).map(|queue| (&queue.name, queue.number))
+        {
             Some((Some(name), _)) if name.starts_with("bmq://") => short_queue(name).into(),
             Some((Some(name), _)) => name.to_string(),
             Some((None, Some(number))) => format!("queue {number}"),
@@ -204,21 +127,97 @@ impl Ledger {
 
     fn delivery(&self, delivery: &Delivery) -> String {
         let mut text = self.party(delivery.at);
-        let app = self.clients.consumers[delivery.consumer].app.as_deref().unwrap_or_default();
-        let latency = delivery.latency().map(span);
-        let is_implied =
-            delivery.outcome == Fate::Delivered || delivery.outcome == Fate::Confirmed && latency.is_some();
-        let outcome = if is_implied { "" } else { delivery.outcome.name() };
-        for word in [
-            app,
-            outcome,
-            if latency.is_some() { "after" } else { "" },
-            latency.as_deref().unwrap_or_default(),
-        ] {
-            text.extend([if word.is_empty() { "" } else { " " }, word]);
+        let mut add = |word: &str| text.extend([if word.is_empty() { "" } else { " " }, word]);
+        add(self.clients.consumers[delivery.consumer].app.as_deref().unwrap_or_default());
+        match (delivery.outcome, delivery.latency()) {
+            (Fate::Delivered, _) | (Fate::Confirmed, Some(_)) => {}
+            (outcome, _) => add(outcome.name()),
+        }
+        if let Some(nanos) = delivery.latency() {
+            add("after");
+            add(&span(nanos));
         }
         text
     }
+}
+
+/// Describes a payload of this size by its start.
+fn preview(payload: &[u8], size: usize) -> String {
+    let mut start = &payload[..payload.len().min(PREVIEW)];
+    let is_truncated = start.len() < size;
+    if is_truncated
+        && let Err(error) = str::from_utf8(start)
+        && error.error_len().is_none()
+    {
+        start = &start[..error.valid_up_to()];
+    }
+    match Payload::of(start) {
+        Payload::Json(json) => compact(json),
+        Payload::Text(json) if is_truncated && json.starts_with('{') => compact(json),
+        Payload::Text(text) => format!("\"{text}\""),
+        Payload::Binary(_) => count(size as u64, "byte", "bytes"),
+    }
+}
+
+/// Returns the tables of connections and of consumers for rows of [`Ledger::clients`].
+pub(crate) fn client_tables(rows: &[Value]) -> String {
+    let mut clients =
+        Table::new(5, &["conn", "protocol", "address", "process", "end", "published", "refused"]);
+    let head =
+        "conn,queue,app,window,deliveries,most unconfirmed,last unconfirmed,window full,mean to confirm,max";
+    let mut consumers = Table::new(4, &head.split(',').collect::<Vec<_>>());
+    let duration = |seconds: &Value| seconds.as_f64().map(|seconds| span((seconds * 1e9).round() as u64));
+    let cells = |all: &[Option<String>]| -> Vec<_> {
+        all.iter().map(|one| one.as_deref().unwrap_or("-").into()).collect()
+    };
+    for client in rows {
+        let of = |name: &str| text(&client[name]);
+        let process = [
+            of("process"),
+            of("pid").map(|pid| format!("pid {pid}")),
+            of("host").map(|host| format!("on {host}")),
+            (client["isBroker"] == true).then(|| "(broker)".into()),
+        ];
+        let process = process.into_iter().flatten().reduce(|all, part| all + " " + &part);
+        clients.row(&cells(&[
+            of("conn"),
+            of("protocol"),
+            of("address"),
+            process,
+            of("end"),
+            of("published"),
+            of("refused"),
+        ]));
+        for consumer in client["consumers"].as_array().into_iter().flatten() {
+            let of = |name: &str| text(&consumer[name]);
+            let windows = consumer["windows"].as_array().into_iter().flatten();
+            let mut windows: Vec<_> = windows.filter_map(|window| text(&window["messages"])).collect();
+            windows.dedup();
+            let unknown = if consumer["unknown"] == 0 {
+                String::new()
+            } else {
+                format!(" ({} unknown)", consumer["unknown"])
+            };
+            consumers.row(&cells(&[
+                text(&client["conn"]),
+                of("queue").or(of("queueId").map(|id| format!("queue {id}"))),
+                of("app"),
+                (!windows.is_empty()).then(|| windows.join(", ")),
+                of("deliveries"),
+                of("mostUnconfirmed"),
+                of("lastUnconfirmed").map(|last| last + &unknown),
+                if consumer["fullWindow"] == 0.0 { None } else { duration(&consumer["fullWindow"]) },
+                duration(&consumer["latency"]["mean"]),
+                duration(&consumer["latency"]["max"]),
+            ]));
+        }
+    }
+    let between = if consumers.has_rows() { "\n" } else { "" };
+    clients.take() + between + &consumers.take()
+}
+
+fn text(value: &Value) -> Option<String> {
+    value.as_str().map(str::to_owned).or(value.as_u64().map(|number| number.to_string()))
 }
 
 fn id(message: &Message) -> String {

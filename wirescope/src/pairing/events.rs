@@ -136,6 +136,11 @@ pub(super) fn of(facts: &Facts, mut give: impl FnMut(Event<'_>)) {
     event.into_iter().for_each(give);
 }
 
+/// Returns true for the first frames of a connection.
+pub(super) fn is_handshake(facts: &Facts) -> bool {
+    facts.kind == "Handshake" || matches!(facts.name(), Some("clientIdentity" | "brokerResponse" | "CONNECT"))
+}
+
 fn control(name: &str, request: Option<RequestId>) -> Option<Event<'_>> {
     Some(match (name, request) {
         ("clientIdentity", _) => Event::ask(Id::Negotiation, name),

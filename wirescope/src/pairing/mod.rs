@@ -77,6 +77,8 @@ pub struct Pairing {
     kinds: Vec<Kind>,
     /// The queues whose messages need no confirmation.
     broadcasts: Numbers<bool>,
+    /// For each direction whose start was seen, the offset up to which no frame is missing.
+    complete: Numbers<u64>,
     #[cfg(feature = "stats")]
     summing: summary::Summing,
 }
@@ -126,7 +128,13 @@ impl Pairing {
     /// direction.
     pub(crate) fn frame(&mut self, facts: &Facts, give: &mut dyn FnMut(Pair)) {
         let Origin { conn, dir: Some(direction), time } = facts.origin else { return };
-        let at = Place { conn: conn.unwrap_or(0), direction, offset: facts.offset, time };
+        let conn = conn.unwrap_or(0);
+        let follows = self.complete.get(Some(conn), direction as u64) == Some(&facts.offset);
+        let is_complete = facts.error.is_none() && (follows || events::is_handshake(facts));
+        if is_complete {
+            self.complete.set(Some(conn), direction as u64, facts.offset.saturating_add(facts.length));
+        }
+        let at = Place { conn, direction, offset: facts.offset, time, is_complete };
         #[cfg(feature = "stats")]
         self.summing.seen(at.conn, at.direction);
         if let Some((queue, _)) = facts.opened.filter(|_| facts.name() == Some("openQueueResponse")) {
@@ -141,11 +149,11 @@ impl Pairing {
         let is_answer = event.is_answer;
         let asker = if is_answer { at.direction.other() } else { at.direction };
         let key = Key { conn: at.conn, asker, id: event.id };
-        // Other ids are used again, so a response that is older than a request belongs to an earlier one. A GUID
-        // pairs even if the clocks of two captures differ.
-        let is_reused = !matches!(key.id, Id::Put(..) | Id::Push(..));
         while let Some(other) = self.waiting.take(&key, !is_answer) {
-            if !is_answer && is_reused && other.time.is_some() && other.time < at.time {
+            // Ids are used again, so a response that is older than a request belongs to an earlier one. But if no
+            // request is missing, the clocks of two captures differ.
+            let is_older = !is_answer && other.time.is_some() && other.time < at.time;
+            if is_older && (other.is_optional || !at.is_complete) {
                 #[cfg(feature = "stats")]
                 self.summing.leave(at.conn, &other);
                 continue;
@@ -202,6 +210,8 @@ struct Place {
     direction: Direction,
     offset: u64,
     time: Option<Time>,
+    /// True if all earlier frames of its direction were read.
+    is_complete: bool,
 }
 
 impl Pair {

@@ -107,6 +107,33 @@ fn merges_captures_by_time_and_reads_the_dumps_of_socat_and_tcpdump() {
 }
 
 #[test]
+fn merges_captures_although_one_file_is_empty() {
+    let empty = tempfile::NamedTempFile::new().unwrap();
+    let times = |files: &[&str]| {
+        run(&[&["--json"], files].concat(), b"")
+            .lines()
+            .iter()
+            .map(|line| line["time"].clone())
+            .collect::<Value>()
+    };
+    let files = ["operators/received.pcap", empty.path().to_str().unwrap(), "operators/sent.pcap"];
+    assert_eq!(times(&files), times(&["operators/clean.pcap"]));
+}
+
+#[test]
+fn names_the_cause_if_a_capture_has_another_format_or_was_converted_to_text() {
+    for (start, advice) in [
+        (&b"????\x02\0\x04\0"[..], "PowerShell"),
+        (b"\r\n\r\n\r\nl\0\0\0M<+\x1A", "PowerShell"),
+        (b"snoop\0\0\0", "editcap"),
+        (b"\xAA\xAA\xAA\xAA \0\0\0", "editcap"),
+    ] {
+        let done = run(&["-"], [start, &[0; 64]].concat());
+        assert!(done.status == 2 && done.err.contains(advice), "{}", done.err);
+    }
+}
+
+#[test]
 fn reads_the_times_of_dumps() {
     let times = |text: &str| {
         run(&["--json", "-"], text)
@@ -131,5 +158,6 @@ fn reads_the_times_of_dumps() {
     let tcpdump = String::from_utf8(read_testdata("operators/tcpdump.txt")).unwrap();
     assert_eq!(times(&tcpdump)[0][1], "2026-03-01T12:00:00.001000000Z");
     assert_eq!(times(&tcpdump.replace("2026-03-01 12:00:00", "1772366400")), times(&tcpdump));
+    assert_eq!(times(&tcpdump.replace("2026-03-01 ", "    7  2026-03-01 ")), times(&tcpdump));
     assert_eq!(times(&tcpdump.replace("2026-03-01 ", ""))[0][1], "1970-01-01T12:00:00.001000000Z");
 }

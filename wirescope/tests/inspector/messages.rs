@@ -74,36 +74,83 @@ fn copies_between_brokers_are_not_deliveries() {
     assert_eq!([&rows[0]["producer"]["conn"], &rows[0]["deliveries"][0]["conn"]], [6, 7]);
 }
 
+/// Reads a capture with the library.
+fn record(capture: &[u8]) -> (Vec<Value>, Ledger) {
+    let mut session = Session::new(&Options::default());
+    let mut ledger = Ledger::new();
+    session.record(capture, &mut ledger, &mut drop);
+    session.finish_record(&mut ledger, &mut drop);
+    let messages = ledger.take_messages();
+    (messages.iter().map(|message| ledger.json(message).into()).collect(), ledger)
+}
+
+/// Checks that a part of a capture shows no other fate than the whole, and no more deliveries. Returns the number of
+/// unknown fates.
+fn check_part(whole: &[Value], part: &[u8], what: &str) -> usize {
+    let rows = record(part).0;
+    for row in rows.iter().filter(|row| !row["id"].is_null()) {
+        let known =
+            whole.iter().find(|known| known["id"] == row["id"]).unwrap_or_else(|| panic!("{what}: {row}"));
+        let deliveries = |row: &Value| row["deliveries"].as_array().unwrap().len();
+        assert!(row["fate"] == "unknown" || row["fate"] == known["fate"], "{what}: {row}");
+        assert!(deliveries(row) <= deliveries(known), "{what}: {row}");
+    }
+    rows.iter().filter(|row| row["fate"] == "unknown").count()
+}
+
 #[test]
 fn a_lost_packet_leaves_each_fate_as_it_is_or_makes_it_unknown() {
-    let read = |capture: &[u8]| {
-        let mut session = Session::new(&Options::default());
-        let mut ledger = Ledger::new();
-        session.record(capture, &mut ledger, &mut drop);
-        session.finish_record(&mut ledger, &mut drop);
-        let messages = ledger.take_messages();
-        let fates =
-            messages.iter().map(|message| (ledger.json(message)["id"].to_string(), message.fate().name()));
-        fates.collect::<BTreeMap<_, _>>()
-    };
-    let mut unknown = 0;
-    for file in ["flow", "priority", "poison", "two-apps", "broadcast", "full", "restart"] {
-        let whole = read_testdata(&format!("bmq/broker/{file}.pcap"));
-        let expected = read(&whole);
-        let (header, records) = packets(&whole);
+    for file in ["flow", "priority", "poison", "two-apps-python", "broadcast", "full", "restart", "noguid"] {
+        let capture = read_testdata(&format!("bmq/broker/{file}.pcap"));
+        let whole = record(&capture).0;
+        let (header, records) = packets(&capture);
+        let mut unknown = 0;
         for lost in 0..records.len() {
-            for (id, fate) in
-                read(&[header, &records[..lost].concat(), &records[lost + 1..].concat()].concat())
-            {
-                assert!(
-                    fate == "unknown" || fate == expected[&id],
-                    "{file} without packet {lost}: {id} is {fate}"
-                );
-                unknown += usize::from(fate == "unknown");
-            }
+            let part = [header, &records[..lost].concat(), &records[lost + 1..].concat()].concat();
+            unknown += check_part(&whole, &part, &format!("{file} without packet {lost}"));
+        }
+        assert!(unknown > 0, "{file}");
+    }
+}
+
+#[test]
+fn a_snapshot_length_leaves_each_fate_as_it_is_or_makes_it_unknown() {
+    for file in ["two-apps", "restart", "flow"] {
+        let capture = read_testdata(&format!("bmq/broker/{file}.pcap"));
+        let whole = record(&capture).0;
+        let (header, records) = packets(&capture);
+        for length in [128, 160, 200] {
+            let truncate = |record: &&[u8]| {
+                let kept = (record.len() - 16).min(length);
+                [&record[..8], &(kept as u32).to_le_bytes(), &record[12..16 + kept]].concat()
+            };
+            let part = [header.to_vec(), records.iter().flat_map(truncate).collect()].concat();
+            check_part(&whole, &part, &format!("{file} with {length} bytes"));
         }
     }
-    assert!(unknown > 0);
+}
+
+#[test]
+fn the_clocks_of_two_captures_may_differ() {
+    let whole = read_testdata("bmq/broker/noguid.pcap");
+    let (header, records) = packets(&whole);
+    let folder = tempfile::tempdir().unwrap();
+    let mut files = [header.to_vec(), header.to_vec()];
+    for record in records {
+        // The source port follows the headers of the record, of Ethernet and of IP.
+        let is_from_broker = record[50..52] == 30114_u16.to_be_bytes();
+        let second = u32::from_le_bytes(record[..4].try_into().unwrap()) - u32::from(is_from_broker);
+        files[usize::from(is_from_broker)].extend([&second.to_le_bytes(), &record[4..]].concat());
+    }
+    for (name, file) in ["sent", "received"].iter().zip(files) {
+        assert!(file.len() > header.len());
+        std::fs::write(folder.path().join(name), file).unwrap();
+    }
+    let rows = run_in(folder.path(), &["messages", "--json", "sent", "received"], b"").lines();
+    assert_eq!(fates(&rows), "2 confirmed/1");
+    let stats = run_in(folder.path(), &["stats", "--json", "sent", "received"], b"").lines();
+    let pairs = stats[0]["pairs"].as_array().unwrap();
+    assert!(pairs.len() > 3 && pairs.iter().all(|kind| kind["unanswered"] == 0), "{pairs:?}");
 }
 
 #[test]
@@ -123,6 +170,8 @@ fn filters_apply_to_one_message_of_a_batch() {
     assert_eq!(select(&["--where", "payload.orderId = 1235"]), "1 accepted/0");
     assert_eq!(select(&["--where", "fate = Unconfirmed and payload contains never"]), "1 unconfirmed/1");
     assert_eq!(select(&["--where", "deliveries.latency > 1s"]), "1 confirmed/1");
+    assert_eq!(select(&["--where", "time > 12:00:05"]), "1 confirmed/1, 1 refused/0, 1 unconfirmed/1");
+    assert_eq!(select(&["--where", "deliveries.time = 12:00:07"]), "1 unconfirmed/1");
     assert_eq!(rows(&["bmq/broker/json.pcap", "--where", "properties.i32 = -70000"], b"").len(), 1);
     for wrong in ["fate = lost", "type = PUSH"] {
         assert_eq!(run(&["messages", "operators/batch.pcap", "--where", wrong], b"").status, 2);
@@ -150,6 +199,10 @@ fn fila(kind: &str, id: u32, message: Value) -> (&'static str, Value) {
 
 /// Returns a session with four messages: retried, refused, rejected, and acknowledged too late.
 fn fila_session(payload: &[u8]) -> Vec<u8> {
+    fila_session_with_node(0, payload)
+}
+
+fn fila_session_with_node(node: u64, payload: &[u8]) -> Vec<u8> {
     let payload = hex::encode(payload);
     let sent = |queue: &str| json!({"queue": queue, "headers": [["region", "eu"]], "payload": payload});
     let result = |code: u8, id: &str| json!({"error_code": code, "message_id": id});
@@ -164,6 +217,7 @@ fn fila_session(payload: &[u8]) -> Vec<u8> {
     let nack = |id: &str| json!({"queue": "jobs", "message_id": id, "error": ""});
     capture(&[
         fila("Handshake", 0, json!({"protocol_version": 1, "api_key": null})),
+        fila("HandshakeOk", 0, json!({"negotiated_version": 1, "node_id": node, "max_frame_size": 0})),
         fila("Enqueue", 1, json!({"messages": [sent("jobs"), sent("none"), sent("jobs"), sent("jobs")]})),
         fila("Consume", 2, json!({"queue": "jobs"})),
         fila("ConsumeOk", 2, json!({"consumer_id": "c"})),
@@ -192,6 +246,27 @@ fn the_last_settlement_that_fila_accepts_decides() {
         retried["deliveries"].as_array().unwrap().iter().map(|one| json!([one["outcome"], one["latency"]]));
     assert_eq!(outcomes.collect::<Value>(), json!([["rejected", 4.0], ["confirmed", 1.0]]));
     assert_eq!(rows.iter().find(|row| row["fate"] == "refused").unwrap()["queue"], "none");
+}
+
+#[test]
+fn an_ack_counts_although_the_leader_of_a_fila_cluster_does_not_find_its_message() {
+    let rows = rows(&["--where", "id = c", "-"], &fila_session_with_node(1, b"x"));
+    assert_eq!(fates(&rows), "1 confirmed/1");
+}
+
+#[test]
+fn a_lost_settlement_with_a_short_id_raises_no_false_alarm() {
+    let capture = fila_session(b"x");
+    let mut rest = &capture[..];
+    let mut blocks = Vec::new();
+    while !rest.is_empty() {
+        blocks.push(rest.split_off(..u32::from_le_bytes(rest[4..8].try_into().unwrap()) as usize).unwrap());
+    }
+    let nack = |block: &&[u8]| block.windows(6).any(|header| header == [0x18, 0, 0, 0, 0, 3]);
+    let lost = blocks.iter().position(nack).unwrap();
+    blocks.remove(lost);
+    let rows = record(&blocks.concat()).0;
+    assert_eq!(rows.iter().find(|row| row["id"] == "b").unwrap()["fate"], "unknown");
 }
 
 #[test]
@@ -242,7 +317,11 @@ fn connects_the_copies_of_a_messagex_message_with_its_publish() {
     ]);
     let rows = rows(&["--where", "payload.a = 1 and exchange = sales and status = SUCCESS", "-"], &capture);
     assert_eq!(fates(&rows), "1 confirmed/2, 1 unconfirmed/1");
-    assert_eq!(fates(&self::rows(&["-"], &capture)), fates(&rows));
+    let (all, ledger) = record(&capture);
+    assert_eq!(fates(&all), fates(&rows));
+    assert_eq!(ledger.clients()[0]["published"], 1);
+    let clients = run(&["clients", "--json", "--queue", "audit", "-"], &capture).lines();
+    assert_eq!(clients[0]["consumers"].as_array().unwrap().len(), 1);
 }
 
 #[test]
@@ -259,6 +338,9 @@ fn payloads_are_readable_and_unchanged_in_a_pipe() {
         shown(b"{\"a\":[1]}", &["-v"]).text().contains("    {\n      \"a\": [\n        1\n      ]\n    }")
     );
     assert_eq!(shown(b"{\n\t\"a\": 1}", &["--json"]).lines()[0]["payload"], json!({"a": 1}));
+    let long = format!("{{\"a\": \"{}\"}}", "é".repeat(1000));
+    assert!(shown(long.as_bytes(), &[]).text().contains("  {\"a\":\"éé"));
+    assert!(shown(&[0; 1000], &[]).text().contains("1000 bytes"));
     assert_eq!(shown(b"\0\xFF", &["--json"]).lines()[0]["payload"], "00ff");
     let inflated = run(&["decode", "--json", "-t", "put", "bmq/broker/zlib.pcap"], b"").lines();
     let first = run(&["messages", "-n1", "--payload", "bmq/broker/zlib.pcap"], b"").out;
@@ -278,6 +360,20 @@ fn the_limit_on_memory_loses_no_message_and_raises_no_false_alarm() {
         "{}",
         fates(&limited)
     );
+}
+
+#[test]
+fn settlements_that_are_read_far_ahead_raise_no_false_alarm_at_the_limit() {
+    let folder = tempfile::tempdir().unwrap();
+    for dir in ["c2s", "s2c"] {
+        let lines = run(&["decode", "--json", "--dir", dir, "operators/clean.pcap"], b"").out;
+        std::fs::write(folder.path().join(dir), run(&["encode", "--raw"], lines).out).unwrap();
+    }
+    for limit in ["1500", "2000", "2500"] {
+        let args = ["messages", "--json", "--max-memory", limit, "--c2s", "c2s", "--s2c", "s2c"];
+        let rows = run_in(folder.path(), &args, b"").lines();
+        assert!(rows.len() >= 3 && rows.iter().all(|row| row["fate"] != "unconfirmed"), "{}", fates(&rows));
+    }
 }
 
 #[test]

@@ -247,3 +247,12 @@ fn pairs_do_not_depend_on_which_direction_is_read_first() {
         assert_eq!(summary(&lines), in_order, "{first}");
     }
 }
+
+#[test]
+fn a_response_to_a_request_before_the_capture_does_not_answer_a_later_one() {
+    // All PUTs of this capture have the same GUID.
+    let lines = crate::program::run(&["decode", "--json", "everyday/part.pcap1"], b"").lines();
+    assert_eq!(lines[0]["type"], "ACK");
+    assert!(lines.iter().all(|line| line.get("answers").is_none()));
+    assert_eq!(lines[2]["requests"][0]["offset"], lines[1]["offset"]);
+}

@@ -107,6 +107,9 @@ impl Socat {
 /// continues the day of the `previous` time.
 pub(super) fn packet_time(line: &str, previous: Option<Time>) -> Option<Time> {
     let is_packet = |word: &str| matches!(word, "IP" | "IP6" | "ethertype");
+    // With -#, the number of the packet comes first.
+    let numbered = line.trim_start().split_once("  ").filter(|(number, _)| number.parse::<u32>().is_ok());
+    let line = numbered.map_or(line, |(_, rest)| rest);
     // The differences of -ttt are indented.
     if !line.starts_with(|c: char| c.is_ascii_digit()) || !line.split(' ').take(10).any(is_packet) {
         return None;
