@@ -29,7 +29,7 @@ pub fn check_memory(table: Table) {
 /// Runs each work for callgrind, and prints its number of messages.
 pub fn profile(table: Table) {
     for mut work in table.rows.into_iter().flat_map(|row| row.works) {
-        println!("{}", Meter::warm(&mut work, 1).units);
+        println!("{}", Meter::warm(&mut work, 3).units);
     }
 }
 

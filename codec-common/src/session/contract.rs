@@ -221,7 +221,7 @@ macro_rules! impl_session {
             type Event<'i> = $event<'i>;
             type Error = $error;
 
-            #[inline]
+            #[inline(always)]
             fn next<'i>(&mut self, input: &'i mut $input) -> Result<Option<$event<'i>>, $error> {
                 input.next(self)
             }

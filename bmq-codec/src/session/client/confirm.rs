@@ -103,7 +103,7 @@ impl Output {
         (self.link.is_up() && matches!(queue.remote.stage, Stage::Accepted | Stage::Ready)).then_some(queue)
     }
 
-    #[inline]
+    #[inline(always)]
     pub(super) fn send_confirmation(&mut self, handle: Handle, guid: MessageGuid) {
         let confirm = ConfirmMessage { queue_id: handle.queue_id, sub_queue_id: handle.sub_queue_id, guid };
         let result = self.outgoing.messages::<ConfirmMessage>().push(&confirm);

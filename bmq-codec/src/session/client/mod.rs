@@ -186,19 +186,16 @@ impl Input {
     ///
     /// # Errors
     /// If the received bytes are invalid, or the broker does not answer. See [`Error::is_fatal`].
-    #[inline]
+    // Returning an event through memory costs a quarter of a delivery, so the rare steps are functions of their own.
+    #[inline(always)]
     pub fn next(&mut self, output: &mut Output) -> Result<Option<ClientEvent<'_>>, Error> {
         loop {
             if let Some(event) = output.events.pop_front() {
                 return Ok(Some(event));
             }
-            if !output.link.reads() {
-                self.discard(output);
-                if let Link::Failed { error, is_reported } = &mut output.link {
-                    *is_reported = true;
-                    return Err(*error);
-                }
-            } else if let Some(unconfirmed) = output.next_delivery(self.incoming.bytes())? {
+            if output.link.reads()
+                && let Some(unconfirmed) = output.next_delivery(self.incoming.bytes())?
+            {
                 let message = output.delivering.messages.current(self.incoming.bytes());
                 let len = message.app_data().len();
                 let max = output.guard.limits.max_message();
@@ -206,15 +203,30 @@ impl Input {
                     return Err(DecodeError::too_long(len, max, 0, &at::APP_DATA).into());
                 }
                 return Ok(Some(ClientEvent::Delivered(unconfirmed, message)));
-            } else if self.take_event(output)? {
-                continue;
             }
-            output.run_timers();
-            if output.events.is_empty() && !matches!(output.link, Link::Failed { .. }) {
-                output.release_memory();
+            if !self.proceed(output)? {
                 return Ok(None);
             }
         }
+    }
+
+    /// Takes the next received event, or else runs the timers. Returns false if nothing is left to do.
+    fn proceed(&mut self, output: &mut Output) -> Result<bool, Error> {
+        if !output.link.reads() {
+            self.discard(output);
+            if let Link::Failed { error, is_reported } = &mut output.link {
+                *is_reported = true;
+                return Err(*error);
+            }
+        } else if self.take_event(output)? {
+            return Ok(true);
+        }
+        output.run_timers();
+        let is_done = output.events.is_empty() && !matches!(output.link, Link::Failed { .. });
+        if is_done {
+            output.release_memory();
+        }
+        Ok(!is_done)
     }
 
     /// Passes the next event to the session. Returns false if more bytes are needed.

@@ -75,6 +75,15 @@ pub(super) enum Timer {
     Disconnect,
 }
 
+/// Does the same as `flatten().min()`, with fewer instructions.
+#[inline]
+fn earliest<const N: usize>(deadlines: [Option<Duration>; N]) -> Option<Duration> {
+    deadlines.into_iter().fold(None, |earliest, next| match (earliest, next) {
+        (Some(earliest), Some(next)) => Some(earliest.min(next)),
+        _ => earliest.or(next),
+    })
+}
+
 /// # The loop
 impl Output {
     pub(super) fn new(settings: Settings, now: Duration) -> Self {
@@ -159,7 +168,7 @@ impl Output {
             self.guard.input_deadline(),
             self.burst.deadline(),
         ];
-        deadlines.into_iter().flatten().min()
+        earliest(deadlines)
     }
 
     pub(super) fn has_events(&self) -> bool {

@@ -86,9 +86,10 @@ impl Consumers {
     }
 
     /// Returns a queue to consume again.
+    #[inline]
     pub(super) fn next_to_restore(&mut self) -> Option<String> {
         // A running `CANCEL` has the old tag, so it would not end the restored consumer.
-        if self.is_stopping || self.cancelling > 0 {
+        if self.stopped.is_empty() || self.is_stopping || self.cancelling > 0 {
             return None;
         }
         // The response to an earlier `CONSUME` would replace the new tag.
