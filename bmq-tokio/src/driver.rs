@@ -182,6 +182,7 @@ impl Driver {
             if next.is_some() && next != renews_at {
                 (renews_at, renewal) = (next, self.renewal(next));
             }
+            let unwritten = self.transmission.remaining();
             tokio::select! {
                 result = transport::write(&mut writer, &mut self.transmission), if self.is_writing => {
                     result?;
@@ -201,6 +202,10 @@ impl Driver {
                         Err(_) => tracing::warn!(client = &*self.shared.name, "cannot get new credentials"),
                     }
                 }
+            }
+            // A heartbeat request waits until after a long message, so a slow broker cannot answer it.
+            if (1..unwritten).contains(&self.transmission.remaining()) {
+                self.shared.lock().output.wrote_part();
             }
         }
     }

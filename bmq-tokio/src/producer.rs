@@ -31,7 +31,7 @@ impl Producer {
     /// This waits only while the client is [full](crate::Options::max_unacknowledged_bytes), and never once the
     /// message is accepted. Dropping the future withdraws a message that still waits for room.
     ///
-    /// The client keeps a long payload until its result, instead of copying it. It drops the payload under its lock,
+    /// The client keeps a long payload until it is written and has its result. It drops the payload under its lock,
     /// so the `Drop` of a [custom owner](Bytes::from_owner) must not use this client.
     ///
     /// # Errors
@@ -43,7 +43,7 @@ impl Producer {
         payload: impl Into<Bytes>,
     ) -> Result<Receipt, Error> {
         let shared = self.0.shared();
-        let payload = payload.into();
+        let payload = tight(payload.into());
         let started = shared.call(|session| match self.put(session, properties, &payload) {
             Err(Error::Full) => {
                 let (accepted, answer) = oneshot::channel();
@@ -80,7 +80,7 @@ impl Producer {
         properties: &[NewProperty<'_>],
         payload: impl Into<Bytes>,
     ) -> Result<Receipt, Error> {
-        let payload = payload.into();
+        let payload = tight(payload.into());
         self.0.shared().call(|session| self.put(session, properties, &payload))
     }
 
@@ -107,6 +107,19 @@ impl Producer {
     /// Closes the queue for all its handles, after its messages have their results.
     pub async fn close(&self) {
         self.0.close().await;
+    }
+}
+
+/// Copies a payload that fills less than half of its own buffer, because the limit counts only its length.
+fn tight(payload: Bytes) -> Bytes {
+    // The session copies these anyway.
+    if payload.len() < 256 {
+        return payload;
+    }
+    match payload.try_into_mut() {
+        Ok(buffer) if buffer.capacity() / 2 > buffer.len() => Bytes::copy_from_slice(&buffer),
+        Ok(buffer) => buffer.freeze(),
+        Err(shared) => shared,
     }
 }
 

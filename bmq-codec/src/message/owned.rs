@@ -29,8 +29,8 @@ impl OwnedMessage {
         Self::keeping(message, inflater, limit, Bytes::copy_from_slice)
     }
 
-    /// Decodes the [bytes](Message::bytes) of a PUSH message, and shares them. Only a compressed message is copied:
-    /// it is inflated to at most `limit` bytes.
+    /// Decodes the [bytes](Message::bytes) of a PUSH message, and shares them with a payload that is at least half
+    /// of them. A compressed message is inflated to at most `limit` bytes.
     ///
     /// # Errors
     /// Those of [`Message::decode`] and [`Message::contents`].
@@ -39,7 +39,11 @@ impl OwnedMessage {
         if message.compression() != CompressionAlgorithmType::NONE {
             return Self::new(&message, inflater, limit);
         }
-        Self::keeping(&message, inflater, limit, |part| bytes.slice_ref(part))
+        // A short payload that the application keeps must not keep long properties alive.
+        let keep = |part: &[u8]| {
+            if part.len() >= bytes.len() / 2 { bytes.slice_ref(part) } else { Bytes::copy_from_slice(part) }
+        };
+        Self::keeping(&message, inflater, limit, keep)
     }
 
     fn keeping<K: Kind>(

@@ -74,6 +74,8 @@ impl Transmission {
     pub(super) fn move_into(&mut self, other: &mut Self) {
         if other.len() == 0 {
             other.clear();
+        } else if other.position > other.own.len() / 2 {
+            other.remove_written();
         }
         let start = other.own.len();
         let moved = |payload: Payload| Payload { offset: payload.offset.saturating_add(start), ..payload };
@@ -90,6 +92,21 @@ impl Transmission {
         self.payloads.shrink_to(KEPT);
         self.position = 0;
         self.finished = 0;
+    }
+
+    /// Removes the events that are written completely, so that a transmission that never ends does not grow.
+    fn remove_written(&mut self) {
+        let ends = self.events().scan(0usize, |end, event| {
+            *end = end.saturating_add(event.len());
+            Some(*end)
+        });
+        let Some(len) = ends.take_while(|end| *end <= self.position).last() else { return };
+        self.own.drain(..len);
+        self.position = self.position.saturating_sub(len);
+        let count = self.payloads.partition_point(|payload| payload.offset < len);
+        self.payloads.drain(..count);
+        self.finished = self.finished.saturating_sub(count);
+        self.payloads.iter_mut().for_each(|payload| payload.offset = payload.offset.saturating_sub(len));
     }
 
     /// Returns the unwritten bytes in order. No piece is empty.

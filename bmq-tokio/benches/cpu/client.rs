@@ -75,7 +75,8 @@ async fn produce(client: &Client, work: Work) -> Result<ProcessTime> {
             let mut receipts = Vec::new();
             for _ in 0..work.rounds() / work.tasks {
                 for producer in in_turn.by_ref().take(work.window) {
-                    receipts.push(producer.post(&[], payload.clone()).await?);
+                    let payload = if work.fresh == 1 { work.payload().into() } else { payload.clone() };
+                    receipts.push(producer.post(&[], payload).await?);
                 }
                 for receipt in receipts.drain(..) {
                     receipt.await?;
@@ -163,5 +164,6 @@ async fn flood(client: &Client, work: Work) -> Result<ProcessTime> {
         drop(producer.post(&[], work.payload()).await?);
     }
     client.flush().await?;
+    assert_eq!(client.counters().acknowledged, work.n as u64);
     Ok(start)
 }

@@ -21,6 +21,7 @@ const TIMES: &[[&str; 3]] = &[
     ["produce 1 KiB : socket", "one produce n=50000 size=1024 window=1000", "socket"],
     ["produce 64 KiB : socket", "one produce n=1500 size=65536 window=100", "socket"],
     ["produce 1 MiB : socket", "one produce n=96 size=1048576 window=8", "socket"],
+    ["produce 64 KiB, filling a new `Vec` : socket", "one produce n=1500 size=65536 window=100 fresh=1", "socket"],
     ["consume 100 B : socket", "one consume n=100000 window=1000", "socket"],
     ["consume 1 KiB : socket", "one consume n=50000 size=1024 window=1000", "socket"],
     ["consume 64 KiB : socket", "one consume n=1500 size=65536 window=500", "socket"],

@@ -1,4 +1,4 @@
-//! The floor: as many bytes over a blocking socket, without a protocol.
+//! The baseline: as many bytes over a blocking socket, without a protocol.
 
 use std::io::{self, Read, Write};
 use std::net::{SocketAddr, TcpListener, TcpStream};

@@ -41,6 +41,8 @@ pub struct Work {
     pub window: usize,
     pub queues: usize,
     pub tasks: usize,
+    /// 1 to allocate and fill each payload, instead of sharing one.
+    pub fresh: usize,
 }
 
 impl Work {
@@ -57,6 +59,7 @@ impl Work {
             window: get("window=", 1)?,
             queues: get("queues=", 1)?,
             tasks: get("tasks=", 1)?,
+            fresh: get("fresh=", 0)?,
         })
     }
 
@@ -76,7 +79,9 @@ impl Work {
     }
 
     pub fn uri(&self, queue: usize) -> String {
-        format!("bmq://bmq.test.mem.priority/load-{queue}")
+        // A queue that stores its messages would refuse most of a flood.
+        let mode = if self.task == Task::Flood { "broadcast" } else { "priority" };
+        format!("bmq://bmq.test.mem.{mode}/load-{queue}")
     }
 
     pub fn payload(&self) -> Vec<u8> {
@@ -86,9 +91,9 @@ impl Work {
 
 impl fmt::Display for Work {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let Self { task, n, size, window, queues, tasks } = self;
+        let Self { task, n, size, window, queues, tasks, fresh } = self;
         let (name, _) = TASKS.iter().find(|(_, known)| known == task).ok_or(fmt::Error)?;
-        write!(f, "{name} n={n} size={size} window={window} queues={queues} tasks={tasks}")
+        write!(f, "{name} n={n} size={size} window={window} queues={queues} tasks={tasks} fresh={fresh}")
     }
 }
 

@@ -78,13 +78,15 @@ fn long_messages_pass_through_little_memory_and_leave_none() {
 #[test]
 fn posting_without_waiting_needs_little_more_than_the_limit() {
     const LIMIT: usize = 8 * MIB;
-    for (len, most) in [(MIB, 1.2), (64 << 10, 1.1), (2000, 1.6)] {
+    for (len, spare, most) in [(MIB, 0, 1.2), (64 << 10, 0, 1.1), (2000, 0, 1.6), (2000, 20_000, 1.6)] {
         let (_broker, runtime, client) = connect(Options::new().max_unacknowledged_bytes(LIMIT));
         let producer = runtime.block_on(client.producer(QUEUE)).unwrap();
         let ((), allocations) = count(|| {
             runtime.block_on(async {
                 for _ in 0..3 * LIMIT / len {
-                    drop(soon(producer.post(&[], vec![7; len])).await.unwrap());
+                    let mut payload = vec![7; len + spare];
+                    payload.truncate(len);
+                    drop(soon(producer.post(&[], payload)).await.unwrap());
                 }
                 soon(client.flush()).await.unwrap();
             });

@@ -124,6 +124,15 @@ async fn dropped_messages_that_stop_the_broker_are_reported_once() {
 }
 
 #[tokio::test(start_paused = true)]
+async fn a_broker_that_reads_a_long_message_slowly_is_not_taken_for_dead() {
+    let (broker, client, producer, _) = with_messages(Options::new().send_timeout(SECOND * 200), 0).await;
+    broker.change(|state| state.is_slow = true);
+    let start = Instant::now();
+    producer.send(vec![7; 256 * 100]).await.unwrap();
+    assert!(start.elapsed() >= SECOND * 100 && client.counters().reconnects == 0);
+}
+
+#[tokio::test(start_paused = true)]
 async fn a_message_wakes_one_of_many_clones() {
     let (_broker, _client, producer, consumer) = with_messages(Options::new(), 0).await;
     let polls = Arc::new(AtomicUsize::new(0));

@@ -56,6 +56,8 @@ pub struct State {
     pub is_down: bool,
     /// True while the broker reads nothing.
     pub is_frozen: bool,
+    /// True while the broker rests for a second after each read.
+    pub is_slow: bool,
     /// Counting up ends the current connection.
     pub cuts: usize,
     pub connections: usize,
@@ -158,6 +160,9 @@ impl Scripted {
                 len = writer.write(&unsent), if !unsent.is_empty() => drop(unsent.drain(..len.unwrap_or(unsent.len()))),
             }
             connection.turn(received, &mut self.state());
+            if received > 0 && self.state().is_slow {
+                sleep(SECOND).await;
+            }
         }
         // Everything that the client has written arrives, so that tests can tell what it has not.
         while let Some(Ok(len @ 1..)) = unconstrained(now(reader.read(connection.input.space()))).await {

@@ -56,12 +56,14 @@ impl Output {
 
     /// Copies the bytes of a delivered message, for [`OwnedMessage::from_push`](crate::OwnedMessage::from_push).
     ///
-    /// While many bytes arrive, the session uses the memory of dropped copies again. A copy keeps at most twice
-    /// its length alive.
+    /// While many bytes arrive, the session uses the memory of dropped copies again: at most 16 MiB more than
+    /// its receive buffer has held. A copy keeps at most twice its length alive.
     #[inline]
     pub fn copy_message(&mut self, message: &PushMessage<'_>) -> Bytes {
-        // A consumer on another thread is a few reads behind.
-        self.delivering.copies.copy(message.bytes(), self.burst.expected().saturating_mul(4))
+        let batch = self.burst.expected();
+        // A consumer on another thread is a few batches late.
+        let kept = batch.saturating_mul(4).min(batch.saturating_add(16 << 20));
+        self.delivering.copies.copy(message.bytes(), kept)
     }
 
     /// Finds the next consumer of the current message, or of a later one in its event.

@@ -137,7 +137,7 @@ impl Output {
     }
 
     /// Moves the bytes to send to the end of `transmission`, without copying the payloads of
-    /// [`put_shared`](Self::put_shared). If all its bytes are written, it starts again and reuses its memory.
+    /// [`put_shared`](Self::put_shared). It may forget the events that are written, and reuses their memory.
     pub fn transmit_vectored(&mut self, transmission: &mut Transmission) {
         self.transmission = self.transmission.wrapping_add(1);
         self.outgoing.transmit_vectored(transmission);

@@ -87,6 +87,32 @@ fn a_transmission_grows_while_it_is_written() {
 }
 
 #[test]
+fn a_transmission_that_is_never_empty_stays_small() {
+    let (mut rig, queue) = ready();
+    let mut transmission = Transmission::default();
+    for _ in 0..2000 {
+        for len in [200, 2000] {
+            rig.output.put_shared(queue, &[], &payload(len), PutOptions::default().without_ack()).unwrap();
+        }
+        rig.output.transmit_vectored(&mut transmission);
+        transmission.advance(transmission.remaining().saturating_sub(5000));
+    }
+    let kept = owned_by(transmission);
+    assert!((5000..20_000).contains(&kept), "{kept}");
+}
+
+#[test]
+fn a_short_payload_does_not_keep_long_properties_alive() {
+    let long = "x".repeat(4000);
+    let properties = [NewProperty::new("long", long.as_str().into())];
+    let mut event = PushBuilder::new(Vec::new());
+    event.push(&NewPush { properties: &properties, payload: b"ok", ..NewPush::default() }).unwrap();
+    let bytes = Bytes::from(event.into_buffer()).slice(8..);
+    let payload = OwnedMessage::from_push(&bytes, &mut Inflater::new(), 0).unwrap().payload().clone();
+    assert!(payload == "ok" && bytes.is_unique());
+}
+
+#[test]
 fn a_shared_payload_is_sent_again_and_then_released() {
     let (mut rig, queue) = ready();
     let payload = payload(1 << 20);
