@@ -202,16 +202,19 @@ async fn a_send_takes_one_write_and_few_wake_ups() {
 async fn long_messages_arrive_whole_after_a_lost_connection() {
     let broker = Broker::new();
     let client = broker.client_with(Options::new()).await;
-    let (producer, mut consumer) = client.open(&uri(PRIORITY)).await.unwrap();
+    let queue = uri(PRIORITY);
+    let producer = client.producer(&queue).await.unwrap();
     let lengths = [1023, 1024, 70_001, 5, 300_002, 4099, 200_000];
     let payloads = lengths.map(|len| (0..len).map(|n| (n % 251) as u8).collect::<Bytes>());
     for payload in &payloads {
         let properties = [NewProperty::new("len", (payload.len() as i64).into())];
-        drop(producer.post(&properties, payload.clone()).await.unwrap());
         tokio::task::yield_now().await;
+        drop(producer.post(&properties, payload.clone()).await.unwrap());
     }
+    // The last message is not written yet, so the flush needs a new connection.
     assert_eq!(broker.cut(), 1);
     soon(client.flush()).await.unwrap();
+    let mut consumer = client.consumer(&queue).await.unwrap();
     let mut held = Vec::new();
     for _ in &payloads {
         held.push(soon(consumer.receive()).await.unwrap());
