@@ -214,6 +214,7 @@ async fn long_messages_arrive_whole_after_a_lost_connection() {
     // The last message is not written yet, so the flush needs a new connection.
     assert_eq!(broker.cut(), 1);
     soon(client.flush()).await.unwrap();
+    soon(producer.close()).await;
     let mut consumer = client.consumer(&queue).await.unwrap();
     let mut held = Vec::new();
     for _ in &payloads {
