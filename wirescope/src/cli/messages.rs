@@ -7,7 +7,8 @@ use super::output::{self, plain};
 use super::{Failure, Outcome, interrupt};
 use crate::Options;
 use crate::filter::MessageFilter;
-use crate::messages::table::{PREVIEW, Wanted, client_tables, message_table};
+use crate::messages::select::Wanted;
+use crate::messages::table::{PREVIEW, client_tables, message_table};
 use crate::messages::{Ledger, Message};
 use crate::sink::JsonText;
 use crate::text::table::Table;
@@ -20,6 +21,7 @@ use std::time::Duration;
 const ALIGNED: u64 = 4096;
 
 #[derive(Debug, Args)]
+#[command(mut_arg("limit", |limit| limit.value_name("ROWS").help("Show only this many rows")))]
 pub(super) struct ClientsArgs {
     #[command(flatten)]
     input: InputArgs,

@@ -91,9 +91,10 @@ pub(super) static ROW_FIELDS: LazyLock<HashMap<&str, Field>> = LazyLock::new(|| 
     let texts = "time queue id guid status process address app exchange routingKey payload";
     texts.split(' ').for_each(|member| all.field(member).has_text = true);
     "producer deliveries properties".split(' ').for_each(|member| _ = all.field(member));
-    AckStatus::ALL
-        .iter()
-        .for_each(|status| all.name("status", status.name().unwrap_or_default(), None, false));
+    all.field("status").allow(8, false);
+    for status in AckStatus::ALL {
+        all.name("status", status.name().unwrap_or_default(), Some(status.0.into()), false);
+    }
     for (member, words) in [
         ("protocol", "bmq fila mx"),
         ("fate", "refused accepted confirmed unconfirmed rejected delivered unknown"),

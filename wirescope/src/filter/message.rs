@@ -32,14 +32,11 @@ impl FromStr for MessageFilter {
     /// Parses a filter. Names and values that no row has are errors.
     fn from_str(text: &str) -> Result<Self, String> {
         let expr = parse::filter(text).map_err(|error| error.to_string())?;
-        for (path, _) in expr.paths() {
-            let mut names = path.names().take(if is_open(path) { 1 } else { usize::MAX });
-            if let Some(name) = names.find(|name| !ROW_FIELDS.contains_key(name)) {
-                return Err(format!(
-                    "messages have no field `{name}`; expected fate, queue, id, status, time, size, payload, \
-                     properties.NAME, producer, deliveries, conn, process, app or latency"
-                ));
-            }
+        if let Some((path, _)) = expr.paths().into_iter().find(|(path, _)| !is_member(path)) {
+            return Err(format!(
+                "messages have no field `{path}`; expected fate, queue, id, status, time, size, payload, \
+                 payload.NAME, properties.NAME, producer, deliveries, conn, process, app or latency"
+            ));
         }
         let mut mistake = None;
         let field_of = |path: &Path| if is_open(path) { None } else { ROW_FIELDS.get(path.last()) };
@@ -51,6 +48,17 @@ impl FromStr for MessageFilter {
 /// Returns true if a path leads to members that an application has named.
 fn is_open(path: &Path) -> bool {
     matches!(path.first.as_str(), "payload" | "properties") && !path.steps.is_empty()
+}
+
+/// Returns true if a row can have a member at this path.
+fn is_member(path: &Path) -> bool {
+    const OF_CLIENTS: [&str; 8] =
+        ["conn", "address", "process", "offset", "time", "latency", "app", "outcome"];
+    match path.names().collect::<Vec<_>>()[..] {
+        [name] => ROW_FIELDS.contains_key(name),
+        ["producer" | "deliveries", name] => OF_CLIENTS.contains(&name),
+        _ => is_open(path),
+    }
 }
 
 impl MessageFilter {

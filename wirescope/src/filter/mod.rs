@@ -127,7 +127,7 @@ impl From<Expr> for Filter {
     fn from(expr: Expr) -> Self {
         let mut mistake = None;
         let resolved = expr.resolve(|path| fields::FIELDS.get(path.last()), &mut mistake);
-        if expr.paths().iter().any(|(path, is_negated)| *is_negated && path.first == "answers") {
+        if expr.paths().iter().any(|(path, is_negated)| *is_negated && path.is("answers")) {
             mistake = Some(NO_ANSWERS.into());
         }
         Self { resolved, expr, mistake }

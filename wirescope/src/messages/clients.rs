@@ -33,6 +33,11 @@ pub(super) struct Client {
     pub(super) has_disconnected: bool,
     /// Fila: true if the handshake shows that the results of an `Ack` are right.
     pub(super) has_true_results: bool,
+    /// Fila: whether it sends settlements, and whether it gets deliveries.
+    pub(super) settles: bool,
+    pub(super) consumes: bool,
+    /// MessageX: the time of its last settlement whose delivery was not captured, so that its message is unknown.
+    pub(super) unplaced_until: Option<Time>,
     /// True if its start is missing, or any frame of the client is damaged.
     is_patchy: bool,
     pub(super) published: u64,

@@ -29,6 +29,8 @@ pub(super) enum Change {
 pub(super) struct Consumer {
     pub(super) client: usize,
     pub(super) queue: usize,
+    /// The queue of its messages, if any connection names it. Its own may show only a number.
+    pub(super) named_queue: Option<usize>,
     /// The application, if known.
     pub(super) app: Option<Box<str>>,
     /// The latest windows, in order.

@@ -1,62 +1,18 @@
 //! Decides the fate of each message.
 
-use super::clients::Client;
-use super::record::{Delivery, Fate, Message, NEAR};
+use super::blind::{Blind, Unseen};
+use super::record::{Delivery, Fate, Message, NEAR, Via};
 use super::{Ledger, mx};
-use crate::Direction::{ClientToServer, ServerToClient};
-use crate::model::Protocol;
 use crate::time::Time;
-use std::collections::HashMap;
 
-/// The deliveries that the input may lack.
-#[derive(Default)]
-struct Blind {
-    /// Those to the known applications of each queue.
-    by_queue: HashMap<usize, Vec<(Box<str>, Unseen)>>,
-    /// Those to consumers whose queue is unknown.
-    unplaced: HashMap<Protocol, Unseen>,
-    /// Those to any consumer.
-    all: HashMap<Protocol, Unseen>,
-}
-
-/// The time until which a delivery may be missing, and that until which its settlement may be missing too.
-#[derive(Clone, Copy, Default)]
-struct Unseen {
-    delivery: Option<Time>,
-    both: Option<Time>,
-}
-
-impl Blind {
-    /// Adds and returns what a consumer on this connection lacks. It `is_placed` if its queue is known.
-    fn add(&mut self, client: &Client, is_placed: bool) -> Option<Unseen> {
-        // A connection delivers nothing after its end.
-        let end = client.ending.and_then(|ending| ending.time).unwrap_or(Time(u64::MAX));
-        let delivery = Some(client.lacks_until(ServerToClient)?.min(end));
-        let unseen = Unseen { delivery, both: delivery.min(client.lacks_until(ClientToServer)) };
-        self.all.entry(client.protocol?).or_default().add(unseen);
-        if !is_placed {
-            self.unplaced.entry(client.protocol?).or_default().add(unseen);
-        }
-        Some(unseen)
-    }
-
-    fn apps(&self, queue: Option<usize>) -> &[(Box<str>, Unseen)] {
-        queue.and_then(|queue| self.by_queue.get(&queue)).map_or(&[], Vec::as_slice)
-    }
-}
-
-impl Unseen {
-    fn add(&mut self, other: Self) {
-        self.delivery = self.delivery.max(other.delivery);
-        self.both = self.both.max(other.both);
-    }
-}
-
-/// An application: its name, or its position in a PUSH if the name is unknown.
+/// An application, or what tells it from others if its name is unknown.
 #[derive(Clone, Copy, PartialEq)]
 enum App<'a> {
     Named(&'a str),
-    Unnamed(u32),
+    /// The position in a PUSH to several applications.
+    Position(u32),
+    /// A subscription of a connection. Others may belong to the same application.
+    Subscription(usize, Via),
 }
 
 /// What one application did with a message.
@@ -76,8 +32,9 @@ impl Ledger {
         sort(&mut messages);
         mx::connect(&mut messages);
         self.place_settlements(&mut messages);
+        let elsewhere = self.clients.lacks_elsewhere();
         messages.retain_mut(|message| {
-            self.clients.settle(message);
+            self.clients.settle(message, elsewhere);
             // Other brokers get only copies.
             message.producer.is_some() || message.answer.is_some() || !message.deliveries.is_empty()
         });
@@ -113,49 +70,30 @@ impl Ledger {
 
     /// Counts the deliveries of a message for their consumers.
     fn measure(&mut self, message: &mut Message) {
+        let is_fan_out = message.is_fan_out;
+        let named = message.queue.filter(|queue| self.clients.queues[*queue].name.is_some());
         let mut rest = &mut message.deliveries[..];
         while let Some((delivery, later)) = rest.split_first_mut() {
             let mut is_released = delivery.is_settled();
+            let app = self.app(delivery, is_fan_out);
             if !is_released
-                && let Some(next) = later.iter().take(NEAR).find(|one| self.app(one) == self.app(delivery))
+                && let Some(next) = later.iter().take(NEAR).find(|one| self.app(one, is_fan_out) == app)
             {
                 delivery.until = next.at.time;
                 is_released = true;
             }
-            self.clients.consumers[delivery.consumer].count(
-                delivery,
-                message.content.size.unwrap_or(0),
-                is_released,
-            );
+            let consumer = &mut self.clients.consumers[delivery.consumer];
+            consumer.named_queue = consumer.named_queue.or(named);
+            consumer.count(delivery, message.content.size.unwrap_or(0), is_released);
             rest = later;
         }
     }
 
-    fn blind(&self) -> Blind {
-        let mut blind = Blind::default();
-        for consumer in &self.clients.consumers {
-            let is_placed = self.queue_name(Some(consumer.queue)).is_some();
-            let Some(unseen) = blind.add(&self.clients.all[consumer.client], is_placed) else { continue };
-            let app = consumer.app.as_deref().unwrap_or_default();
-            let apps = blind.by_queue.entry(consumer.queue).or_default();
-            match apps.iter().position(|(known, _)| **known == *app).or((apps.len() >= NEAR).then_some(0)) {
-                Some(at) => apps[at].1.add(unseen),
-                None => apps.push((app.into(), unseen)),
-            }
-        }
-        // A missing request may have opened any queue.
-        for client in
-            self.clients.all.iter().filter(|one| one.lacks_requests() && !one.is_broker && !one.is_copy)
-        {
-            blind.add(client, false);
-        }
-        blind
-    }
-
-    fn app(&self, delivery: &Delivery) -> App<'_> {
+    fn app(&self, delivery: &Delivery, is_fan_out: bool) -> App<'_> {
         match (&self.clients.consumers[delivery.consumer].app, delivery.position) {
             (Some(name), _) => App::Named(name),
-            (None, Some(position)) => App::Unnamed(position),
+            (None, Some(position)) => App::Position(position),
+            (None, None) if is_fan_out => App::Subscription(delivery.at.client, delivery.via),
             (None, None) => App::Named(""),
         }
     }
@@ -163,7 +101,7 @@ impl Ledger {
     fn verdicts(&self, message: &Message) -> Vec<Verdict<'_>> {
         let mut all: Vec<Verdict<'_>> = Vec::new();
         for one in &message.deliveries {
-            let app = self.app(one);
+            let app = self.app(one, message.is_fan_out);
             let known = all.iter().rev().take(NEAR).position(|verdict| verdict.app == app);
             if known.is_none() {
                 all.push(Verdict { app, settled: None, open: None, last_delivery: None });
@@ -201,10 +139,10 @@ impl Ledger {
         }
         let verdicts = self.verdicts(message);
         let is_guessed = |one: &Delivery| self.clients.consumers[one.consumer].app.is_none();
-        // A consumer whose application is unknown may have settled it for a named one, or the other way round.
+        // A consumer whose application is unknown may have settled it for another one, or the other way round.
         let is_mixed = message.deliveries.iter().any(is_guessed)
             && verdicts.iter().any(|one| one.settled.is_some())
-            && verdicts.iter().any(|one| matches!(one.app, App::Named(name) if !name.is_empty()));
+            && verdicts.iter().any(|one| !matches!(one.app, App::Named("") | App::Position(_)));
         let of_app = |verdict: &Verdict<'_>| {
             let own = apps().find(|(app, _)| App::Named(app) == verdict.app);
             let until = own.and_then(|(_, unseen)| unseen.both).max(strangers.both);

@@ -30,7 +30,10 @@ impl Ledger {
             "Disconnect" => return self.clients.all[client].has_disconnected = true,
             _ => return,
         };
-        self.clients.all[client].sides[sender as usize].is_seen = true;
+        let own = &mut self.clients.all[client];
+        own.sides[sender as usize].is_seen = true;
+        own.settles |= matches!(kind, "Ack" | "Nack" | "AckResult" | "NackResult");
+        own.consumes |= matches!(kind, "Consume" | "Delivery");
         let Entries { all, credit, .. } = Entries::of(frame, self.max_payload);
         let mut entries = all.into_iter();
         let mut requests = Vec::new();

@@ -15,6 +15,7 @@
 //! assert_eq!(ledger.json(&messages[0])["queue"], "bmq://bmq.test.mem.priority/fl");
 //! ```
 
+mod blind;
 mod bmq;
 mod clients;
 mod consumer;
@@ -26,6 +27,8 @@ pub(crate) mod payload;
 mod record;
 mod requests;
 mod row;
+#[cfg(feature = "cli")]
+pub(crate) mod select;
 mod settle;
 #[cfg(feature = "cli")]
 pub(crate) mod table;

@@ -134,6 +134,9 @@ impl Ledger {
             if let Some(index) = tags.get(&(settlement.at.client, settlement.via)) {
                 let message = &mut messages[*index];
                 message.settle(Settlement { queue: message.queue.unwrap_or(0), ..settlement });
+            } else {
+                let until = &mut self.clients.all[settlement.at.client].unplaced_until;
+                *until = settlement.at.time.max(*until);
             }
         }
     }

@@ -1,6 +1,8 @@
 //! Tells JSON, text and binary payloads apart, and formats JSON without changing any of its values.
 
+use mx_codec::Limits;
 use mx_codec::json::Raw;
+use serde_json::Value;
 
 /// The deepest level that is indented, so that the output stays in proportion to the input.
 const DEEPEST: usize = 32;
@@ -16,11 +18,7 @@ impl<'p> Payload<'p> {
     pub(crate) fn of(bytes: &'p [u8]) -> Self {
         let is_binary = |byte: &u8| *byte < b' ' && !matches!(byte, b'\t' | b'\n' | b'\r' | 0x1B);
         match std::str::from_utf8(bytes) {
-            Ok(text)
-                if text.trim_ascii_start().starts_with(['{', '[']) && Raw::new(text.trim_ascii()).is_ok() =>
-            {
-                Self::Json(text)
-            }
+            Ok(text) if is_json(text) => Self::Json(text),
             Ok(text) if !bytes.iter().any(is_binary) => Self::Text(text),
             _ => Self::Binary(bytes),
         }
@@ -42,6 +40,17 @@ impl<'p> Payload<'p> {
             Self::Binary(bytes) => bytes.chunks(32).map(crate::hex::encode).collect::<Vec<_>>().join("\n"),
         }
     }
+}
+
+/// Returns true for an object or an array that can be part of a row. jq and others stop at deep nesting and at half
+/// of a surrogate pair, so one such payload would hide all later rows.
+pub(crate) fn is_json(text: &str) -> bool {
+    let text = text.trim_ascii();
+    let has_surrogates =
+        || text.split('\\').skip(1).any(|rest| matches!(rest.as_bytes(), [b'u', b'd' | b'D', ..]));
+    text.starts_with(['{', '['])
+        && Raw::new_within(text, &Limits::new().with_max_depth(100)).is_ok()
+        && (!has_surrogates() || serde_json::from_slice::<Value>(text.as_bytes()).is_ok())
 }
 
 /// Removes the white space between the values of valid JSON.

@@ -69,6 +69,8 @@ pub struct Message {
     pub(super) deliveries: Vec<Delivery>,
     /// The settlements that were not assigned to their deliveries yet.
     pub(super) settlements: Vec<Settlement>,
+    /// True if a settlement names a sub-queue, which only a fan-out queue has.
+    pub(super) is_fan_out: bool,
     pub(super) fate: Fate,
 }
 
@@ -195,6 +197,7 @@ impl Message {
             content: Content::default(),
             deliveries: Vec::new(),
             settlements: Vec::new(),
+            is_fan_out: false,
             fate: Fate::Unknown,
         }
     }
@@ -240,6 +243,7 @@ impl Message {
     }
 
     pub(super) fn settle(&mut self, settlement: Settlement) {
+        self.is_fan_out |= matches!(settlement.via, Via::SubQueue(1..));
         push(&mut self.settlements, settlement);
     }
 }

@@ -2,7 +2,7 @@
 
 use super::clients::Client;
 use super::consumer::Consumer;
-use super::payload::{Payload, compact};
+use super::payload::{Payload, compact, is_json};
 use super::record::{Fate, Id, Place};
 use super::{Ledger, Message};
 use crate::Direction;
@@ -97,8 +97,11 @@ impl Ledger {
             sink.end();
         }
         sink.end();
-        if !message.content.properties.is_empty() {
-            sink.raw("properties", &message.content.properties);
+        match &*message.content.properties {
+            "" => {}
+            // Only MessageX has headers that the producer wrote as JSON.
+            text if message.content.route.is_some() && !is_json(text) => sink.text("properties", text),
+            json => sink.raw("properties", json),
         }
         let Some(size) = message.content.size else { return };
         let payload = Payload::of(&message.content.payload);
@@ -145,7 +148,7 @@ impl Ledger {
         sink.list("consumers");
         for consumer in consumers {
             sink.object("");
-            self.queue(Some(consumer.queue), sink);
+            self.queue(consumer.named_queue.or(Some(consumer.queue)), sink);
             app(Some(consumer), sink);
             consumer.windows.last().iter().for_each(|window| sink.number("window", window.messages));
             sink.list("windows");

@@ -3,11 +3,20 @@
 use super::clients::Clients;
 use super::record::{Delivery, Fate, Message, NEAR, Settlement, Via};
 use crate::Direction::ClientToServer;
+use crate::model::Protocol;
 use crate::time::Time;
 
 impl Clients {
-    /// Finds the consumer and the outcome of each delivery, and sorts them by time.
-    pub(super) fn settle(&mut self, message: &mut Message) {
+    /// Returns the latest time at which a settlement may be missing on a Fila connection that only settles the
+    /// deliveries of others.
+    pub(super) fn lacks_elsewhere(&self) -> Option<Time> {
+        let helpers = self.all.iter().filter(|client| client.settles && !client.consumes);
+        helpers.filter_map(|client| client.lacks_until(ClientToServer)).max()
+    }
+
+    /// Finds the consumer and the outcome of each delivery, and sorts them by time. `elsewhere` is the result of
+    /// [`lacks_elsewhere`](Self::lacks_elsewhere).
+    pub(super) fn settle(&mut self, message: &mut Message, elsewhere: Option<Time>) {
         let mut settlements = std::mem::take(&mut message.settlements);
         let deliveries = &mut message.deliveries;
         // A connection may have shown only later that it is between brokers.
@@ -39,10 +48,13 @@ impl Clients {
         }
         deliveries.append(&mut unseen);
         deliveries.sort_by_key(|one| one.at.time);
+        let elsewhere = if message.protocol == Protocol::Fila { elsewhere } else { None };
+        // Nobody settles a broadcast.
+        let is_broadcast = message.queue.and_then(|queue| self.queues[queue].is_broadcast);
+        let by_settlement = deliveries.iter().any(Delivery::is_settled).then_some(false);
         for one in deliveries {
-            let is_broadcast = message.queue.and_then(|queue| self.queues[queue].is_broadcast);
-            let lacks_until = self.all[one.at.client].lacks_until(ClientToServer);
-            one.outcome = match is_broadcast.or(self.queues[one.queue].is_broadcast) {
+            let lacks_until = self.all[one.at.client].lacks_until(ClientToServer).max(elsewhere);
+            one.outcome = match is_broadcast.or(self.queues[one.queue].is_broadcast).or(by_settlement) {
                 Some(true) => Fate::Delivered,
                 _ if one.is_settled() => one.outcome,
                 Some(false) if lacks_until < one.at.time.or(Some(Time(0))) => Fate::Unconfirmed,

@@ -3,7 +3,6 @@
 use super::payload::{Payload, compact};
 use super::record::{Delivery, Fate, Id, Place};
 use super::{Ledger, Message};
-use crate::filter::is_queue;
 use crate::model::control::short_queue;
 use crate::text::plain::{Plain, count};
 use crate::text::table::Table;
@@ -17,47 +16,11 @@ const DELIVERIES: usize = 3;
 /// The number of bytes of a payload that a row needs.
 pub(crate) const PREVIEW: usize = 400;
 
-/// The rows to show. Each list that is not empty must contain a value that matches.
-pub(crate) struct Wanted<'w> {
-    pub(crate) queues: &'w [String],
-    pub(crate) conns: &'w [u64],
-}
-
-impl Wanted<'_> {
-    fn has_queue(&self, name: Option<&str>) -> bool {
-        self.queues.is_empty()
-            || name.is_some_and(|name| self.queues.iter().any(|wanted| is_queue(name, wanted)))
-    }
-
-    fn has_conn(&self, conn: Option<u64>) -> bool {
-        self.conns.is_empty() || conn.is_some_and(|conn| self.conns.contains(&conn))
-    }
-
-    /// Removes the other consumers from the row of a connection. Returns true if the row is wanted.
-    pub(crate) fn select_client(&self, client: &mut Value) -> bool {
-        let has_conn = self.has_conn(client["conn"].as_u64());
-        let Some(consumers) = client["consumers"].as_array_mut() else { return false };
-        consumers.retain(|consumer| self.has_queue(consumer["queue"].as_str()));
-        has_conn && (self.queues.is_empty() || !consumers.is_empty())
-    }
-}
-
 pub(crate) fn message_table() -> Table {
     Table::new(8, &["time", "queue", "id", "producer", "status", "fate", "deliveries", "payload"])
 }
 
 impl Ledger {
-    pub(crate) fn is_wanted(&self, message: &Message, wanted: &Wanted<'_>) -> bool {
-        let places = message.deliveries.iter().map(|one| one.at).chain(message.producer);
-        let mut places = places.chain(message.answer.as_ref().map(|answer| answer.at));
-        wanted.has_queue(self.queue_name(message.queue))
-            && places.any(|at| wanted.has_conn(self.clients.all[at.client].conn))
-    }
-
-    pub(crate) fn lacks_queue_name(&self, message: &Message) -> bool {
-        self.queue_name(message.queue).is_none()
-    }
-
     pub(crate) fn add_row(&self, message: &Message, table: &mut Table) {
         match message.time.map(|time| time.0 / 1000 % 86_400_000_000) {
             Some(micros) => {
@@ -94,6 +57,10 @@ impl Ledger {
             parts.into_iter().flatten().fold(String::new(), |all, part| all + ", " + part)
         };
         line("queue", self.queue_name(message.queue).unwrap_or(&self.queue_label(message)));
+        if let Some(route) = &message.content.route {
+            route.exchange.iter().for_each(|exchange| line("exchange", exchange));
+            line("key", &route.key);
+        }
         message.producer.iter().for_each(|place| line("producer", &(self.party(*place) + &at(*place))));
         message.answer.iter().for_each(|answer| line("status", &answer.status));
         message.deliveries.iter().for_each(|one| line("delivery", &(self.delivery(one) + &at(one.at))));

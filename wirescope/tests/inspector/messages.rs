@@ -35,11 +35,31 @@ fn packets(capture: &[u8]) -> (&[u8], Vec<&[u8]>) {
     (header, records)
 }
 
-/// Returns a capture of one connection, with a second between its frames.
+/// Moves a frame from connection 0 to another one.
+fn on(conn: u64, (dir, mut frame): (&'static str, Value)) -> (&'static str, Value) {
+    frame["conn"] = conn.into();
+    (dir, frame)
+}
+
+/// Removes the first packet that contains these bytes from a pcapng file.
+fn without(mut capture: &[u8], bytes: &[u8]) -> Vec<u8> {
+    let mut blocks = Vec::new();
+    while !capture.is_empty() {
+        blocks.push(
+            capture.split_off(..u32::from_le_bytes(capture[4..8].try_into().unwrap()) as usize).unwrap(),
+        );
+    }
+    blocks.remove(
+        blocks.iter().position(|block| block.windows(bytes.len()).any(|part| part == bytes)).unwrap(),
+    );
+    blocks.concat()
+}
+
+/// Returns a capture with a second between its frames.
 fn capture(frames: &[(&str, Value)]) -> Vec<u8> {
     let line = |(second, (dir, frame)): (usize, &(&str, Value))| {
         let mut line = frame.clone();
-        line["conn"] = 0.into();
+        line["conn"] = frame["conn"].as_u64().unwrap_or(0).into();
         line["dir"] = (*dir).into();
         line["time"] = format!("2026-03-01T12:00:{second:02}.000000000Z").into();
         format!("{line}\n")
@@ -166,6 +186,7 @@ fn a_gap_that_cannot_hide_a_settlement_changes_nothing() {
 fn filters_apply_to_one_message_of_a_batch() {
     let select = |args: &[&str]| fates(&rows(&[&["operators/batch.pcap"], args].concat(), b""));
     assert_eq!(select(&["--queue", "orders", "--where", "status != success"]), "1 refused/0");
+    assert_eq!(select(&["--where", "status != 0"]), "3 refused/0");
     assert_eq!(select(&["--where", "queue = audit"]), "2 refused/0");
     assert_eq!(select(&["--where", "payload.orderId = 1235"]), "1 accepted/0");
     assert_eq!(select(&["--where", "fate = Unconfirmed and payload contains never"]), "1 unconfirmed/1");
@@ -173,7 +194,7 @@ fn filters_apply_to_one_message_of_a_batch() {
     assert_eq!(select(&["--where", "time > 12:00:05"]), "1 confirmed/1, 1 refused/0, 1 unconfirmed/1");
     assert_eq!(select(&["--where", "deliveries.time = 12:00:07"]), "1 unconfirmed/1");
     assert_eq!(rows(&["bmq/broker/json.pcap", "--where", "properties.i32 = -70000"], b"").len(), 1);
-    for wrong in ["fate = lost", "type = PUSH"] {
+    for wrong in ["fate = lost", "type = PUSH", "deliveries.status = SUCCESS", "queue.size = 1"] {
         assert_eq!(run(&["messages", "operators/batch.pcap", "--where", wrong], b"").status, 2);
     }
 }
@@ -197,6 +218,14 @@ fn fila(kind: &str, id: u32, message: Value) -> (&'static str, Value) {
     (if is_request { "c2s" } else { "s2c" }, line)
 }
 
+fn fila_delivery(id: &str, payload: &str) -> (&'static str, Value) {
+    let message = json!({
+        "message_id": id, "queue": "jobs", "headers": [], "payload": payload, "fairness_key": "", "weight": 1,
+        "throttle_keys": [], "attempt_count": 0, "enqueued_at": 0, "leased_at": 0,
+    });
+    fila("Delivery", 2, json!({"messages": [message]}))
+}
+
 /// Returns a session with four messages: retried, refused, rejected, and acknowledged too late.
 fn fila_session(payload: &[u8]) -> Vec<u8> {
     fila_session_with_node(0, payload)
@@ -206,13 +235,7 @@ fn fila_session_with_node(node: u64, payload: &[u8]) -> Vec<u8> {
     let payload = hex::encode(payload);
     let sent = |queue: &str| json!({"queue": queue, "headers": [["region", "eu"]], "payload": payload});
     let result = |code: u8, id: &str| json!({"error_code": code, "message_id": id});
-    let delivery = |id: &str| {
-        let message = json!({
-            "message_id": id, "queue": "jobs", "headers": [], "payload": payload, "fairness_key": "", "weight": 1,
-            "throttle_keys": [], "attempt_count": 0, "enqueued_at": 0, "leased_at": 0,
-        });
-        fila("Delivery", 2, json!({"messages": [message]}))
-    };
+    let delivery = |id: &str| fila_delivery(id, &payload);
     let ack = |id: &str| json!({"queue": "jobs", "message_id": id});
     let nack = |id: &str| json!({"queue": "jobs", "message_id": id, "error": ""});
     capture(&[
@@ -256,16 +279,7 @@ fn an_ack_counts_although_the_leader_of_a_fila_cluster_does_not_find_its_message
 
 #[test]
 fn a_lost_settlement_with_a_short_id_raises_no_false_alarm() {
-    let capture = fila_session(b"x");
-    let mut rest = &capture[..];
-    let mut blocks = Vec::new();
-    while !rest.is_empty() {
-        blocks.push(rest.split_off(..u32::from_le_bytes(rest[4..8].try_into().unwrap()) as usize).unwrap());
-    }
-    let nack = |block: &&[u8]| block.windows(6).any(|header| header == [0x18, 0, 0, 0, 0, 3]);
-    let lost = blocks.iter().position(nack).unwrap();
-    blocks.remove(lost);
-    let rows = record(&blocks.concat()).0;
+    let rows = record(&without(&fila_session(b"x"), &[0x18, 0, 0, 0, 0, 3])).0;
     assert_eq!(rows.iter().find(|row| row["id"] == "b").unwrap()["fate"], "unknown");
 }
 
@@ -281,25 +295,101 @@ fn two_files_without_times_give_the_fates_of_the_capture() {
     assert_eq!(fates(&done.lines()), fates(&rows(&["-"], &capture)));
 }
 
+fn mx(dir: &'static str, kind: &str, message: Value) -> (&'static str, Value) {
+    (dir, json!({"protocol": "mx", "type": kind, "message": message}))
+}
+
+fn command(id: &str, name: &str, payload: Value) -> (&'static str, Value) {
+    mx("c2s", "COMMAND", json!({"version": 1, "command": name, "requestId": id, "payload": payload}))
+}
+
+fn response(id: &str, payload: Value) -> (&'static str, Value) {
+    mx("s2c", "RESPONSE", json!({"version": 1, "requestId": id, "success": true, "payload": payload}))
+}
+
+fn delivery(queue: &str, tag: &str) -> (&'static str, Value) {
+    let payload = json!({
+        "queueName": queue, "messageId": queue, "deliveryTag": tag, "body": {"b": 2, "a": 1}, "headers": {},
+        "routingKey": "k",
+    });
+    mx("s2c", "EVENT", json!({"version": 1, "event": "MESSAGE_DELIVERED", "payload": payload}))
+}
+
+#[test]
+fn a_lost_messagex_redelivery_raises_no_false_alarm() {
+    let capture = capture(&[
+        command("1", "CONSUME", json!({"queueName": "bills"})),
+        response("1", json!({})),
+        delivery("bills", "first"),
+        command("2", "NACK", json!({"deliveryTag": "first"})),
+        response("2", json!({})),
+        delivery("bills", "second"),
+        command("3", "ACK", json!({"deliveryTag": "second"})),
+        response("3", json!({})),
+    ]);
+    assert_eq!(fates(&record(&capture).0), "1 confirmed/2");
+    assert_eq!(fates(&record(&without(&capture, b"second")).0), "1 unknown/1");
+}
+
+#[test]
+fn a_lost_ack_on_another_fila_connection_raises_no_false_alarm() {
+    let hello = || fila("Handshake", 0, json!({"protocol_version": 1, "api_key": null}));
+    let welcome =
+        || fila("HandshakeOk", 0, json!({"negotiated_version": 1, "node_id": 0, "max_frame_size": 0}));
+    let capture = capture(&[
+        hello(),
+        welcome(),
+        on(1, hello()),
+        on(1, welcome()),
+        fila("Consume", 2, json!({"queue": "jobs"})),
+        fila_delivery("a", "00"),
+        on(1, fila("Ack", 3, json!({"items": [{"queue": "jobs", "message_id": "a"}]}))),
+        on(1, fila("AckResult", 3, json!({"results": [0]}))),
+    ]);
+    assert_eq!(fates(&record(&capture).0), "1 confirmed/1");
+    assert_eq!(fates(&record(&without(&capture, &[0x16, 0, 0, 0, 0, 3])).0), "1 unknown/1");
+}
+
+#[test]
+fn a_late_capture_does_not_take_two_fan_out_applications_for_one() {
+    let uri = "bmq://orders.fanout/new";
+    let event = |dir: &'static str, kind: &str, mut item: Value| {
+        item["queueId"] = 0.into();
+        item["guid"] = "4000030000000318F82E76ACFC9D6E46".into();
+        (dir, json!({"protocol": "bmq", "type": kind, "message": {"messages": [item]}}))
+    };
+    let handle = json!({"uri": uri, "qId": 0, "flags": 4, "readCount": 0, "writeCount": 1, "adminCount": 0});
+    let open = json!({"encoding": "BER", "control": {"rId": 1, "openQueue": {"handleParameters": handle}}});
+    let push = || event("s2c", "PUSH", json!({"payload": "00"}));
+    // Only the producer opens the queue during the capture. Sub-queue 0 is that of a queue without fan-out.
+    for (sub_queue, fate, unconfirmed) in [(1, "1 unknown/2", 1), (0, "1 confirmed/2", 0)] {
+        let (rows, ledger) = record(&capture(&[
+            ("c2s", json!({"protocol": "bmq", "type": "CONTROL", "message": open})),
+            event("c2s", "PUT", json!({"payload": "00"})),
+            on(1, ("c2s", json!({"protocol": "bmq", "type": "HEARTBEAT_RSP", "message": {}}))),
+            on(1, push()),
+            on(2, push()),
+            on(2, event("c2s", "CONFIRM", json!({"subQueueId": sub_queue}))),
+        ]));
+        assert_eq!(fates(&rows), fate);
+        let stalled = &ledger.clients()[1]["consumers"][0];
+        assert_eq!([&stalled["queue"], &stalled["lastUnconfirmed"]], [&json!(uri), &json!(unconfirmed)]);
+    }
+}
+
+#[test]
+fn json_that_stops_other_programs_is_text() {
+    let deep = "[".repeat(300) + &"]".repeat(300);
+    for (payload, format) in [(r#"["\ud83d"]"#, "text"), (&deep, "text"), (r#"["\ud83d\ude00"]"#, "json")] {
+        assert_eq!(rows(&["-n1", "-"], &fila_session(payload.as_bytes()))[0]["payloadFormat"], format);
+    }
+    let json = br#"{"version":1,"type":"COMMAND","command":"PUBLISH","requestId":"1","payload":{"headers":{"a":"\ud83d"}}}"#;
+    let frame = [&(json.len() as u32).to_be_bytes(), &json[..]].concat();
+    assert_eq!(rows(&["-"], &frame)[0]["properties"], r#"{"a":"\ud83d"}"#);
+}
+
 #[test]
 fn connects_the_copies_of_a_messagex_message_with_its_publish() {
-    let frame = |kind: &str, message: Value| json!({"protocol": "mx", "type": kind, "message": message});
-    let command = |id: &str, name: &str, payload: Value| {
-        ("c2s", frame("COMMAND", json!({"version": 1, "command": name, "requestId": id, "payload": payload})))
-    };
-    let response = |id: &str, payload: Value| {
-        (
-            "s2c",
-            frame("RESPONSE", json!({"version": 1, "requestId": id, "success": true, "payload": payload})),
-        )
-    };
-    let delivery = |queue: &str, tag: &str| {
-        let payload = json!({
-            "queueName": queue, "messageId": queue, "deliveryTag": tag, "body": {"b": 2, "a": 1}, "headers": {},
-            "routingKey": "k",
-        });
-        ("s2c", frame("EVENT", json!({"version": 1, "event": "MESSAGE_DELIVERED", "payload": payload})))
-    };
     let capture = capture(&[
         command(
             "1",
@@ -388,4 +478,10 @@ fn shows_the_full_window_of_a_slow_consumer_and_how_connections_ended() {
     let table = run(&["clients", "--conn", "2", "bmq/broker/poison.pcap"], b"");
     assert!(table.text().contains("127.0.0.1:41088  -        closed by client"), "{}", table.text());
     assert!(!table.text().contains("41084"));
+}
+
+#[test]
+fn of_the_filters_on_answers_only_the_test_for_none_is_refused() {
+    let status = |filter: &str| run(&["operators/clean.pcap", "--where", filter], b"").status;
+    assert_eq!(["not answers exists", "not answers.latency > 1s"].map(status), [2, 0]);
 }

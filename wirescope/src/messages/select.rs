@@ -1,0 +1,43 @@
+//! Selects the rows of queues and connections.
+
+use super::{Ledger, Message};
+use crate::filter::is_queue;
+use serde_json::Value;
+
+/// The rows to show. Each list that is not empty must contain a value that matches.
+pub(crate) struct Wanted<'w> {
+    pub(crate) queues: &'w [String],
+    pub(crate) conns: &'w [u64],
+}
+
+impl Wanted<'_> {
+    fn has_queue(&self, name: Option<&str>) -> bool {
+        self.queues.is_empty()
+            || name.is_some_and(|name| self.queues.iter().any(|wanted| is_queue(name, wanted)))
+    }
+
+    fn has_conn(&self, conn: Option<u64>) -> bool {
+        self.conns.is_empty() || conn.is_some_and(|conn| self.conns.contains(&conn))
+    }
+
+    /// Removes the other consumers from the row of a connection. Returns true if the row is wanted.
+    pub(crate) fn select_client(&self, client: &mut Value) -> bool {
+        let has_conn = self.has_conn(client["conn"].as_u64());
+        let Some(consumers) = client["consumers"].as_array_mut() else { return false };
+        consumers.retain(|consumer| self.has_queue(consumer["queue"].as_str()));
+        has_conn && (self.queues.is_empty() || !consumers.is_empty())
+    }
+}
+
+impl Ledger {
+    pub(crate) fn is_wanted(&self, message: &Message, wanted: &Wanted<'_>) -> bool {
+        let places = message.deliveries.iter().map(|one| one.at).chain(message.producer);
+        let mut places = places.chain(message.answer.as_ref().map(|answer| answer.at));
+        wanted.has_queue(self.queue_name(message.queue))
+            && places.any(|at| wanted.has_conn(self.clients.all[at.client].conn))
+    }
+
+    pub(crate) fn lacks_queue_name(&self, message: &Message) -> bool {
+        self.queue_name(message.queue).is_none()
+    }
+}
