@@ -293,10 +293,12 @@ impl JsCapture {
     }
 
     /// Returns the number of messages.
+    ///
+    /// # Errors
+    /// Returns an error if the messages are not known.
     #[wasm_bindgen(js_name = messageCount)]
-    #[must_use]
-    pub fn message_count(&self) -> usize {
-        self.0.message_count()
+    pub fn message_count(&self) -> Result<usize> {
+        self.0.message_count().map_err(failed)
     }
 
     /// Returns the row of a message.
@@ -334,14 +336,18 @@ impl JsCapture {
     }
 
     /// Returns the connections with their consumers.
-    #[must_use]
-    pub fn clients(&self) -> String {
-        self.0.clients()
+    ///
+    /// # Errors
+    /// Returns an error if the messages are not known.
+    pub fn clients(&self) -> Result<String> {
+        self.0.clients().map_err(failed)
     }
 
     /// Returns the number of messages by fate and over time.
-    #[must_use]
-    pub fn overview(&self) -> String {
-        self.0.overview()
+    ///
+    /// # Errors
+    /// Returns an error if the messages are not known.
+    pub fn overview(&self) -> Result<String> {
+        self.0.overview().map_err(failed)
     }
 }

@@ -7,15 +7,24 @@ use wirescope::{Dialect, Format, Layout, Options, Strictness};
 
 /// Reads options from a JSON object of the TypeScript type `CaptureOptions`. Empty text gives the defaults.
 pub(crate) fn parse(text: &str) -> Result<Options, Failure> {
+    Ok(parse_with_messages(text)?.0)
+}
+
+/// Like [`parse`], and also returns the option `messages`, which only a capture uses.
+pub(crate) fn parse_with_messages(text: &str) -> Result<(Options, bool), Failure> {
     let mut options = Options::default();
+    let mut messages = false;
     if text.is_empty() {
-        return Ok(options);
+        return Ok((options, messages));
     }
     let members = object(text).map_err(|error| format!("options: {error}"))?;
     for (name, value) in &members {
-        set(&mut options, name, value)?;
+        match name.as_str() {
+            "messages" => messages = flag(name, value)?,
+            _ => set(&mut options, name, value)?,
+        }
     }
-    Ok(options)
+    Ok((options, messages))
 }
 
 /// Reads a JSON object.

@@ -15,6 +15,8 @@ export interface CaptureOptions extends Options {
   format?: "auto" | "raw" | "pcap" | "pcapng" | "hexdump";
   /** Raw streams: search for the next frame after damage. Packet captures always do. */
   resync?: boolean;
+  /** Record the messages and clients. This takes more time and memory. */
+  messages?: boolean;
 }
 
 /** Information about the input, such as the detected format or missing data. */
@@ -122,7 +124,7 @@ export class Capture {
     return this.#capture.wantedFile();
   }
 
-  /** Ends the input. */
+  /** Ends the input, and all merged files. */
   finish(): void {
     this.#capture.finish();
   }
@@ -177,8 +179,8 @@ export class Capture {
    */
   summary(index: number, filter?: Filter): string {
     // `indices.map(capture.summary, capture)` passes a number as the second argument.
-    if (typeof filter !== "object") return this.#capture.summary(index);
-    return this.#capture.summaryMatching(filter as bindings.Test, index);
+    if (!(filter instanceof wasm().Test)) return this.#capture.summary(index);
+    return this.#capture.summaryMatching(filter, index);
   }
 
   /**
@@ -238,7 +240,10 @@ export class Capture {
     return this.#capture.matches(filter as bindings.Test, from, to);
   }
 
-  /** The number of messages. They are known after `finish`, and edits do not change them. */
+  /**
+   * The number of messages. Like all members for messages and clients, it throws an error without the option
+   * `messages`, or before `finish`. Edits do not change the messages.
+   */
   get messageCount(): number {
     return this.#capture.messageCount();
   }
@@ -260,10 +265,13 @@ export class Capture {
 
   /** Returns the messages that match an expression such as `fate = unconfirmed`. Throws an error if it is invalid. */
   matchingMessages(expression: string, from = 0, to = this.messageCount): Uint32Array {
-    return this.#capture.matchingMessages(expression, from, to);
+    // The module would take any other value as an address in its memory.
+    if (typeof expression !== "string") throw new TypeError("the expression must be a string");
+    const within = (index: number) => Math.max(0, Math.min(index, this.messageCount));
+    return this.#capture.matchingMessages(expression, within(from), within(to));
   }
 
-  /** Returns the connections with their consumers. Their numbers are known after `finish`. */
+  /** Returns the connections with their consumers. */
   clients(): ClientRow[] {
     return JSON.parse(this.#capture.clients()) as ClientRow[];
   }

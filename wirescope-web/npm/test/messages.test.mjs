@@ -19,7 +19,7 @@ function rows(command, ...names) {
 const messages = (capture) => Array.from({ length: capture.messageCount }, (_, index) => capture.message(index));
 
 test("messages and clients are those of the command line", () => {
-  const capture = new Capture();
+  const capture = new Capture({ messages: true });
   capture.feed(readFileSync(path("bmq/broker/flow.pcap")));
   capture.finish();
   assert.deepEqual(messages(capture), rows("messages", "bmq/broker/flow.pcap"));
@@ -31,13 +31,52 @@ test("messages and clients are those of the command line", () => {
   assert.deepEqual([added.reduce((sum, count) => sum + count), Math.max(...unconfirmed), unconfirmed.at(-1)], [12, 5, 4]);
   assert.throws(() => capture.matchingMessages("fate = lost"), /expected refused/);
   assert.throws(() => capture.message(12), /does not exist/);
+  assert.deepEqual([...capture.matchingMessages("fate = unconfirmed", 10, Infinity)], [10, 11]);
+  assert.throws(() => capture.matchingMessages(capture.filter("queue = fl")), TypeError);
+  assert.equal(capture.summary(1, null), capture.summary(1));
+  capture.free();
+});
+
+test("messages and clients need the option and the end of the input", () => {
+  for (const [options, error] of [[undefined, /set the option `messages`/], [{ messages: true }, /call finish first/]]) {
+    const capture = new Capture(options);
+    capture.feed(readFileSync(path("bmq/broker/flow.pcap")));
+    if (options === undefined) capture.finish();
+    assert.equal(capture.length, 26);
+    assert.throws(() => capture.messageCount, error);
+    for (const name of ["message", "payload", "readablePayload", "clients", "overview"]) assert.throws(() => capture[name](0), error);
+    capture.free();
+  }
+});
+
+test("finish keeps the packets that a merge holds back", () => {
+  const capture = new Capture();
+  capture.merge(2);
+  capture.feed(readFileSync(path("bmq/broker/flow.pcap")));
+  capture.finish();
+  assert.equal(capture.length, 26);
+  capture.free();
+});
+
+test("the note at the limit on memory names no option of the command line", async () => {
+  const { bmq } = await load();
+  const uri = `bmq://domain/${"q".repeat(1 << 20)}`;
+  const capture = new Capture({ protocol: "bmq", messages: true });
+  let note;
+  for (let qId = 0; qId < 200 && note === undefined; qId++) {
+    const control = { rId: qId, openQueue: { handleParameters: { uri: uri + qId, qId, flags: 2, readCount: 1 } } };
+    capture.feed(bmq.encode({ type: "CONTROL", message: { encoding: "BER", control } }));
+    note = capture.notes().find((one) => one.note === "limit");
+  }
+  assert.match(note.text, /limit on memory/);
+  assert.doesNotMatch(note.text + note.shown, /--/);
   capture.free();
 });
 
 test("captures are merged by time, in chunks of any size", () => {
   const names = ["operators/consumer.pcap", "operators/producer.pcap"];
   const rest = names.map((name) => readFileSync(path(name)));
-  const capture = new Capture();
+  const capture = new Capture({ messages: true });
   capture.merge(names.length);
   for (let file = capture.wantedFile; file !== undefined; file = capture.wantedFile) {
     capture.feed(rest[file].subarray(0, 3));

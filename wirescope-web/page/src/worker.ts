@@ -99,7 +99,7 @@ async function open(files: Blob[], options: CaptureOptions, number: number): Pro
   start = undefined;
   capture?.free();
   capture = undefined;
-  const mine = new Capture(options);
+  const mine = new Capture({ ...options, messages: true });
   capture = mine;
   let sent = 0;
   let read = 0;

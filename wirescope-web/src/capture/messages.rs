@@ -6,9 +6,13 @@ use serde_json::{Map, Value};
 use wirescope::filter::MessageFilter;
 use wirescope::messages::{Fate, Ledger, Message};
 use wirescope::time::Time;
+use wirescope::{Given, Session};
 
 /// The number of periods in the overview.
 const PERIODS: usize = 120;
+
+/// The number of bytes to read before complete messages are collected.
+const PIECE: usize = 1 << 20;
 
 /// The approximate memory of a message without its payload.
 const MESSAGE: usize = 512;
@@ -19,23 +23,48 @@ const MAX_MEMORY: usize = 512 << 20;
 
 /// The ledger, and the messages that it has completed.
 pub(super) struct Messages {
-    pub(super) ledger: Ledger,
+    ledger: Ledger,
     all: Vec<Message>,
     /// The number of messages with each fate, including those that are not kept.
     fates: Vec<(Fate, u64)>,
     cost: usize,
     max_memory: usize,
+    is_finished: bool,
 }
 
 impl Default for Messages {
     fn default() -> Self {
-        Self { ledger: Ledger::new(), all: Vec::new(), fates: Vec::new(), cost: 0, max_memory: MAX_MEMORY }
+        Self {
+            ledger: Ledger::new(),
+            all: Vec::new(),
+            fates: Vec::new(),
+            cost: 0,
+            max_memory: MAX_MEMORY,
+            is_finished: false,
+        }
     }
 }
 
 impl Messages {
+    /// Reads the next bytes, and records their messages.
+    pub(super) fn feed(&mut self, session: &mut Session, chunk: &[u8], give: &mut dyn FnMut(Given)) {
+        // The limit on memory applies only between pieces. A merge needs its chunk whole, even an empty one.
+        let size = if session.wanted_file().is_some() { usize::MAX } else { PIECE };
+        for piece in chunk.chunks(size).chain(chunk.is_empty().then_some(chunk)) {
+            session.record(piece, &mut self.ledger, give);
+            self.collect();
+        }
+    }
+
+    /// Ends the input, and completes all messages.
+    pub(super) fn finish(&mut self, session: &mut Session, give: &mut dyn FnMut(Given)) {
+        session.finish_record(&mut self.ledger, give);
+        self.collect();
+        self.is_finished = true;
+    }
+
     /// Counts the messages that are complete, and keeps those that fit.
-    pub(super) fn collect(&mut self) {
+    fn collect(&mut self) {
         for message in self.ledger.take_messages() {
             let fate = message.fate();
             match self.fates.iter_mut().find(|(known, _)| *known == fate) {
@@ -52,65 +81,6 @@ impl Messages {
             }
         }
     }
-}
-
-impl Capture {
-    /// Returns the number of messages. They are known after [`finish`](Self::finish).
-    #[must_use]
-    pub fn message_count(&self) -> usize {
-        self.messages.all.len()
-    }
-
-    /// Returns the record of a message.
-    ///
-    /// # Errors
-    /// Returns an error if the message does not exist.
-    pub fn record(&self, index: usize) -> Result<&Message, Failure> {
-        self.messages.all.get(index).ok_or_else(|| format!("message {index} does not exist"))
-    }
-
-    /// Returns the row of a message as JSON text.
-    ///
-    /// # Errors
-    /// Returns an error if the message does not exist.
-    pub fn message(&self, index: usize) -> Result<String, Failure> {
-        Ok(Value::Object(self.messages.ledger.json(self.record(index)?)).to_string())
-    }
-
-    /// Returns the messages between `from` and `to` that match a filter.
-    ///
-    /// # Errors
-    /// Returns an error if the filter is invalid.
-    pub fn matching_messages(&self, filter: &str, from: usize, to: usize) -> Result<Vec<u32>, Failure> {
-        let filter: MessageFilter = filter.parse()?;
-        let Messages { ledger, all, .. } = &self.messages;
-        let range = (0..).zip(all).take(to).skip(from);
-        Ok(range.filter(|(_, message)| ledger.matches(message, &filter)).map(|(index, _)| index).collect())
-    }
-
-    /// Returns the connections with their consumers as a JSON array.
-    #[must_use]
-    pub fn clients(&self) -> String {
-        Value::Array(self.messages.ledger.clients().into_iter().map(Value::Object).collect()).to_string()
-    }
-
-    /// Returns the number of messages by fate and over time, as JSON text of the TypeScript type `Overview`.
-    #[must_use]
-    pub fn overview(&self) -> String {
-        let mut fates = Map::new();
-        let mut total = 0;
-        for (fate, count) in &self.messages.fates {
-            fates.insert(fate.name().into(), (*count).into());
-            total += count;
-        }
-        let mut overview = Map::new();
-        overview.insert("fates".into(), fates.into());
-        overview.insert("omitted".into(), (total - self.messages.all.len() as u64).into());
-        if let Some((first, last)) = self.frames.period() {
-            overview.insert("timeline".into(), self.timeline(first, last.since(first) / PERIODS as u64 + 1));
-        }
-        Value::Object(overview).to_string()
-    }
 
     /// Counts the new messages in each period, and the most that were unconfirmed at once.
     fn timeline(&self, start: Time, nanos: u64) -> Value {
@@ -119,7 +89,7 @@ impl Capture {
         // A time, and 1 for a delivery or 0 for a settlement in the lowest bit. So settlements sort first.
         let mut changes = Vec::new();
         let change = |time: Time, bit: u64| time.since(start).saturating_mul(2) | bit;
-        for message in &self.messages.all {
+        for message in &self.all {
             if let Some(time) = message.time() {
                 messages[period(time.since(start))] += 1;
             }
@@ -149,6 +119,84 @@ impl Capture {
     }
 }
 
+impl Capture {
+    /// Returns the messages if they are known. Empty results would look like a capture without problems.
+    fn messages(&self) -> Result<&Messages, Failure> {
+        match &self.messages {
+            Some(messages) if messages.is_finished => Ok(messages),
+            Some(_) => Err("messages and clients are not known yet; call finish first".to_owned()),
+            None => Err("messages and clients were not recorded; set the option `messages`".to_owned()),
+        }
+    }
+
+    /// Returns the number of messages.
+    ///
+    /// # Errors
+    /// Returns an error without the option `messages`, or before [`finish`](Self::finish). So do all other
+    /// methods for messages and clients.
+    pub fn message_count(&self) -> Result<usize, Failure> {
+        Ok(self.messages()?.all.len())
+    }
+
+    /// Returns the record of a message.
+    ///
+    /// # Errors
+    /// Returns an error if the message does not exist.
+    pub fn record(&self, index: usize) -> Result<&Message, Failure> {
+        self.messages()?.all.get(index).ok_or_else(|| format!("message {index} does not exist"))
+    }
+
+    /// Returns the row of a message as JSON text.
+    ///
+    /// # Errors
+    /// Returns an error if the message does not exist.
+    pub fn message(&self, index: usize) -> Result<String, Failure> {
+        Ok(Value::Object(self.messages()?.ledger.json(self.record(index)?)).to_string())
+    }
+
+    /// Returns the messages between `from` and `to` that match a filter.
+    ///
+    /// # Errors
+    /// Returns an error if the filter is invalid.
+    pub fn matching_messages(&self, filter: &str, from: usize, to: usize) -> Result<Vec<u32>, Failure> {
+        let filter: MessageFilter = filter.parse()?;
+        let Messages { ledger, all, .. } = self.messages()?;
+        let range = (0..).zip(all).take(to).skip(from);
+        Ok(range.filter(|(_, message)| ledger.matches(message, &filter)).map(|(index, _)| index).collect())
+    }
+
+    /// Returns the connections with their consumers as a JSON array.
+    ///
+    /// # Errors
+    /// See [`Self::message_count`].
+    pub fn clients(&self) -> Result<String, Failure> {
+        let clients = self.messages()?.ledger.clients();
+        Ok(Value::Array(clients.into_iter().map(Value::Object).collect()).to_string())
+    }
+
+    /// Returns the number of messages by fate and over time, as JSON text of the TypeScript type `Overview`.
+    ///
+    /// # Errors
+    /// See [`Self::message_count`].
+    pub fn overview(&self) -> Result<String, Failure> {
+        let messages = self.messages()?;
+        let mut fates = Map::new();
+        let mut total = 0;
+        for (fate, count) in &messages.fates {
+            fates.insert(fate.name().into(), (*count).into());
+            total += count;
+        }
+        let mut overview = Map::new();
+        overview.insert("fates".into(), fates.into());
+        overview.insert("omitted".into(), (total - messages.all.len() as u64).into());
+        if let Some((first, last)) = self.frames.period() {
+            overview
+                .insert("timeline".into(), messages.timeline(first, last.since(first) / PERIODS as u64 + 1));
+        }
+        Ok(Value::Object(overview).to_string())
+    }
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;
@@ -157,11 +205,11 @@ mod tests {
 
     #[test]
     fn counts_all_messages_and_keeps_the_problems_when_memory_is_short() {
-        let mut capture = Capture::new("").unwrap();
-        capture.messages.max_memory = 6 * (MESSAGE + 3);
+        let mut capture = Capture::new(r#"{"messages":true}"#).unwrap();
+        capture.messages.as_mut().unwrap().max_memory = 6 * (MESSAGE + 3);
         capture.feed(&read_testdata("bmq/broker/flow.pcap")).unwrap();
         capture.finish().unwrap();
-        let overview: Value = serde_json::from_str(&capture.overview()).unwrap();
+        let overview: Value = serde_json::from_str(&capture.overview().unwrap()).unwrap();
         assert_eq!(overview["fates"], json!({"confirmed": 8, "unconfirmed": 4}));
         assert_eq!(overview["omitted"], 3);
         assert_eq!(capture.matching_messages("fate = unconfirmed", 0, 12).unwrap(), [6, 7, 8]);

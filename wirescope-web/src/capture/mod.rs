@@ -31,16 +31,14 @@ pub mod mark {
     pub const EDITED: u8 = 8;
 }
 
-/// The number of bytes to read before complete messages are collected.
-const PIECE: usize = 1 << 20;
-
 /// A capture, and the edits of its frames.
 pub struct Capture {
     session: Session,
     options: Options,
     frames: Frames,
     pairs: Pairs,
-    messages: Messages,
+    /// Present only with the option `messages`, because they cost time and memory.
+    messages: Option<Messages>,
     /// The new bytes of edited frames.
     edits: Sorted<usize, Vec<u8>>,
     /// The notes since the last call of [`Self::notes`], as JSON lines.
@@ -62,13 +60,13 @@ impl Capture {
     /// # Errors
     /// Returns an error if an option is unknown.
     pub fn new(options: &str) -> Result<Self, Failure> {
-        let options = options::parse(options)?;
+        let (options, has_messages) = options::parse_with_messages(options)?;
         Ok(Self {
             session: Session::new(&options),
             options,
             frames: Frames::default(),
             pairs: Pairs::default(),
-            messages: Messages::default(),
+            messages: has_messages.then(Messages::default),
             edits: Sorted::default(),
             notes: String::new(),
             full: None,
@@ -101,23 +99,29 @@ impl Capture {
     /// Returns an error if there is not enough memory. Earlier frames remain available.
     pub fn feed(&mut self, chunk: &[u8]) -> Result<(), Failure> {
         let Self { session, frames, pairs, messages, notes, full, .. } = self;
-        // The limit on memory applies only between pieces. A merge needs its chunk whole, even an empty one.
-        let size = if session.wanted_file().is_some() { usize::MAX } else { PIECE };
-        for piece in chunk.chunks(size).chain(chunk.is_empty().then_some(chunk)) {
-            session.record(piece, &mut messages.ledger, &mut |given| take(given, frames, pairs, notes, full));
-            messages.collect();
+        let give = &mut |given| take(given, frames, pairs, notes, full);
+        match messages {
+            Some(messages) => messages.feed(session, chunk, give),
+            None => session.feed(chunk, give),
         }
         full.clone().map_or(Ok(()), Err)
     }
 
-    /// Ends the capture.
+    /// Ends the capture, and all merged files.
     ///
     /// # Errors
     /// See [`Self::feed`].
     pub fn finish(&mut self) -> Result<(), Failure> {
+        // A merge holds packets back until the other files have ended.
+        while self.wanted_file().is_some() {
+            self.feed(&[])?;
+        }
         let Self { session, frames, pairs, messages, notes, full, .. } = self;
-        session.finish_record(&mut messages.ledger, &mut |given| take(given, frames, pairs, notes, full));
-        messages.collect();
+        let give = &mut |given| take(given, frames, pairs, notes, full);
+        match messages {
+            Some(messages) => messages.finish(session, give),
+            None => session.finish(give),
+        }
         full.clone().map_or(Ok(()), Err)
     }
 
@@ -335,7 +339,8 @@ fn take(
         Given::Note(note) => {
             let mut json = note.json();
             json.insert("shown".into(), note.to_string().into());
-            notes.push_str(&Value::Object(json).to_string());
+            // Only the command line has that option.
+            notes.push_str(&Value::Object(json).to_string().replace(" (--max-memory)", ""));
             notes.push('\n');
         }
         _ => {}
