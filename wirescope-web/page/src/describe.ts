@@ -26,15 +26,16 @@ export function cellsOf(capture: Capture, index: number): string[] {
   const row = capture.message(index);
   const start = new TextDecoder().decode(capture.payload(index)?.subarray(0, 4 * CELL));
   const payload = row.payloadFormat === "binary" ? count(row.size ?? 0, "byte", "bytes") : start.replace(/\s*\n\s*/g, " ");
-  const outcomes = row.deliveries.length === 0 ? undefined : deliveriesOf(row.deliveries);
-  const cells = [row.time?.slice(11, 26), queueName(row), row.id, row.status, row.fate, outcomes, payload];
+  const cells = [row.time?.slice(11, 26), queueName(row), row.id, row.status, row.fate, deliveriesOf(row), payload];
   return cells.map((cell) => plain(shorten(cell ?? "–", CELL)));
 }
 
-/** Describes the last delivery, and counts the others. */
-function deliveriesOf(deliveries: DeliveryRow[]): string {
-  const [last] = deliveries.slice(-1).map((one) => `${one.conn === undefined ? "" : `conn ${one.conn} `}${outcome(one)}`);
-  return `${deliveries.length > 1 ? `${deliveries.length} times, last ` : ""}${last}`;
+/** Describes the last delivery that explains the fate, and counts the others. They may be those of other apps. */
+function deliveriesOf({ deliveries, fate }: MessageRow): string | undefined {
+  const one = deliveries.findLast((delivery) => delivery.outcome === fate) ?? deliveries.at(-1);
+  if (one === undefined) return undefined;
+  const others = deliveries.length > 1 ? `, and ${deliveries.length - 1} more` : "";
+  return `${one.conn === undefined ? "" : `conn ${one.conn} `}${outcome(one)}${others}`;
 }
 
 export function detailOf(capture: Capture, index: number): MessageDetail {

@@ -40,6 +40,7 @@ const CLIENT_COLUMNS: Column<ClientRow>[] = [
 
 const CONSUMER_COLUMNS: Column<Consumer>[] = [
   ["Connection", ({ conn }) => conn],
+  ["Client", ({ client }) => client],
   ["Queue", (consumer) => consumer.queue ?? queueName(consumer)],
   ["App", ({ app }) => app],
   ["Window", ({ windows }) => windows.map(({ messages }) => messages.toLocaleString("en")).join(" → ")],

@@ -38,11 +38,13 @@ export interface Problem {
   show(): void;
 }
 
-/** A consumer, and its connection. */
-export type Consumer = ConsumerRow & { conn: number | undefined };
+/** A consumer, with its connection and the process or address of its client. */
+export type Consumer = ConsumerRow & { conn: number | undefined; client: string | undefined };
 
 export function consumersOf(clients: ClientRow[]): Consumer[] {
-  return clients.flatMap(({ conn, consumers }) => consumers.map((consumer) => ({ ...consumer, conn })));
+  return clients.flatMap(({ conn, process, address, consumers }) =>
+    consumers.map((consumer) => ({ ...consumer, conn, client: process ?? address })),
+  );
 }
 
 /** Returns a filter for the messages that a consumer got. */

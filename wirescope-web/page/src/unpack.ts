@@ -2,6 +2,7 @@
 
 import { toHex } from "broker-codecs";
 import { Decompress } from "fzstd";
+import { Z_BUF_ERROR, Z_NO_FLUSH, Z_STREAM_END, zlibInflate, zlibInflateInit2, zlibInflateReset, ZStream } from "pako";
 import { messageOf } from "./text";
 
 /** The number of bytes to read before new messages are handled. */
@@ -9,6 +10,9 @@ const SLICE = 1 << 20;
 
 /** The number of compressed bytes that are decompressed at once. They can grow 32,000 times. */
 const PIECE = 1 << 11;
+
+/** zlib's number for the format gzip with the largest window. */
+const GZIP = 31;
 
 /**
  * Yields the contents of a file in chunks that are not empty. `advance` gets the number of bytes that were read. If
@@ -22,9 +26,9 @@ export async function* chunksOf(
   const head = toHex(await file.slice(0, 4).arrayBuffer());
   // A zstd file may start with a skippable frame.
   const format = head.startsWith("1f8b08") ? "gzip" : /^(28b52ffd|5.2a4d18)/.test(head) ? "zstd" : undefined;
-  if (format === undefined) return yield* slices(file, advance);
+  if (format === undefined) return yield* slices(file, SLICE, advance);
   try {
-    yield* (format === "gzip" ? gunzip : unzstd)(pieces(slices(file, advance)));
+    yield* (format === "gzip" ? gunzip : unzstd)(slices(file, PIECE, advance));
   } catch (error) {
     damaged(`cannot decompress the rest of the ${format} data (${messageOf(error)})`);
   }
@@ -32,32 +36,36 @@ export async function* chunksOf(
 
 type Slices = AsyncGenerator<Uint8Array<ArrayBuffer>, undefined>;
 
-async function* slices(file: Blob, advance: (bytes: number) => void): Slices {
-  for (let at = 0; at < file.size; at += SLICE) {
-    const slice = new Uint8Array(await file.slice(at, at + SLICE).arrayBuffer());
-    advance(slice.length);
-    yield slice;
+/** Yields a file in parts of at most `size` bytes. */
+async function* slices(file: Blob, size: number, advance: (bytes: number) => void): Slices {
+  for (let start = 0; start < file.size; start += SLICE) {
+    const slice = new Uint8Array(await file.slice(start, start + SLICE).arrayBuffer());
+    for (let at = 0; at < slice.length; at += size) {
+      const part = slice.subarray(at, at + size);
+      advance(part.length);
+      yield part;
+    }
   }
 }
 
-async function* pieces(all: Slices): Slices {
-  for await (const slice of all) {
-    for (let at = 0; at < slice.length; at += PIECE) yield slice.subarray(at, at + PIECE);
-  }
-}
-
+/** Decompresses all members of a gzip file. The `DecompressionStream` of browsers fails after the first. */
 async function* gunzip(packed: Slices): AsyncGenerator<Uint8Array> {
-  const source = new ReadableStream<BufferSource>({
-    async pull(controller) {
-      const { value } = await packed.next();
-      if (value === undefined) controller.close();
-      else controller.enqueue(value);
-    },
-  });
-  const reader = source.pipeThrough(new DecompressionStream("gzip")).getReader();
-  for (let next = await reader.read(); !next.done; next = await reader.read()) {
-    if (next.value.length > 0) yield next.value;
+  const stream = new ZStream();
+  zlibInflateInit2(stream, GZIP);
+  const output = new Uint8Array(SLICE);
+  let isWhole = false;
+  for await (const input of packed) {
+    Object.assign(stream, { input, next_in: 0, avail_in: input.length });
+    do {
+      if (isWhole) zlibInflateReset(stream);
+      Object.assign(stream, { output, next_out: 0, avail_out: output.length });
+      const status = zlibInflate(stream, Z_NO_FLUSH);
+      if (stream.next_out > 0) yield output.slice(0, stream.next_out);
+      if (status < 0 && status !== Z_BUF_ERROR) throw new Error(stream.msg);
+      isWhole = status === Z_STREAM_END;
+    } while (stream.avail_in > 0 || (stream.avail_out === 0 && !isWhole));
   }
+  if (!isWhole) throw new Error("unexpected end of the file");
 }
 
 async function* unzstd(packed: Slices): AsyncGenerator<Uint8Array> {

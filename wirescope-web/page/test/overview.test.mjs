@@ -50,6 +50,7 @@ test("the first sample opens with its problems, which set the filter", async () 
   await shows("#overview-summary", "12 messages: 8 confirmed 4 unconfirmed");
   await shows("#problems", "Full window for 3.05 s: fl on connection 0");
   await shows("#clients", "closed by client");
+  await shows("#consumers", "127.0.0.1:36730");
   await shows("#consumers", "mean 1.60 s, max 2.55 s");
   await shows("#graph-unconfirmed-text", "up to 5");
   await browser.shot("overview");
@@ -96,6 +97,18 @@ test("each problem shows as many messages or frames as it counts", async () => {
   await page.click("#view-overview");
   await page.click("#clients button");
   await shows("#shown", "25 of 25 shown");
+});
+
+test("the list names the app that did not confirm, also if another one got the message later", async () => {
+  const lines = linesOf(data("bmq/broker/two-apps.pcap"));
+  const confirms = lines.filter(({ type }) => type === "CONFIRM").flatMap(({ message }) => message.messages);
+  // The app foo confirms in the recording. Now bar does.
+  for (const confirm of confirms) confirm.subQueueId = 3 - confirm.subQueueId;
+  const input = lines.map((line) => stringify(line)).join("\n");
+  await pick(page, "apps.pcap", execFileSync(process.env.WIRESCOPE, ["encode"], { input }));
+  await page.click("#view-messages");
+  await shows("#message-facts", "bar confirmed");
+  await shows("#message-0", "conn 0 foo unconfirmed, and 1 more");
 });
 
 test("messages are filtered by their payloads, which are indented and can be saved", async () => {
@@ -163,11 +176,34 @@ test("several dropped files are merged, also compressed ones", async () => {
   await shows("#status", `${linesOf(data("operators/clean.pcap")).length} frames`);
 });
 
+test("all members of a gzip file are read, also one that ends with a slice", async () => {
+  const beats = (number) => Buffer.from("000000084b020000".repeat(number), "hex");
+  const small = gzipSync(beats(1));
+  // A file name in the header makes the first member as long as a slice of the file.
+  const name = Buffer.alloc((1 << 20) - small.length, "x").fill(0, (1 << 20) - small.length - 1);
+  const long = Buffer.concat([small.subarray(0, 10), name, small.subarray(10)]).fill(8, 3, 4);
+  await pick(page, "all.gz", Buffer.concat([long, gzipSync(beats(2)), gzipSync(beats(0)), gzipSync(beats(140_000))]));
+  await shows("#status", "140,003 frames");
+  await shows("#problems", "None found");
+});
+
+test("the progress of a compressed file counts only what was decompressed", async () => {
+  const texts = await page.evaluateHandle(() => {
+    const all = [];
+    const keep = (changes) => all.push(...changes.map(({ addedNodes }) => addedNodes[0]?.textContent));
+    new MutationObserver(keep).observe(document.querySelector("#status"), { childList: true });
+    return all;
+  });
+  await pick(page, "flow.pcap.gz", gzipSync(data("bmq/broker/flow.pcap"), { level: 0 }));
+  assert.match((await texts.jsonValue()).join("\n"), /^Reading: \d\d %/m);
+});
+
 test("a file that cannot be merged, and the end of a damaged one, are problems", async () => {
   const flow = data("bmq/broker/flow.pcap");
   const cases = [
     [[["flow.pcap", flow], ["notes.txt", Buffer.from("some text")]], "not a pcap"],
     [[["flow.pcap.gz", gzipSync(flow).subarray(0, -200)]], "flow.pcap.gz: cannot decompress"],
+    [[["junk.gz", Buffer.concat([gzipSync(flow), Buffer.from("junk")])]], "junk.gz: cannot decompress"],
     [[["flow.pcap.zst", Buffer.concat([zstd(flow), zstd(flow).subarray(0, 99)])]], "flow.pcap.zst: cannot decompress"],
   ];
   for (const [files, note] of cases) {
