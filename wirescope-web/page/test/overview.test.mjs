@@ -141,7 +141,7 @@ test("all examples are valid filters for messages", async () => {
 test("hostile names and payloads stay text", async () => {
   const markup = '<img src=x onerror="alert(1)">\u202e\u001b';
   const name = markup.slice(0, -2);
-  const payloads = [markup, `${"[".repeat(50_000)}1e999${"]".repeat(50_000)}`, "\0\x01name"];
+  const payloads = [markup, `${"[".repeat(150_000)}1e999${"]".repeat(150_000)}`, "\0\x01name"];
   const lines = linesOf(data("operators/clean.pcap"));
   for (const { type, message } of lines) {
     if (message.control?.clientIdentity) message.control.clientIdentity.processName = markup;
