@@ -11,8 +11,9 @@ use tokio::time::{sleep_until, timeout, timeout_at};
 use crate::START;
 use crate::queues::Delivery;
 
-/// The number of bytes of messages that are passed to the session at once.
-pub const BATCH: usize = 64 * 1024;
+/// The number of bytes of messages that are passed to the session at once. With fewer, a client that consumes long
+/// messages wakes for each one.
+pub const BATCH: usize = 256 * 1024;
 
 /// How long a client may leave sent bytes unread.
 const WRITE_TIMEOUT: Duration = Duration::from_secs(30);
