@@ -80,6 +80,7 @@ impl Consumer {
         self.queue.close().await;
     }
 
+    #[inline]
     fn poll_delivery(&mut self, context: &Context<'_>) -> Poll<Option<Result<Taken, Error>>> {
         if self.has_ended {
             return Poll::Ready(None);
@@ -150,7 +151,7 @@ impl Stream for Consumer {
         let budget = ready!(tokio::task::coop::poll_proceed(context));
         let taken = ready!(self.poll_delivery(context));
         budget.made_progress();
-        Poll::Ready(taken.map(|taken| taken.and_then(|(work, bytes)| Message::read(work, &bytes))))
+        Poll::Ready(taken.map(|taken| taken.and_then(|(work, bytes)| Message::read(work, bytes))))
     }
 }
 

@@ -47,7 +47,8 @@ pub(crate) struct Work {
 
 impl Message {
     /// Decodes a delivery. If that fails, it is set aside for [`discard`](crate::Consumer::discard).
-    pub(crate) fn read(mut work: Work, bytes: &Bytes) -> Result<Self, Error> {
+    #[inline]
+    pub(crate) fn read(mut work: Work, bytes: Bytes) -> Result<Self, Error> {
         let unconfirmed = work.unconfirmed.as_ref().ok_or(Error::Closed)?;
         let guid = unconfirmed.id();
         let subscription = unconfirmed.subscription();
@@ -94,7 +95,8 @@ impl Message {
     }
 }
 
-fn decode(bytes: &Bytes, limit: usize) -> Result<OwnedMessage, DecodeError> {
+#[inline]
+fn decode(bytes: Bytes, limit: usize) -> Result<OwnedMessage, DecodeError> {
     INFLATER.with_borrow_mut(|inflater| {
         let result = OwnedMessage::from_push(bytes, inflater, limit);
         if result.is_err() || inflater.inflated().len() > KEPT {
@@ -179,7 +181,7 @@ mod tests {
         event.push_compressed(&push, &mut Deflater::default()).unwrap();
         let bytes = Bytes::from(event.into_buffer());
         assert!(bytes.len() < 1 << 16);
-        assert_eq!(decode(&bytes.slice(8..), usize::MAX).unwrap().payload().len(), 1 << 20);
+        assert_eq!(decode(bytes.slice(8..), usize::MAX).unwrap().payload().len(), 1 << 20);
         assert_eq!(alloc_count::owned_by(INFLATER.take()), 0);
     }
 }

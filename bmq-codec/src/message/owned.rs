@@ -4,7 +4,7 @@ use super::{CompressionAlgorithmType, Kind, Message};
 use crate::compression::Inflater;
 use crate::debug::Hidden;
 use crate::{DecodeError, MessageGuid, Properties, Property, PropertyValue, PushMessage};
-use bytes::Bytes;
+use bytes::{Buf, Bytes};
 use core::fmt;
 
 /// The GUID, the properties and the inflated payload of a message. Clones share their bytes.
@@ -34,10 +34,19 @@ impl OwnedMessage {
     ///
     /// # Errors
     /// Those of [`Message::decode`] and [`Message::contents`].
-    pub fn from_push(bytes: &Bytes, inflater: &mut Inflater, limit: usize) -> Result<Self, DecodeError> {
-        let message = PushMessage::decode(bytes)?;
+    #[inline]
+    pub fn from_push(mut bytes: Bytes, inflater: &mut Inflater, limit: usize) -> Result<Self, DecodeError> {
+        let message = PushMessage::decode(&bytes)?;
         if message.compression() != CompressionAlgorithmType::NONE {
             return Self::new(&message, inflater, limit);
+        }
+        let data = message.app_data_range();
+        if !message.has_properties() && data.len() >= bytes.len() / 2 {
+            // Narrowing the bytes saves two atomic operations.
+            let guid = message.guid();
+            bytes.truncate(data.end);
+            bytes.advance(data.start);
+            return Ok(Self { guid, properties: None, payload: bytes });
         }
         // A short payload that the application keeps must not keep long properties alive.
         let keep = |part: &[u8]| {

@@ -108,7 +108,7 @@ fn a_short_payload_does_not_keep_long_properties_alive() {
     let mut event = PushBuilder::new(Vec::new());
     event.push(&NewPush { properties: &properties, payload: b"ok", ..NewPush::default() }).unwrap();
     let bytes = Bytes::from(event.into_buffer()).slice(8..);
-    let payload = OwnedMessage::from_push(&bytes, &mut Inflater::new(), 0).unwrap().payload().clone();
+    let payload = OwnedMessage::from_push(bytes.clone(), &mut Inflater::new(), 0).unwrap().payload().clone();
     assert!(payload == "ok" && bytes.is_unique());
 }
 
@@ -168,16 +168,19 @@ fn confirmations_between_shared_payloads_are_recalled() {
 #[test]
 fn an_owned_message_shares_the_bytes_of_a_push() {
     let properties = [NewProperty::new("region", "eu".into())];
-    let push = NewPush { properties: &properties, payload: &[5; 4000], ..NewPush::default() };
-    for compresses in [false, true] {
+    for (compresses, count) in [(false, 0), (false, 1), (true, 1)] {
+        let push = NewPush { properties: &properties[..count], payload: &[5; 4000], ..NewPush::default() };
         let mut event = PushBuilder::new(Vec::new());
         if compresses { event.push_compressed(&push, &mut Default::default()) } else { event.push(&push) }
             .unwrap();
         let bytes = Bytes::from(event.into_buffer()).slice(8..);
-        let message = OwnedMessage::from_push(&bytes, &mut Inflater::new(), 4000).unwrap();
-        assert_eq!((message.property("region"), &**message.payload()), (Some("eu".into()), push.payload));
+        let message = OwnedMessage::from_push(bytes.clone(), &mut Inflater::new(), 4000).unwrap();
+        assert_eq!(
+            (message.property("region"), &**message.payload()),
+            ((count == 1).then(|| "eu".into()), push.payload)
+        );
         assert_eq!(bytes.as_ptr_range().contains(&message.payload().as_ptr()), !compresses);
-        assert!(OwnedMessage::from_push(&bytes.slice(..20), &mut Inflater::new(), 4000).is_err());
+        assert!(OwnedMessage::from_push(bytes.slice(..20), &mut Inflater::new(), 4000).is_err());
     }
 }
 
