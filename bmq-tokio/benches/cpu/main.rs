@@ -65,7 +65,7 @@ fn main() -> Result<()> {
         is_check: !arguments.iter().any(|argument| argument == "--bench"),
         filter: arguments.into_iter().find(|argument| !argument.starts_with('-')).unwrap_or_default(),
     };
-    bench.table("CPU time for one message", "µs", TIMES, 7, |figures, work| {
+    bench.table("CPU time for one message", "µs", TIMES, 15, |figures, work| {
         figures.seconds * 1e6 / work.n as f64
     })?;
     if cfg!(target_os = "linux") {
