@@ -32,9 +32,10 @@ const FORBIDDEN: [&str; 13] = [
     "dbg!(",
 ];
 
-/// Names that are allowed in files with this name: the traits of tokio-util need `std::io::Error`, and
-/// bridge-codec converts a `SystemTime` that its caller has read.
-const EXCEPTIONS: [(&str, &str); 2] = [("tokio.rs", "std::io"), ("system_time.rs", "std::time")];
+/// Names that are allowed in files with this name: the traits of tokio-util need `std::io::Error`, that
+/// of `Buf` needs `std::io::IoSlice`, and bridge-codec converts a `SystemTime` that its caller has read.
+const EXCEPTIONS: [(&str, &str); 3] =
+    [("tokio.rs", "std::io"), ("transmission.rs", "std::io"), ("system_time.rs", "std::time")];
 
 /// Dependencies that need `std`, although none of their features says so.
 const NEEDS_STD: [&str; 3] = ["arbitrary", "crc32c", "tokio-util"];
