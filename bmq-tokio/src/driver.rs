@@ -259,7 +259,7 @@ impl Driver {
         if session.is_overdue() {
             return Err(lost(UNANSWERED));
         }
-        // This starts the timeouts of new requests. Otherwise they are due at once, and the loop would catch up.
+        // This starts the timeouts of new requests. Otherwise they are due at once, and `catch_up` reads ahead.
         self.input.received(0, now - self.start, &mut session.output);
         if may_transmit {
             session.link.taken = session.last_transmission();

@@ -110,7 +110,7 @@ impl Producer {
     }
 }
 
-/// Copies a payload that fills less than half of its own buffer, because the limit counts only its length.
+/// Copies a payload that fills less than half of its buffer, because the limit counts only its length.
 fn tight(payload: Bytes) -> Bytes {
     // The session copies these anyway.
     if payload.len() < 256 {

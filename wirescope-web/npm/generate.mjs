@@ -127,7 +127,7 @@ function shapeOf(shape, out) {
   }
 }
 
-// Fila's readers and writers. Each record has functions of its own, so that engines see one kind of object.
+// Fila's readers and writers. Each record has separate functions, so that engines see one kind of object.
 
 function enumOf(shape, out) {
   return out.once("enum", shape, (name) => `const ${name} = new Enum(${quote(shape.values)});`);

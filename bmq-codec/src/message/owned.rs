@@ -29,8 +29,8 @@ impl OwnedMessage {
         Self::keeping(message, inflater, limit, Bytes::copy_from_slice)
     }
 
-    /// Decodes the [bytes](Message::bytes) of a PUSH message, and shares them with a payload that is at least half
-    /// of them. A compressed message is inflated to at most `limit` bytes.
+    /// Decodes the [bytes](Message::bytes) of a PUSH message. The payload is a slice of `bytes` if it fills at
+    /// least half of them, and otherwise a copy. A compressed message is inflated to at most `limit` bytes.
     ///
     /// # Errors
     /// Those of [`Message::decode`] and [`Message::contents`].

@@ -60,7 +60,7 @@ impl Transmission {
         self.own.len().saturating_sub(self.position).saturating_add(self.shared)
     }
 
-    /// Moves all bytes, none of which is written, to the end of `buffer`.
+    /// Moves all bytes to the end of `buffer`. Writing must not have started.
     #[inline]
     pub(super) fn copy_into(&mut self, buffer: &mut Vec<u8>) {
         if self.payloads.is_empty() {
@@ -70,7 +70,7 @@ impl Transmission {
         mem::take(self).pieces().for_each(|piece| buffer.extend_from_slice(piece));
     }
 
-    /// Moves all pieces, none of which is written, to the end of `other`.
+    /// Moves all pieces to the end of `other`. Writing `self` must not have started.
     pub(super) fn move_into(&mut self, other: &mut Self) {
         if other.len() == 0 {
             other.clear();

@@ -122,7 +122,7 @@ impl Bench {
     }
 }
 
-/// Runs a client against a new peer. In a process of its own, it inherits no memory from an earlier run.
+/// Runs a client against a new peer. It gets a new process, so that it inherits no memory from an earlier run.
 fn measure(client: &str, work: Work) -> Result<Figures> {
     let ours = |client: &str, address: &str, work: Work| {
         figures(Command::new(env::current_exe()?).args(["--client", client, address, &work.to_string()]))

@@ -19,7 +19,7 @@ use crate::{Broker, PRIORITY, soon, uri};
 const MIB: usize = 1 << 20;
 const QUEUE: &str = "bmq://bmq.test.mem.priority/cost";
 
-/// A client on this thread, whose allocations are counted. The broker has a thread of its own.
+/// A client on this thread, whose allocations are counted. The broker runs on another thread.
 fn connect(options: Options) -> (MiniBroker, Runtime, Client) {
     let broker = MiniBroker::start().unwrap();
     let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build().unwrap();
@@ -53,7 +53,7 @@ fn long_messages_pass_through_little_memory_and_leave_none() {
 
         let (consumer, received) = count(|| {
             runtime.block_on(async {
-                // A busy machine must not end the burst. A paused clock stands still while a blocking task runs.
+                // A busy machine must not end the burst. A paused clock does not advance while a blocking task runs.
                 tokio::time::pause();
                 let (_running, done) = std::sync::mpsc::channel::<()>();
                 tokio::task::spawn_blocking(move || done.recv_timeout(Duration::from_secs(120)));
@@ -108,7 +108,7 @@ fn a_consumer_needs_about_as_much_memory_as_a_producer() {
 
 #[derive(Default)]
 struct Calls {
-    /// Reads that found no bytes, after each of which the client sleeps or has other work.
+    /// Reads that found no bytes. After each, the client sleeps or does other work.
     waits: AtomicUsize,
     writes: AtomicUsize,
 }

@@ -2,7 +2,7 @@
 
 /**
  * Where a WebAssembly module comes from: its bytes, a compiled `WebAssembly.Module`, its address as a string
- * or `URL`, or a `Response` with it. The type names none of them, so that it needs no types of a browser.
+ * or `URL`, or a `Response` with it. The type is this general so that it compiles without the DOM's types.
  */
 export type Source = string | object;
 

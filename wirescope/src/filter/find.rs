@@ -14,7 +14,7 @@ pub(super) const BYTES: [&str; 8] = ["payload", "body", "bytes", "raw", "chunk",
 struct Place {
     /// True if payloads are JSON instead of bytes in hexadecimal.
     json_payloads: bool,
-    /// True if the path leads to a time, of which a filter may give only a part.
+    /// True if the path leads to a time. A filter may give only a part of it.
     is_time: bool,
 }
 

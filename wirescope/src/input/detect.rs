@@ -19,7 +19,7 @@ pub(super) struct Held {
     parts: Vec<(usize, Option<Time>, Option<u64>)>,
     /// The number of searches so far. Each looks at twice as many bytes as the one before.
     looks: u32,
-    /// For each protocol, the number of bytes in which none of its frames begins.
+    /// For each protocol, the number of bytes that were searched without finding a frame.
     searched: [usize; Protocol::ALL.len()],
     /// The number of bytes before the first gap.
     first_gap: Option<usize>,

@@ -20,7 +20,7 @@ struct Verdict<'a> {
     app: App<'a>,
     /// Its last settlement, with the time.
     settled: Option<(Option<Time>, Fate)>,
-    /// The outcome of its deliveries that it did not settle, of which an unknown one counts most.
+    /// The outcome of its unsettled deliveries. It is unknown if any of them is.
     open: Option<Fate>,
     last_delivery: Option<Time>,
 }

@@ -91,8 +91,8 @@ impl Output {
         }
     }
 
-    /// Does the same as [`recall_confirmations`](Self::recall_confirmations) for
-    /// [`transmit_vectored`](Self::transmit_vectored).
+    /// Takes back the confirmations in a [`Transmission`] that you could not write completely, so that the next
+    /// connection repeats them. Call this before [`connection_lost`](super::Input::connection_lost).
     pub fn recall_transmission(&mut self, transmission: &Transmission) {
         transmission.events().for_each(|event| self.recall_confirmations(event));
     }

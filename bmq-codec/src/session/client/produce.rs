@@ -56,8 +56,8 @@ impl Output {
 
     /// Sends a message without copying a long payload, if you use [`transmit_vectored`](Self::transmit_vectored).
     ///
-    /// The session keeps a clone of `payload` until it is written and has its result. The limits count its length,
-    /// and not a larger buffer of which it may be a part. A short payload, or one to compress, is copied.
+    /// The session keeps a clone of `payload` until the message is written and has its result. If `payload` is a
+    /// slice of a larger buffer, the limits count only the slice. The session copies a short or compressed payload.
     ///
     /// # Errors
     /// Those of [`put`](Self::put).

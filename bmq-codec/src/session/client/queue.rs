@@ -39,7 +39,7 @@ pub struct QueueStatus<'o> {
     pub held_confirmations: usize,
 }
 
-/// The fields that each message reads are last, from `remote.stage` on. With many queues, it then misses the cache once.
+/// Each message reads the last fields, from `remote.stage` on. Keeping them together saves cache misses.
 #[derive(Debug, Default)]
 #[repr(C)]
 pub(super) struct Queue {

@@ -8,7 +8,7 @@ use crate::{Note, NoteKind};
 use std::cmp::Reverse;
 use std::collections::BinaryHeap;
 
-/// Several captures, of which one at a time needs more bytes.
+/// Several captures. Only one at a time needs more bytes.
 pub(crate) struct Merge {
     tracker: Tracker,
     files: Vec<File>,

@@ -9,7 +9,7 @@ use std::net::SocketAddr;
 /// The maximum distance between a sequence number and the acknowledgement of the other direction.
 const NEAR: u32 = 1 << 22;
 
-/// The last segment of a connection of which only one direction was seen.
+/// The last segment of a one-sided connection.
 struct OneSided {
     ends: Ends,
     is_from_client: bool,
