@@ -36,7 +36,7 @@ pub(crate) fn run(stream: TcpStream, queue: &str, count: usize, text: &str) -> R
     let settings = Settings { api_key: std::env::var("FILA_API_KEY").ok(), ..Settings::default() };
     let (mut input, mut output) = connect(settings, start.elapsed());
     // The official SDK cannot receive a longer message.
-    output.set_max_message(16 << 20);
+    output.set_limits(output.limits().with_max_message(16 << 20));
     // The session keeps requests until the server has accepted the connection.
     let queue = queue.into();
     let creation = output.send(&CreateQueue { name: queue, ..CreateQueue::default() })?;

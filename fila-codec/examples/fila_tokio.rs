@@ -53,7 +53,7 @@ async fn main() -> Result<()> {
     let has_key = settings.api_key.is_some();
     let (input, mut output) = connect(settings, Duration::ZERO);
     // The official SDK cannot receive a longer message.
-    output.set_max_message(16 << 20);
+    output.set_limits(output.limits().with_max_message(16 << 20));
     // A node that loses the lead of the queue does not tell its consumers.
     output.set_idle_interval(Duration::from_secs(5));
     let (stop, is_stopped) = watch::channel(false);

@@ -162,8 +162,8 @@ impl Peer<Output> for Client<'_> {
         let queues = lock(self.queues);
         self.unsent.extend(iter::from_fn(|| self.receiver.try_recv().ok()));
         drop(queues);
-        let end = output.untransmitted_bytes() + BATCH;
-        while output.untransmitted_bytes() < end
+        let end = output.fill().unsent_bytes + BATCH;
+        while output.fill().unsent_bytes < end
             && let Some(delivery) = self.unsent.pop_front()
         {
             self.push(&delivery, output);

@@ -133,8 +133,8 @@ impl Peer<Output> for Client<'_> {
     }
 
     fn deliver_batch(&mut self, mut first: Option<Delivery>, output: &mut Output) {
-        let end = output.untransmitted_bytes() + BATCH;
-        while output.untransmitted_bytes() < end
+        let end = output.fill().unsent_bytes + BATCH;
+        while output.fill().unsent_bytes < end
             && let Some(delivery) = first.take().or_else(|| self.deliveries.try_recv().ok())
         {
             self.deliver(&delivery, output);

@@ -155,7 +155,7 @@ fn a_client_that_never_reads_is_ended_at_the_limit() {
     let limited = Broker::logged_in(SessionLimits::new().with_max_unsent(5000));
     for (mut broker, limit) in [(Broker::stranger(), 1 << 20), (limited, 5000)] {
         let is_ended = (0..40_000).any(|_| {
-            assert!(broker.output.untransmitted_bytes() < limit + 1000);
+            assert!(broker.output.fill().unsent_bytes < limit + 1000);
             broker.send(HEARTBEAT, "{}");
             broker.is_over_limit()
         });
@@ -227,7 +227,7 @@ fn commands_beyond_the_limit_are_refused_but_messages_are_settled() {
     broker.send(ACK, r#"{"deliveryTag":"1"}"#);
     assert!(broker.outcome().starts_with("Ack("));
     broker.output.refuse(first, ERR_QUEUE_NOT_FOUND, "");
-    assert_eq!(broker.output.unanswered_requests(), 1);
+    assert_eq!(broker.output.fill().pending, 1);
 }
 
 #[test]

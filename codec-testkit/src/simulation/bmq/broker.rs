@@ -350,7 +350,7 @@ impl World {
             self.output.accept_with(request, &AcceptOptions::new().lifetime(lifetime));
             self.application.open.extend(opens);
         }
-        assert_eq!(self.output.untransmitted_bytes() > 0, !self.has_ended, "an answer is sent at once");
+        assert_eq!(self.output.fill().unsent_bytes > 0, !self.has_ended, "an answer is sent at once");
     }
 
     fn ack(&mut self, script: &mut Script<'_>) {
@@ -462,7 +462,7 @@ impl World {
     }
 
     fn read_responses(&mut self) {
-        if self.output.untransmitted_bytes() == 0 {
+        if self.output.fill().unsent_bytes == 0 {
             return;
         }
         let mut bytes = Vec::new();

@@ -345,7 +345,7 @@ impl World {
             other => panic!("{other:?}"),
         }
         assert_eq!(output.deadline(), model.deadline());
-        assert_eq!(output.unanswered_requests(), model.unanswered);
+        assert_eq!(output.fill().pending, model.unanswered);
         assert_eq!(output.wants_input(), !model.is_paused && !output.has_ended());
         assert_eq!(output.has_ended(), !matches!(model.phase, Phase::Deciding | Phase::Ready));
 

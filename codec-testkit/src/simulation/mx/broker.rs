@@ -252,7 +252,7 @@ impl World {
         } else {
             output.deadline() == self.deadline
         });
-        assert_eq!(output.unanswered_requests(), self.publishes.len() + usize::from(self.auth.is_some()));
+        assert_eq!(output.fill().pending, self.publishes.len() + usize::from(self.auth.is_some()));
         assert!(output.wants_input() && self.publishes.len() <= output.limits().max_requests());
         true
     }

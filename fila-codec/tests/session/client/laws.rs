@@ -205,14 +205,14 @@ fn a_subscription_survives_exhausted_credit_and_unknown_opcodes() {
 fn sends_only_messages_that_it_could_receive() {
     let (mut client, []) = consumer();
     assert!(matches!(client.enqueue(64 << 20), Err(Error::Encode(_))));
-    client.output.set_max_message(1000);
+    client.output.set_limits(client.output.limits().with_max_message(1000));
     // 256 bytes are reserved, and an empty message has 12.
     assert_eq!([client.enqueue(732).is_ok(), client.enqueue(733).is_ok()], [true, false]);
     assert_eq!(client.answer(&delivery(1, &[1; 10])).len(), 10);
     assert!(client.receive(&delivery(1, &[1; 20])).unwrap_err().is_fatal());
 
     let (mut client, []) = consumer();
-    client.output.set_max_message(66 << 20);
+    client.output.set_limits(client.output.limits().with_max_message(66 << 20));
     client.enqueue(65 << 20).unwrap();
     assert!(client.output.is_full());
     assert_eq!(client.receive(&(65_u32 << 20).to_be_bytes()), Ok(()));

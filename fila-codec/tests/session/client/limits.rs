@@ -28,9 +28,17 @@ fn calls_are_limited_by_the_lower_of_limits_and_settings() {
 fn settings_above_the_default_limits_apply() {
     let mut client = Client::new(Settings { max_pending: 1 << 20, ..Settings::default() });
     client.output.set_max_stored_bytes(1 << 30);
+    let limits = client.output.limits();
+    assert_eq!((limits.max_requests(), limits.max_unsent()), (1 << 20, 1 << 30));
+}
+
+#[test]
+#[expect(deprecated, reason = "released behaviour")]
+fn set_max_message_makes_room_in_the_buffers() {
+    let mut client = Client::new(Settings::default());
     client.output.set_max_message(1 << 29);
-    let limits = LIMITS.with_max_requests(1 << 20).with_max_unsent(1 << 30);
-    assert_eq!(client.output.limits(), limits.with_max_message(1 << 29).with_max_buffered(1 << 29));
+    let limits = client.output.limits();
+    assert_eq!((limits.max_message(), limits.max_buffered()), (1 << 29, 1 << 29));
 }
 
 #[test]

@@ -126,7 +126,7 @@ fn the_smallest_frame_size_and_a_timeout_of_zero_allow_a_handshake() {
 #[test]
 fn the_length_of_messages_can_be_limited() {
     let mut server = Server::subscribed();
-    server.output.set_max_message(100);
+    server.output.set_limits(server.output.limits().with_max_message(100));
     // An empty delivery has 66 bytes.
     assert_eq!([server.deliver(34).is_ok(), server.deliver(35).is_ok()], [true, false]);
     for len in [98, 99] {

@@ -73,13 +73,13 @@ fn a_client_that_never_reads_congests_the_session_and_then_ends_it() {
     let invalid = specified(CreateQueue { name: "a.dlq".into(), ..Default::default() }, 1);
     for request in [unknown, invalid, specified(Ping {}, 1)] {
         let mut server = Server::connected();
-        server.output.set_max_untransmitted_bytes(1000);
+        server.output.set_limits(server.output.limits().with_max_unsent(1000));
         while !server.output.is_congested() {
             server.receive(&request).unwrap();
         }
         assert!(!server.output.wants_input() && server.output.deadline() > Some(START));
         assert!(server.receive(&request.repeat(100)).unwrap_err().is_over_limit());
-        assert!(server.output.untransmitted_bytes() < 1200);
+        assert!(server.output.fill().unsent_bytes < 1200);
         assert!(!server.output.is_congested() && server.output.has_ended());
     }
 }
@@ -87,7 +87,7 @@ fn a_client_that_never_reads_congests_the_session_and_then_ends_it() {
 #[test]
 fn a_long_delivery_does_not_end_the_requests_of_the_same_read() {
     let mut server = Server::subscribed();
-    server.output.set_max_untransmitted_bytes(1000);
+    server.output.set_limits(server.output.limits().with_max_unsent(1000));
     server.store(&specified(ListQueues {}, 2), START);
     server.deliver(2000).unwrap();
     assert!(matches!(server.event(&[]), ServerEvent::ListQueues(..)));
@@ -230,7 +230,7 @@ fn requests_and_subscriptions_are_counted_and_limited() {
     assert_eq!(server.codes(), [ErrorCode::ChannelFull; 2]);
     server.receive(&specified(Ack::default(), 4)).unwrap();
     assert_eq!(server.opcodes(), [Opcode::ACK_RESULT]);
-    assert_eq!((server.output.unanswered_requests(), server.output.fill().stored_bytes), (1, 8));
+    assert_eq!((server.output.fill().pending, server.output.fill().stored_bytes), (1, 8));
     server.output.accept(request, &ConsumeOk::default());
     server.receive(&specified(Consume::default(), 5)).unwrap();
     assert_eq!((server.codes(), server.output.fill()), (vec![ErrorCode::ChannelFull], Default::default()));
@@ -251,7 +251,7 @@ fn settlements_exceed_the_limit_by_a_reserve_and_the_unsettled_messages() {
     let others = [specified(Nack::default(), 3), specified(ExtendLease::default(), 4)];
     server.receive(&[ack, others.concat()].concat()).unwrap();
     assert_eq!(server.codes(), [ErrorCode::ChannelFull; 3]);
-    assert_eq!(server.output.unanswered_requests(), 30_001);
+    assert_eq!(server.output.fill().pending, 30_001);
 }
 
 #[test]

@@ -165,7 +165,7 @@ fn a_stranger_that_never_reads_gets_about_one_mib() {
     let mut broker = Broker::new();
     let error = broker.stream(&HEARTBEAT_REQ.repeat(MIB / 4)).unwrap_err();
     assert!(error.is_over_limit() && error.is_fatal());
-    assert!(broker.output.untransmitted_bytes() <= MIB + 8);
+    assert!(broker.output.fill().unsent_bytes <= MIB + 8);
 }
 
 #[test]
@@ -178,7 +178,7 @@ fn the_answers_to_one_read_keep_to_the_limit() {
         let mut broker = Broker::connected(official());
         broker.output.set_limits(LIMITS.with_max_unsent(1000));
         assert!(broker.receive(&bytes).unwrap_err().is_over_limit());
-        assert!(broker.output.untransmitted_bytes() < 1100);
+        assert!(broker.output.fill().unsent_bytes < 1100);
         assert!(
             !broker.output.is_congested() && !broker.output.wants_input(),
             "the loop must reach the error"
@@ -189,7 +189,7 @@ fn the_answers_to_one_read_keep_to_the_limit() {
 #[test]
 fn a_large_delivery_does_not_end_the_session_before_the_next_read() {
     let mut broker = Broker::opened(official(), 2);
-    broker.output.set_max_untransmitted_bytes(1000);
+    broker.output.set_limits(broker.output.limits().with_max_unsent(1000));
     let request = broker.unanswered(&[&subscribe("", 1)[..], &HEARTBEAT_REQ].concat());
     broker.output.accept(request);
     let event = put_of(&[1; 5000], Dialect::Official);
