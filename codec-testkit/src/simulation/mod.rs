@@ -16,6 +16,12 @@ pub mod fila {
     pub mod client;
     mod memory;
     pub mod server;
+
+    /// Returns how many bytes a session may send for `len` received ones. With more, a peer could fill the
+    /// session's memory cheaply.
+    const fn max_answer(len: usize) -> usize {
+        200 + 20 * len
+    }
 }
 
 /// MessageX.

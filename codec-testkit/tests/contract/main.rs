@@ -1,5 +1,6 @@
 //! The contract of `codec_common::session::Session`, for all six sessions.
 
+mod edges;
 mod sides;
 
 use std::time::Duration;

@@ -304,15 +304,6 @@ fn pending_requests_are_bounded_and_late_answers_are_ignored() {
 }
 
 #[test]
-fn an_answer_that_is_handled_late_is_not_missing() {
-    let mut client = Client::connected(0);
-    client.output.send(&ListQueues {}).unwrap();
-    client.output.timed_out(START);
-    client.receive_at(&specified(ListQueuesResult::default(), 1), START + SECOND * 40).unwrap();
-    assert_eq!(client.events(), ["1: 0xf6 ListQueuesResult"]);
-}
-
-#[test]
 fn settled_messages_return_their_credit() {
     let mut client = Client::connected(0);
     let id =

@@ -4,6 +4,7 @@ use crate::deployed;
 use fila_codec::message::*;
 use fila_codec::session::client::{self, ClientEvent};
 use fila_codec::session::server::{self, ServerEvent};
+use fila_codec::types::Secret;
 use fila_codec::{RequestId, Uuid};
 use std::time::Duration;
 
@@ -21,8 +22,10 @@ macro_rules! event {
 fn both_sides_convert_all_fields_of_a_message() {
     let mut client = client::connect(Default::default(), Duration::ZERO);
     let mut server = server::accept(Default::default(), Duration::ZERO);
-    let hello = deployed(deployed::Handshake { protocol_version: 1, api_key: None }, 0);
-    let ServerEvent::Connect(request, _) = event!(server, hello) else { panic!() };
+    let api_key = Some(Secret("key".into()));
+    let hello = deployed(deployed::Handshake { protocol_version: 1, api_key }, 0);
+    let ServerEvent::Connect(request, hello) = event!(server, hello) else { panic!() };
+    assert_eq!(hello.api_key, api_key);
     server.1.welcome(request);
     event!(client, server.1.transmit());
     drop(client.1.transmit());

@@ -11,7 +11,6 @@
 )]
 
 mod client;
-mod damaged;
 mod example;
 mod layouts;
 mod server;

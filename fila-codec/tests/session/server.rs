@@ -279,3 +279,11 @@ fn a_silent_client_is_asked_and_then_given_up() {
     server.receive(&deployed(deployed::Handshake { protocol_version: 1, api_key: None }, 0)).unwrap();
     assert_eq!(server.output.deadline(), None);
 }
+
+#[test]
+fn refusing_an_event_that_is_no_request_sends_nothing() {
+    let answer = Server::connected().answer(&specified(Disconnect {}, 0), |output, event| {
+        event.refuse(output, ErrorCode::Forbidden, "no");
+    });
+    assert_eq!(answer, "");
+}

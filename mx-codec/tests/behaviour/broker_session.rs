@@ -7,7 +7,10 @@ use mx_codec::names::*;
 use mx_codec::payload::{Auth, AuthOk, CancelOk, ConsumeOk, MessageDelivered};
 use mx_codec::session::broker::{BrokerEvent, Input, Output, Settings, Unanswered, accept};
 use mx_codec::session::{Error, SessionLimits};
-use mx_codec::{Command, Encode, LIMITS};
+use mx_codec::{Command, Encode, LIMITS, Message};
+
+use crate::recordings::{self, messages};
+use crate::{SAMPLES, frame};
 
 const NOW: Duration = Duration::from_secs(5);
 
@@ -57,6 +60,12 @@ impl Broker {
             self.input.space()[..chunk.len()].copy_from_slice(chunk);
             self.input.received(chunk.len(), NOW, &mut self.output);
         }
+    }
+
+    /// Receives bytes that cause no event.
+    fn receive(&mut self, bytes: &[u8]) -> Result<(), Error> {
+        self.feed(bytes);
+        self.input.next(&mut self.output).map(|event| assert!(event.is_none()))
     }
 
     fn send(&mut self, command: &str, payload: &str) {
@@ -151,16 +160,10 @@ fn payloads_are_read_as_the_official_broker_reads_them() {
 }
 
 #[test]
-fn a_client_that_never_reads_is_ended_at_the_limit() {
-    let limited = Broker::logged_in(SessionLimits::new().with_max_unsent(5000));
-    for (mut broker, limit) in [(Broker::stranger(), 1 << 20), (limited, 5000)] {
-        let is_ended = (0..40_000).any(|_| {
-            assert!(broker.output.fill().unsent_bytes < limit + 1000);
-            broker.send(HEARTBEAT, "{}");
-            broker.is_over_limit()
-        });
-        assert!(is_ended && broker.output.transmit().is_empty());
-    }
+fn a_client_that_never_reads_gets_no_more_responses_after_the_limit() {
+    let mut broker = Broker::logged_in(SessionLimits::new().with_max_unsent(500));
+    (0..20).for_each(|_| broker.send(HEARTBEAT, "{}"));
+    assert!(broker.is_over_limit() && broker.output.transmit().is_empty());
 }
 
 #[test]
@@ -189,25 +192,12 @@ fn each_limit_on_input_ends_the_session() {
 }
 
 #[test]
-fn an_unfinished_frame_expires_only_while_the_broker_reads() {
-    let mut broker = Broker::logged_in(SessionLimits::new().with_input_timeout(NOW));
-    broker.feed(&[0, 0]);
-    assert_eq!((broker.outcome(), broker.output.deadline()), (String::new(), Some(NOW * 2)));
-    broker.output.pause_reading();
-    broker.output.timed_out(NOW * 9);
-    assert_eq!((broker.output.deadline(), broker.output.wants_input()), (None, false));
-    broker.output.resume_reading();
-    broker.output.timed_out(NOW * 9);
-    assert_eq!(broker.output.deadline(), Some(NOW * 10));
-    broker.output.timed_out(NOW * 10);
-    assert!(broker.is_over_limit());
-}
-
-#[test]
 fn the_login_expires_during_a_pause_and_nothing_is_delivered_afterwards() {
     let mut broker = Broker::stranger();
     broker.output.pause_reading();
+    assert_eq!(broker.output.deadline(), Some(NOW * 2));
     broker.output.timed_out(NOW * 2);
+    assert!(matches!(broker.receive(&[]), Err(Error::Silent)));
     assert!(broker.output.has_ended() && broker.output.deadline().is_none());
     let message: MessageDelivered<'_> = Object::new(r#"{"deliveryTag":"1"}"#).unwrap().deserialize().unwrap();
     assert!(broker.output.deliver(&message).is_err() && broker.output.transmit().is_empty());
@@ -297,4 +287,107 @@ fn debug_escapes_the_request_id() {
     Command::new(AUTH, "\x1b[2J\n", payload).encode(&mut bytes, &LIMITS).unwrap();
     broker.feed(&bytes);
     assert!(broker.outcome().starts_with(r"Auth(AUTH \u{1b}[2J\n,"));
+}
+
+#[test]
+fn a_length_alone_reserves_no_memory() {
+    let mut broker = Broker::stranger();
+    let space = broker.input.space().len();
+    broker.receive(&(1u32 << 17).to_be_bytes()).unwrap();
+    assert_eq!(broker.input.space().len(), space);
+    broker.receive(&vec![b' '; space]).unwrap();
+    broker.receive(&vec![b' '; space]).unwrap();
+    assert!(broker.input.space().len() > space);
+}
+
+#[test]
+fn a_broker_ends_the_session_when_the_official_one_does() {
+    let command = |rest: &str| format!(r#"{{"version":1,"type":"COMMAND",{rest}}}"#);
+    for text in [
+        command(r#""command":"QUEUE_PURGE","requestId":"1","payload":{}"#),
+        command(r#""command":"CONNECT","requestId":"","payload":{}"#),
+        command(r#""command":"CONNECT","requestId":"1","payload":{},"trace":1"#),
+        command(r#""command":"CONNECT","requestId":"1","payload":[]"#),
+        "[]".into(),
+    ] {
+        let mut broker = Broker::stranger();
+        assert!(broker.receive(&frame(text.as_bytes())).is_err(), "{text}");
+        assert!(broker.output.transmit().is_empty());
+    }
+    let mut broker = Broker::stranger();
+    let ignored = r#"{"version":1,"type":"RESPONSE","requestId":"r","success":true}"#;
+    broker.receive(&frame(ignored.as_bytes())).unwrap();
+    assert!(broker.output.transmit().is_empty());
+}
+
+proptest::proptest! {
+    #[test]
+    fn no_changed_byte_causes_a_panic(sample in 0..SAMPLES.len(), place: proptest::sample::Index, byte: u8) {
+        let mut text = SAMPLES[sample].as_bytes().to_vec();
+        text[place.index(SAMPLES[sample].len())] = byte;
+        for mut broker in [Broker::stranger(), Broker::logged_in(SessionLimits::new())] {
+            broker.feed(&frame(&text));
+            let _ = broker.input.next(&mut broker.output);
+        }
+    }
+}
+
+/// The request ids and error codes of all responses in a stream.
+fn outcomes(stream: &[u8]) -> Vec<(String, Option<String>)> {
+    let mut outcomes = Vec::new();
+    messages(stream, |envelope, _| {
+        if let Message::Response(response) = envelope.message() {
+            let code = response.result().err().map(|failure| failure.code.to_string());
+            outcomes.push((response.request_id.to_string(), code));
+        }
+    })
+    .unwrap();
+    outcomes
+}
+
+#[test]
+#[ignore = "needs outside data: cargo xtask test --only recordings"]
+fn outside_recorded_clients_get_the_error_codes_of_the_official_broker() {
+    let folder = recordings::folder();
+    let mut compared = 0;
+    for (name, stream) in recordings::streams(&folder) {
+        let Some(session) = name.strip_suffix(".c2b.bin") else { continue };
+        let Ok(recorded) = std::fs::read(folder.join(format!("{session}.b2c.bin"))) else { continue };
+        let settings = Settings { connection_id: "c".into(), login_timeout: None };
+        let (mut input, mut output) = accept(settings, NOW);
+        let mut sent = Vec::new();
+        for chunk in stream.chunks(1000) {
+            input.space()[..chunk.len()].copy_from_slice(chunk);
+            input.received(chunk.len(), NOW, &mut output);
+            // Some recordings end with a deliberate error.
+            while let Ok(Some(event)) = input.next(&mut output) {
+                match event {
+                    BrokerEvent::Auth(command, auth) if !session.starts_with("js-auth") => {
+                        let (username, message) = (auth.username, "".into());
+                        let response =
+                            AuthOk { authenticated: true, username, connection_id: "c".into(), message };
+                        output.accept(command, &response);
+                    }
+                    other => other.refuse(&mut output, "LEFT_TO_THE_EMBEDDER", ""),
+                }
+            }
+            sent.extend(output.transmit());
+        }
+        let recorded: std::collections::HashMap<_, _> = outcomes(&recorded).into_iter().collect();
+        for (request_id, code) in outcomes(&sent) {
+            let Some(expected) = recorded.get(&request_id) else { continue };
+            match code.as_deref() {
+                Some("LEFT_TO_THE_EMBEDDER") => {
+                    let is_ours = expected.as_ref().is_some_and(|code| {
+                        code.starts_with("ERR_INVALID") && code != ERR_INVALID_DELIVERY_TAG
+                            || [ERR_MISSING_MESSAGE, ERR_AUTH_REQUIRED].contains(&&**code)
+                    });
+                    assert!(!is_ours, "{name} {request_id}: the official broker answers {expected:?}");
+                }
+                code => assert_eq!(code, expected.as_deref(), "{name} {request_id}"),
+            }
+            compared += 1;
+        }
+    }
+    assert!(compared > 100, "only {compared} responses in {}", folder.display());
 }

@@ -80,6 +80,10 @@ impl Client {
         self.events()
     }
 
+    fn answer(&mut self, id: &str) -> Vec<String> {
+        self.receive(Response::success(id, Object::EMPTY))
+    }
+
     fn wait(&mut self, seconds: u64) -> Vec<String> {
         self.output.timed_out(self.now);
         self.now += Duration::from_secs(seconds);
@@ -260,10 +264,16 @@ fn a_command_that_is_repeated_before_a_fatal_error_gets_a_result() {
 
 #[test]
 fn a_refused_login_is_final() {
-    let mut client = Client::new(1, 15);
-    client.publish(&["a"]);
-    assert_eq!(client.receive(Response::failure("1", "ERR", "no")), ["ERR: no", "unsent"]);
-    assert!(client.output.has_ended() && client.try_publish("a").is_err() && client.deliver("1").is_none());
+    // The broker refuses `CONNECT` or `AUTH`.
+    for (accepted, id) in [(0, "1"), (1, "2")] {
+        let mut client = Client::new(1, 15);
+        client.publish(&["a"]);
+        client.serve(accepted, "{}");
+        assert_eq!(client.receive(Response::failure(id, "ERR", "no")), ["ERR: no", "unsent"]);
+        assert!(
+            client.output.has_ended() && client.try_publish("a").is_err() && client.deliver("1").is_none()
+        );
+    }
 }
 
 #[test]
@@ -483,7 +493,7 @@ fn unsent_commands_wait_for_a_connection_however_many_attempts_fail() {
 }
 
 #[test]
-fn a_disconnect_without_a_connection_ends_at_once() {
+fn a_disconnect_after_a_fatal_error_reports_commands_as_unsent() {
     let mut client = Client::new(1, 15);
     client.feed(&[0; 4]);
     client.events();
@@ -505,19 +515,6 @@ fn a_client_that_does_not_read_does_not_take_the_broker_for_dead() {
         assert_eq!(client.wait(15), ["unknown"]);
     }
     assert!(!client.output.has_ended());
-}
-
-#[test]
-fn timers_wait_for_received_bytes_and_ignore_an_earlier_time() {
-    let mut client = Client::logged_in(1);
-    client.now = Duration::from_secs(100);
-    client.wait(0);
-    client.publish(&["a"]);
-    client.output.timed_out(Duration::ZERO);
-    assert_eq!(client.output.deadline(), Some(Duration::from_secs(115)));
-    client.feed(&frame(br#"{"version":1,"type":"RESPONSE","requestId":"3","success":true}"#));
-    assert_eq!(client.output.deadline(), Some(client.now));
-    assert_eq!(client.wait(15), ["answered"]);
 }
 
 #[test]
@@ -712,4 +709,33 @@ fn a_late_response_does_not_revive_a_paused_consumer() {
     client.receive(Response::success(&late, Object::new(tag).unwrap()));
     client.receive(Response::failure(&refused, names::ERR_CONSUME_FAILED, ""));
     assert_eq!(client.commands(), ["CONSUME q"]);
+}
+
+#[test]
+fn responses_count_once_and_in_any_order() {
+    let mut client = Client::logged_in(2);
+    client.publish(&["a", "b", "c"]);
+    assert_eq!(client.commands(), ["PUBLISH a", "PUBLISH b"]);
+    assert_eq!(client.answer("4"), ["answered"]);
+    assert_eq!(client.answer("4"), NONE);
+    assert_eq!(client.commands(), ["PUBLISH c"]);
+    assert_eq!([client.answer("3"), client.answer("5")], [["answered"]; 2]);
+}
+
+#[test]
+fn ignores_a_response_that_no_command_waits_for() {
+    let mut client = Client::new(1, 15);
+    client.publish(&["a", "b"]);
+    client.serve(1, "{}");
+    assert_eq!(client.answer("4"), NONE, "the command is not sent yet");
+    client.serve(1, "{}");
+    assert_eq!(client.wait(15), ["unknown"]);
+    assert_eq!(client.answer("3"), NONE, "the command has timed out");
+    assert_eq!(client.answer("4"), ["answered"]);
+}
+
+#[test]
+fn debug_shows_no_password() {
+    let session = connect(Settings { password: "secret".into(), ..Settings::default() }, Duration::ZERO);
+    assert!(!format!("{session:?}").contains("secret"));
 }

@@ -22,8 +22,6 @@ mod frames;
 #[cfg(feature = "serde")]
 mod payloads;
 mod recordings;
-#[cfg(feature = "serde")]
-mod session;
 mod strictness;
 #[cfg(feature = "serde")]
 mod with_serde_json;

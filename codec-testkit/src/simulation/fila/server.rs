@@ -31,7 +31,7 @@ fn simulate(is_deployed: bool, steps: &[u8]) -> (Input, Output) {
         assert_eq!(world.model.phase, Phase::Ready);
         event.refuse(&mut world.output, ErrorCode::Forbidden, "no");
     }
-    let _ = world.output.transmit();
+    assert!(world.output.transmit().len() <= super::max_answer(steps.len()));
     (world.input, world.output)
 }
 
@@ -362,6 +362,8 @@ impl World {
             assert!(
                 layout.fits(header.opcode, frame.body()) && (header.request_id.0 == id || name == "Ping")
             );
+            // The model allows one answer for each request, so this limits their sum too.
+            assert!(bytes.len() - rest.len() <= super::max_answer(0), "{name} is too long");
             bytes = rest;
         }
         assert!(bytes.is_empty(), "{bytes:?}");

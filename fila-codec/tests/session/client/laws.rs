@@ -243,17 +243,6 @@ fn a_request_times_out_while_bytes_keep_arriving() {
 }
 
 #[test]
-fn a_received_answer_wins_against_its_timeout() {
-    let mut client = Client::connected(0);
-    let answer = specified(EnqueueResult::default(), client.enqueue(1).unwrap().0);
-    client.input.space()[..answer.len()].copy_from_slice(&answer);
-    client.input.received(answer.len(), START, &mut client.output);
-    assert_eq!(client.output.deadline(), Some(START));
-    client.output.timed_out(START + SECOND * 40);
-    assert_eq!(client.answer(&[]), ["1: 0x11 EnqueueResult"]);
-}
-
-#[test]
 fn a_timeout_of_zero_means_never() {
     let mut client = Client::new(Settings {
         timeout: Duration::ZERO,

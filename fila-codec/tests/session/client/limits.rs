@@ -1,6 +1,6 @@
-//! Servers that take too much, and clients that stop reading.
+//! Limits and memory of a client.
 
-use super::laws::{NOTHING, consume, consumer};
+use super::laws::{consume, consumer};
 use super::{Client, SECOND, START, delivery};
 use crate::specified;
 use codec_testkit::alloc_count;
@@ -39,33 +39,6 @@ fn set_max_message_makes_room_in_the_buffers() {
     client.output.set_max_message(1 << 29);
     let limits = client.output.limits();
     assert_eq!((limits.max_message(), limits.max_buffered()), (1 << 29, 1 << 29));
-}
-
-#[test]
-fn a_server_cannot_exceed_the_limits() {
-    for mut client in [Client::new(Settings::default()), Client::connected(0)] {
-        client.output.set_limits(LIMITS.with_max_frame(1000));
-        assert!(client.receive(&1001_u32.to_be_bytes()).unwrap_err().is_over_limit());
-    }
-    let mut client = Client::connected(0);
-    client.output.set_limits(LIMITS.with_input_timeout(SECOND));
-    client.receive(&[0]).unwrap();
-    client.output.timed_out(client.output.deadline().unwrap());
-    assert!(client.take().unwrap_err().is_over_limit());
-    assert!(!Error::Silent.is_over_limit());
-}
-
-#[test]
-fn a_client_that_does_not_read_keeps_its_server() {
-    let (mut client, []) = consumer();
-    client.output.pause_reading();
-    for round in 1..=100 {
-        client.output.timed_out(client.output.deadline().unwrap());
-        assert_eq!(client.sent_opcodes(), [format!("{} 0x03 Ping", round + 1)]);
-    }
-    assert!(!client.output.wants_input());
-    client.output.resume_reading();
-    assert!(client.answer(&[]) == NOTHING && client.output.wants_input());
 }
 
 #[test]

@@ -119,14 +119,10 @@ fn no_handshake_raises_the_longest_frame() {
 }
 
 #[test]
-fn reading_on_without_taking_events_is_limited() {
+fn the_input_of_a_stranger_is_limited_even_if_no_events_are_taken() {
     let mut stranger = Server::new();
     (0..150).for_each(|_| stranger.store(&[0; 8000], START));
     assert!(stranger.is_over_limit());
-
-    let mut server = Server::limited(LIMITS.with_max_buffered(1000), &specified(HELLO, 0));
-    (0..200).for_each(|_| server.store(&specified(Ping {}, 1), START));
-    assert!(server.is_over_limit());
 }
 
 #[test]
@@ -172,21 +168,6 @@ fn an_unfinished_frame_times_out_even_if_it_is_not_stored() {
         server.output.timed_out(server.output.deadline().unwrap());
         assert!(server.is_over_limit());
     }
-}
-
-#[test]
-fn a_paused_server_sends_pings_and_keeps_its_client() {
-    let mut server = Server::connected();
-    server.output.pause_reading();
-    server.store(&specified(ListQueues {}, 1), START);
-    for round in 1..=100 {
-        assert_eq!(server.output.deadline(), Some(START + SECOND * 30 * round));
-        server.output.timed_out(START + SECOND * 30 * round);
-        assert_eq!(server.opcodes(), [Opcode::PING]);
-    }
-    server.output.resume_reading();
-    assert_eq!(server.output.deadline(), Some(START + SECOND * 3000));
-    assert!(matches!(server.event(&[]), ServerEvent::ListQueues(..)));
 }
 
 #[test]

@@ -260,10 +260,14 @@ impl World {
 
     fn feed(&mut self, bytes: &[u8], choice: usize) {
         self.link.heard = self.now;
+        // The answer to the handshake releases the calls that have waited for it.
+        let was_connected = self.link.is_connected;
+        let max_unsent = self.output.fill().unsent_bytes + super::max_answer(bytes.len());
         for chunk in bytes.chunks(1 + choice % 50) {
             self.receive(chunk);
             self.events();
         }
+        assert!(!was_connected || self.output.fill().unsent_bytes <= max_unsent, "the answer is too long");
     }
 
     /// Takes all events. Each must have a cause.

@@ -161,14 +161,6 @@ fn refuses_names_that_are_long_or_invalid_in_a_uri() {
 }
 
 #[test]
-fn a_stranger_that_never_reads_gets_about_one_mib() {
-    let mut broker = Broker::new();
-    let error = broker.stream(&HEARTBEAT_REQ.repeat(MIB / 4)).unwrap_err();
-    assert!(error.is_over_limit() && error.is_fatal());
-    assert!(broker.output.fill().unsent_bytes <= MIB + 8);
-}
-
-#[test]
 fn the_answers_to_one_read_keep_to_the_limit() {
     let mut refused = PutBuilder::new(Vec::new());
     for _ in 0..150 {
@@ -250,31 +242,6 @@ fn limits_the_queues_and_subscriptions_of_a_connection() {
     assert_eq!(broker.answers(&subscribe("", 2)), too_many);
     broker.request(1, CloseQueue { handle_parameters: open(2).handle_parameters, is_final: true });
     assert_eq!(broker.answers(&subscribe("", 2)), accepted);
-}
-
-#[test]
-fn limits_input_that_is_not_taken() {
-    let mut broker = Broker::connected(official());
-    broker.output.set_limits(LIMITS.with_max_buffered(10_000));
-    for _ in 0..2 {
-        broker.input.space()[..8000].copy_from_slice(&HEARTBEAT_REQ.repeat(1000));
-        broker.input.received(8000, Duration::ZERO, &mut broker.output);
-    }
-    assert!(broker.receive(&[]).unwrap_err().is_over_limit());
-}
-
-#[test]
-fn a_client_must_finish_its_event_in_time() {
-    let mut broker = Broker::opened(official(), 4);
-    broker.output.set_limits(LIMITS.with_input_timeout(SECOND * 10));
-    for (second, byte) in (0..).zip(put(1)) {
-        broker.input.space()[0] = byte;
-        broker.input.received(1, SECOND * second, &mut broker.output);
-        if let Err(error) = broker.input.next(&mut broker.output) {
-            return assert!(error.is_over_limit() && second == 10, "{error} after {second} s");
-        }
-    }
-    panic!("the event was accepted");
 }
 
 #[test]

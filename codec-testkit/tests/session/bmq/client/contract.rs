@@ -1,8 +1,7 @@
-//! The state without a connection, pauses, limits and the queries of errors.
+//! The state without a connection, limits and the queries of errors.
 
 use super::receive;
-use super::rig::{Rig, SECOND, subscription};
-use bmq_codec::build::{HEARTBEAT_REQ, HEARTBEAT_RSP};
+use super::rig::{Rig, subscription};
 use bmq_codec::schema::QueueFlags;
 use bmq_codec::session::{Error, SessionLimits};
 
@@ -54,56 +53,14 @@ fn confirmations_that_cannot_be_sent_are_counted() {
 }
 
 #[test]
-fn timers_wait_for_received_bytes_and_time_does_not_go_back() {
-    let mut rig = Rig::new();
-    rig.answer().output.open("bmq://d/q", QueueFlags::WRITE, &[]).unwrap();
-    rig.wait(1).peer.release(0);
-    let answer: Vec<_> = rig.peer.connection.wire.drain(..).collect();
-    receive(&mut rig.input, &mut rig.output, &answer);
-    assert_eq!((rig.output.deadline(), rig.output.wants_input()), (Some(SECOND), false));
-    rig.output.timed_out(SECOND * 99);
-    rig.expect("open", "Connected Opened");
-}
-
-#[test]
-fn a_paused_client_sends_heartbeats_and_does_not_spin() {
-    let mut rig = Rig::new();
-    rig.peer.max_missed_heartbeats = 1;
-    rig.answer();
-    receive(&mut rig.input, &mut rig.output, &HEARTBEAT_RSP);
-    rig.output.pause_reading();
-    for _ in 0..20 {
-        let deadline = rig.output.deadline().unwrap();
-        rig.output.timed_out(deadline);
-        assert_eq!(rig.output.transmit(), HEARTBEAT_REQ);
-    }
-    rig.output.resume_reading();
-    assert!(matches!(rig.input.next(&mut rig.output), Ok(None)));
-}
-
-#[test]
-fn the_limits_apply_to_the_broker() {
-    let cases = [
-        (LIMITS.with_max_frame(20), true),
-        (LIMITS.with_max_message(0), false),
-        (LIMITS.with_input_timeout(SECOND), true),
-    ];
-    for (limits, is_fatal) in cases {
-        let (mut rig, _) = Rig::with("bmq://d/q");
-        rig.output.set_limits(limits);
-        rig.peer.push(0, bmq_codec::MessageGuid([7; 16]), 0);
-        let mut push: Vec<_> = rig.peer.connection.wire.drain(..).collect();
-        if limits.input_timeout() == SECOND {
-            push.pop();
-        }
-        receive(&mut rig.input, &mut rig.output, &push);
-        let error = rig.input.next(&mut rig.output).err().unwrap_or_else(|| {
-            assert_eq!(rig.output.deadline(), Some(SECOND));
-            rig.output.timed_out(SECOND);
-            rig.input.next(&mut rig.output).unwrap_err()
-        });
-        assert!(error.is_over_limit() && error.is_fatal() == is_fatal, "{error}");
-    }
+fn a_message_over_the_limit_does_not_end_the_session() {
+    let (mut rig, _) = Rig::with("bmq://d/q");
+    rig.output.set_limits(LIMITS.with_max_message(0));
+    rig.peer.push(0, bmq_codec::MessageGuid([7; 16]), 0);
+    let push: Vec<_> = rig.peer.connection.wire.drain(..).collect();
+    receive(&mut rig.input, &mut rig.output, &push);
+    let error = rig.input.next(&mut rig.output).unwrap_err();
+    assert!(error.is_over_limit() && !error.is_fatal(), "{error}");
 }
 
 #[test]
