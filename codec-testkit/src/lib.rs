@@ -18,6 +18,7 @@ pub mod packets;
 pub mod peers;
 #[cfg(feature = "oracles")]
 pub mod seeds;
+mod session;
 pub mod simulation;
 
 #[cfg(all(doctest, feature = "oracles"))]

@@ -48,8 +48,7 @@ impl Client {
 
     fn receive_at(&mut self, bytes: &[u8], now: Duration) -> Result<(), Error> {
         for bytes in bytes.chunks(1000) {
-            self.input.space()[..bytes.len()].copy_from_slice(bytes);
-            self.input.received(bytes.len(), now, &mut self.output);
+            codec_testkit::receive!(self.input, self.output, bytes, now);
             self.take()?;
         }
         Ok(())
@@ -185,8 +184,7 @@ fn tells_which_node_leads_a_queue() {
             FrameEncoder::default().encode(operation, id, &mut answers).unwrap();
         }
     });
-    client.input.space()[..answers.len()].copy_from_slice(&answers);
-    client.input.received(answers.len(), START, &mut client.output);
+    codec_testkit::receive!(client.input, client.output, answers, START);
     assert!(matches!(client.input.next(&mut client.output), Ok(Some(ClientEvent::Connected(_)))));
     match client.input.next(&mut client.output) {
         Ok(Some(ClientEvent::Response(RequestId(1), Err(error)))) => {

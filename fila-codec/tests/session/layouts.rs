@@ -12,8 +12,7 @@ use std::time::Duration;
 macro_rules! event {
     ($session:ident, $bytes:expr) => {{
         let bytes = $bytes;
-        $session.0.space()[..bytes.len()].copy_from_slice(&bytes);
-        $session.0.received(bytes.len(), Duration::ZERO, &mut $session.1);
+        codec_testkit::receive!($session.0, $session.1, bytes, Duration::ZERO);
         $session.0.next(&mut $session.1).unwrap().unwrap()
     }};
 }

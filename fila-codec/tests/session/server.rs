@@ -41,8 +41,7 @@ impl Server {
 
     /// Receives a request, and passes its event to `answer`. Returns the answer that is sent.
     fn answer(&mut self, request: &[u8], answer: impl FnOnce(&mut Output, ServerEvent<'_>)) -> String {
-        self.input.space()[..request.len()].copy_from_slice(request);
-        self.input.received(request.len(), START, &mut self.output);
+        codec_testkit::receive!(self.input, self.output, request, START);
         let event = self.input.next(&mut self.output).unwrap().unwrap();
         answer(&mut self.output, event);
         let mut sent = Vec::new();
@@ -51,8 +50,7 @@ impl Server {
     }
 
     fn receive(&mut self, bytes: &[u8]) -> Result<(), Error> {
-        self.input.space()[..bytes.len()].copy_from_slice(bytes);
-        self.input.received(bytes.len(), START, &mut self.output);
+        codec_testkit::receive!(self.input, self.output, bytes, START);
         let output = &mut self.output;
         while let Some(event) = self.input.next(output)? {
             let exists = |queue: &str| ["orders", "fair"].contains(&queue);

@@ -56,10 +56,7 @@ impl Broker {
     }
 
     fn feed(&mut self, bytes: &[u8]) {
-        for chunk in bytes.chunks(8192) {
-            self.input.space()[..chunk.len()].copy_from_slice(chunk);
-            self.input.received(chunk.len(), NOW, &mut self.output);
-        }
+        codec_testkit::receive!(self.input, self.output, bytes, NOW);
     }
 
     /// Receives bytes that cause no event.
@@ -357,8 +354,7 @@ fn outside_recorded_clients_get_the_error_codes_of_the_official_broker() {
         let (mut input, mut output) = accept(settings, NOW);
         let mut sent = Vec::new();
         for chunk in stream.chunks(1000) {
-            input.space()[..chunk.len()].copy_from_slice(chunk);
-            input.received(chunk.len(), NOW, &mut output);
+            codec_testkit::receive!(input, output, chunk, NOW);
             // Some recordings end with a deliberate error.
             while let Ok(Some(event)) = input.next(&mut output) {
                 match event {

@@ -69,8 +69,7 @@ impl Client {
     }
 
     fn feed(&mut self, bytes: &[u8]) {
-        self.input.space()[..bytes.len()].copy_from_slice(bytes);
-        self.input.received(bytes.len(), self.now, &mut self.output);
+        codec_testkit::receive!(self.input, self.output, bytes, self.now);
     }
 
     fn receive(&mut self, message: impl Encode) -> Vec<String> {

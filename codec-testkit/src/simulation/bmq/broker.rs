@@ -211,8 +211,7 @@ impl World {
     fn send(&mut self, event: &[u8], script: &mut Script<'_>) {
         for piece in event.chunks(usize::from(script.byte()) + 1) {
             self.heard = self.now;
-            self.input.space()[..piece.len()].copy_from_slice(piece);
-            self.input.received(piece.len(), self.now, &mut self.output);
+            crate::receive!(self.input, self.output, piece, self.now);
             self.handle_events();
         }
     }

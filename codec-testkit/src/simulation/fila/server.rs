@@ -279,8 +279,7 @@ impl World {
 
     fn feed(&mut self, bytes: &[u8], choice: u8) {
         for chunk in bytes.chunks(1 + usize::from(choice)) {
-            self.input.space()[..chunk.len()].copy_from_slice(chunk);
-            self.input.received(chunk.len(), self.model.now, &mut self.output);
+            crate::receive!(self.input, self.output, chunk, self.model.now);
         }
     }
 

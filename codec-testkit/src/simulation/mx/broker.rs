@@ -154,8 +154,7 @@ impl World {
                 self.arrived.push_back(self.wire.pop_front().unwrap().1);
             }
         }
-        input.space()[..bytes.len()].copy_from_slice(&bytes);
-        input.received(bytes.len(), self.now, output);
+        crate::receive!(input, *output, bytes, self.now);
     }
 
     /// Reads, and then lets time pass while the application takes no events.

@@ -340,8 +340,7 @@ fn replays_the_official_command_line() {
         let unused = client.output.send(&consume()).unwrap();
         client.output.cancel(unused);
         let (mut input, mut output) = server::accept(server::Settings::default(), START);
-        input.space()[..requests.len()].copy_from_slice(&requests);
-        input.received(requests.len(), START, &mut output);
+        codec_testkit::receive!(input, output, requests, START);
         while let Some(event) = input.next(&mut output).unwrap() {
             use server::ServerEvent as Event;
             match event {

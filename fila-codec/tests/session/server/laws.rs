@@ -30,8 +30,7 @@ impl Server {
     }
 
     pub(super) fn event(&mut self, bytes: &[u8]) -> ServerEvent<'_> {
-        self.input.space()[..bytes.len()].copy_from_slice(bytes);
-        self.input.received(bytes.len(), START, &mut self.output);
+        codec_testkit::receive!(self.input, self.output, bytes, START);
         self.input.next(&mut self.output).unwrap().unwrap()
     }
 

@@ -31,8 +31,7 @@ impl Server {
 
     /// Reads without taking events.
     fn store(&mut self, bytes: &[u8], now: Duration) {
-        self.input.space()[..bytes.len()].copy_from_slice(bytes);
-        self.input.received(bytes.len(), now, &mut self.output);
+        codec_testkit::receive!(self.input, self.output, bytes, now);
     }
 
     fn hold(&mut self, bytes: &[u8]) -> Unanswered<Consume<'static>> {

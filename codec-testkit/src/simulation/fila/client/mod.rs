@@ -254,8 +254,7 @@ impl World {
     }
 
     fn receive(&mut self, bytes: &[u8]) {
-        self.input.space()[..bytes.len()].copy_from_slice(bytes);
-        self.input.received(bytes.len(), self.now, &mut self.output);
+        crate::receive!(self.input, self.output, bytes, self.now);
     }
 
     fn feed(&mut self, bytes: &[u8], choice: usize) {

@@ -111,8 +111,7 @@ impl Worker {
             return;
         }
         for chunk in self.cluster.turn(deliveries).chunks(8000) {
-            self.input.space()[..chunk.len()].copy_from_slice(chunk);
-            self.input.received(chunk.len(), self.now, &mut self.output);
+            crate::receive!(self.input, self.output, chunk, self.now);
             self.events();
         }
     }

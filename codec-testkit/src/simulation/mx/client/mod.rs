@@ -371,8 +371,7 @@ impl World {
                 arrived.push(self.peer.wire.pop_front().unwrap().1);
             }
         }
-        self.input.space()[..bytes.len()].copy_from_slice(&bytes);
-        self.input.received(bytes.len(), self.now, &mut self.output);
+        crate::receive!(self.input, self.output, bytes, self.now);
         self.take_events(arrived);
         assert!(self.output.deadline().is_none_or(|deadline| deadline >= self.now), "a timer did not run");
     }

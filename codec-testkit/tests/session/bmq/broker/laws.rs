@@ -43,8 +43,7 @@ fn credentials_expire_while_bytes_arrive() {
     let (request, lifetime) = (broker.unanswered(&credentials()), Duration::from_secs(2));
     broker.output.accept_with(request, &AcceptOptions::new().lifetime(lifetime));
     assert_eq!(broker.output.deadline(), Some(lifetime));
-    broker.input.space()[..8].copy_from_slice(&HEARTBEAT_REQ);
-    broker.input.received(8, lifetime, &mut broker.output);
+    codec_testkit::receive!(broker.input, broker.output, HEARTBEAT_REQ, lifetime);
     assert_eq!(broker.receive(&[]), Err(Error::Ended("the credentials of the client have expired")));
 }
 

@@ -43,8 +43,7 @@ impl Broker {
     }
 
     fn receive(&mut self, bytes: &[u8]) -> Result<(), Error> {
-        self.input.space()[..bytes.len()].copy_from_slice(bytes);
-        self.input.received(bytes.len(), Duration::ZERO, &mut self.output);
+        codec_testkit::receive!(self.input, self.output, bytes, Duration::ZERO);
         while let Some(event) = self.input.next(&mut self.output)? {
             let text = match event {
                 BrokerEvent::Connect(request, identity) => {
@@ -87,8 +86,7 @@ impl Broker {
 
     /// Returns the first event in these bytes.
     fn next(&mut self, bytes: &[u8]) -> Option<BrokerEvent<'_>> {
-        self.input.space()[..bytes.len()].copy_from_slice(bytes);
-        self.input.received(bytes.len(), Duration::ZERO, &mut self.output);
+        codec_testkit::receive!(self.input, self.output, bytes, Duration::ZERO);
         self.input.next(&mut self.output).unwrap()
     }
 

@@ -28,8 +28,7 @@ fn recorded(name: &str) -> Vec<Vec<u8>> {
 }
 
 fn receive(input: &mut Input, output: &mut Output, bytes: &[u8]) {
-    input.space()[..bytes.len()].copy_from_slice(bytes);
-    input.received(bytes.len(), Duration::ZERO, output);
+    codec_testkit::receive!(input, *output, bytes, Duration::ZERO);
 }
 
 #[test]
@@ -228,8 +227,7 @@ impl Pair {
             if request.is_empty() && response.is_empty() {
                 return;
             }
-            broker_input.space()[..request.len()].copy_from_slice(&request);
-            broker_input.received(request.len(), Duration::ZERO, broker);
+            codec_testkit::receive!(broker_input, *broker, request, Duration::ZERO);
             while let Some(event) = broker_input.next(broker).unwrap() {
                 match event {
                     BrokerEvent::Connect(request, _) | BrokerEvent::Open(request, _) => {

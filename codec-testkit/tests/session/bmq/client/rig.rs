@@ -54,8 +54,7 @@ impl Rig {
     pub fn turn(&mut self) -> &mut Self {
         for _ in 0..2 {
             let bytes: Vec<_> = self.peer.connection.wire.drain(..).collect();
-            self.input.space()[..bytes.len()].copy_from_slice(&bytes);
-            self.input.received(bytes.len(), self.now, &mut self.output);
+            codec_testkit::receive!(self.input, self.output, bytes, self.now);
             while let Ok(Some(event)) = self.input.next(&mut self.output) {
                 let name = format!("{event:?}").split('(').next().unwrap().to_owned();
                 self.events.push(match event {

@@ -115,8 +115,7 @@ impl Client {
     pub(crate) fn expect(&mut self, events: &str) {
         self.handle_events();
         while let Some(frame) = self.broker.send(&mut self.ids) {
-            self.input.space()[..frame.len()].copy_from_slice(&frame);
-            self.input.received(frame.len(), self.now, &mut self.output);
+            codec_testkit::receive!(self.input, self.output, frame, self.now);
             self.handle_events();
         }
         let (awaited, unanswered) = (self.broker.awaited(), self.broker.unanswered());
