@@ -10,7 +10,7 @@ use crate::tools;
 use crate::workspace::{Workspace, read_manifest};
 
 /// The commit of the last release.
-const RELEASE: &str = "caf5529f8be42cca26081d5584465f1fdcb3edb1";
+const RELEASE: &str = "95f99ba61f3b022d07ad304cf9d35e54ad0f3a1e";
 
 /// The crates that the release published.
 const PUBLISHED: [&str; 8] = [

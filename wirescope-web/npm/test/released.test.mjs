@@ -10,13 +10,44 @@ const FUNCTIONS = "detect fromHex load locate parse pointer stringify toHex";
 const CLASSES = {
   Capture:
     "bytes columns edit explain feed filter finish free length line lineText matches notes original related reserve " +
-    "revert saved summary types",
+    "revert saved summary types " +
+    "clients isCompressed matchingMessages merge message messageCount overview payload readablePayload wantedFile",
   Codec: "decode decoder encode encoder explain",
   StreamDecoder: "feed finish isBroken",
   StreamEncoder: "encode",
 };
 
 const MARKS = { ERROR: 1, FINDING: 2, SERVER_TO_CLIENT: 4, EDITED: 8 };
+
+// For each entry: a frame that decodes as it was encoded, and all options of its decoder and its encoder.
+const ENTRIES = {
+  bmq: {
+    frame: { type: "CONFIRM", messages: [{ queueId: 1, guid: "40000000000000711162E23AD5B4A14A", subQueueId: 2 }] },
+    decoding: { dialect: "official", maxFrame: 1000, maxInflated: 1000 },
+    encoding: { dialect: "official" },
+  },
+  fila: {
+    frame: { type: "Ping", layout: "specified", request_id: 7 },
+    decoding: { layout: "specified", maxFrame: 1000, maxMessage: 1000 },
+    encoding: { maxFrame: 1000 },
+  },
+  mx: {
+    frame: { version: 1, type: "COMMAND", command: "CONSUME", requestId: "1", payload: { queueName: "orders" } },
+    decoding: { maxFrame: 1000 },
+  },
+};
+
+const stored = (name) => readFileSync(new URL(`../../../testdata/released/${name}`, import.meta.url));
+const storedLines = (name) => stored(name).toString().trim().split("\n").map((line) => api.parse(line));
+const exported = (name) => readFileSync(new URL(import.meta.resolve(`broker-codecs/${name}`)));
+
+/** Checks that a value contains everything in a released one. Objects may have more members. */
+function assertContains(value, released, path) {
+  if (typeof released !== "object" || released === null) return assert.equal(value, released, path);
+  assert.ok(typeof value === "object" && value !== null, path);
+  if (Array.isArray(released)) assert.equal(value.length, released.length, path);
+  for (const [name, member] of Object.entries(released)) assertContains(value[name], member, `${path}.${name}`);
+}
 
 test("the released functions, classes and constants are still exported", () => {
   for (const name of FUNCTIONS.split(" ")) assert.equal(typeof api[name], "function", name);
@@ -28,10 +59,35 @@ test("the released functions, classes and constants are still exported", () => {
 });
 
 test("the exported module encodes stored lines to the same bytes", async () => {
-  const codecs = await api.load(readFileSync(new URL(import.meta.resolve("broker-codecs/broker_codecs.wasm"))));
-  const stored = (name) => readFileSync(new URL(`../../../testdata/released/${name}`, import.meta.url));
+  const codecs = await api.load(exported("broker_codecs.wasm"));
   for (const protocol of ["bmq", "fila", "mx"]) {
-    const lines = stored(`${protocol}.jsonl`).toString().trim().split("\n").map((line) => api.parse(line));
+    const lines = storedLines(`${protocol}.jsonl`);
     assert.ok(stored(`${protocol}.bin`).equals(codecs[protocol].encode(lines)), protocol);
   }
 });
+
+test("the messages and clients of a capture keep their members", async () => {
+  await api.load();
+  for (const file of ["batch.pcap", "ber.pcap", "own-client.pcapng", "rejected.pcapng", "two-apps-python.pcap"]) {
+    const [name] = file.split(".");
+    const capture = new api.Capture({ messages: true });
+    capture.feed(stored(file));
+    capture.finish();
+    const messages = Array.from({ length: capture.messageCount }, (_, index) => capture.message(index));
+    assertContains(messages, storedLines(`${name}.messages.jsonl`), `${name}.messages`);
+    assertContains(capture.clients(), storedLines(`${name}.clients.jsonl`), `${name}.clients`);
+    for (const member of ["fates", "omitted"]) assert.ok(member in capture.overview(), `${name}: ${member}`);
+    capture.free();
+  }
+});
+
+for (const [protocol, { frame, decoding, encoding }] of Object.entries(ENTRIES)) {
+  test(`the entry ${protocol} keeps its module, its methods and their options`, async () => {
+    const { load } = await import(`broker-codecs/${protocol}`);
+    const codec = await load(exported(`${protocol}.wasm`));
+    const decoder = codec.decoder(decoding);
+    assertContains(decoder.feed(codec.encode(frame, encoding)), [frame], protocol);
+    assert.deepEqual(decoder.finish(), []);
+    assert.equal(decoder.isBroken, false);
+  });
+}

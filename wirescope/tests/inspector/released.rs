@@ -116,6 +116,26 @@ fn journal_records_and_truncated_events_keep_their_members() {
 }
 
 #[test]
+fn messages_and_clients_keep_their_members() {
+    for (capture, status) in [
+        ("batch.pcap", 0),
+        ("ber.pcap", 0),
+        ("own-client.pcapng", 0),
+        ("proxy.pcapng", 1),
+        ("rejected.pcapng", 0),
+        ("snaplen.pcap", 1),
+        ("two-apps-python.pcap", 0),
+    ] {
+        let (name, _) = capture.split_once('.').unwrap();
+        for command in ["messages", "clients"] {
+            let rows = output(&format!("{command} --json {capture}"), status);
+            assert_contains(&rows, &format!("{name}.{command}.jsonl"));
+        }
+    }
+    assert_eq!(output("messages --payload ber.pcap", 0), b"hello\nprops");
+}
+
+#[test]
 fn stored_mapping_cases_pass() {
     assert_contains(&output("map --cases cases.jsonl", 0), "cases.results.jsonl");
 }
@@ -129,4 +149,16 @@ fn mapped_messages_keep_their_members() {
     let results = ["sqs", "mqtt", "amqp", "amqp091", "asb", "fila", "bmq", "mx", "envelope"]
         .map(|side| output(&format!("map mqtt.json --from mqtt --to {side} --options {options}"), 0));
     assert_contains(&results.concat(), "mqtt.results.jsonl");
+}
+
+#[test]
+fn the_options_for_amqp_messages_keep_their_effect() {
+    let results = [("amqp", "received"), ("amqp", "remaining"), ("sqs", "received")].map(|(side, ttl)| {
+        let options = json!({
+            "now": "2026-03-01T12:00:00Z", "send_now": "2026-03-01T12:00:01Z",
+            "amqp_ttl": ttl, "widen_numbers": true,
+        });
+        output(&format!("map amqp.json --from amqp --to {side} --options {options}"), 0)
+    });
+    assert_contains(&results.concat(), "amqp.results.jsonl");
 }
