@@ -20,6 +20,8 @@ mod client;
 mod client_session;
 mod frames;
 #[cfg(feature = "serde")]
+mod late_responses;
+#[cfg(feature = "serde")]
 mod payloads;
 mod recordings;
 mod strictness;

@@ -3,6 +3,7 @@
 use alloc::collections::{BTreeMap, BTreeSet};
 use alloc::string::String;
 use alloc::vec::Vec;
+use core::mem;
 
 use super::CommandId;
 use super::commands::Purpose;
@@ -11,6 +12,9 @@ use crate::session::lenient::{MAX_NAME, name_in};
 
 /// The maximum number of commands whose late response is still applied.
 const MAX_LATE: usize = 1024;
+
+/// The maximum number of replaced tags that a consumer keeps. A broker could invent any number of them.
+const MAX_REPLACED: usize = 16;
 
 #[derive(Debug, Default)]
 pub(super) struct Consumers {
@@ -43,6 +47,8 @@ struct Consumer {
     repeated_tag: Option<String>,
     /// The last tag on this connection; `None` if a new one is expected.
     wire_tag: Option<String>,
+    /// The tags before `wire_tag`, which the response to an earlier `CONSUME` can still contain.
+    replaced_tags: Vec<String>,
     state: State,
     /// False after a `CANCEL` of the application without a response.
     is_wanted: bool,
@@ -179,10 +185,16 @@ impl Consumers {
         if let Purpose::Consume(queue) | Purpose::Restore(queue) = purpose {
             let count = self.consuming.entry(queue.clone()).or_default();
             *count = count.saturating_add(1);
-            if let Some(consumer) = self.by_queue.get_mut(queue)
-                && consumer.state == State::Stopped
-                && *count == 1
-            {
+            if *count > 1 {
+                return;
+            }
+            let is_late = self.first_late_consume(queue).is_some();
+            let Some(consumer) = self.by_queue.get_mut(queue) else { return };
+            // No earlier response will be applied, and a broker may use its tags again.
+            if consumer.state == State::Stopped || !is_late {
+                consumer.replaced_tags = Vec::new();
+            }
+            if consumer.state == State::Stopped {
                 consumer.wire_tag = None;
                 // A late response would have the tag of the cancelled consumer.
                 self.forget_late(queue, CommandId(u64::MAX));
@@ -282,28 +294,49 @@ impl Consumers {
         if (self.consuming.is_empty() && self.late.is_empty()) || !(1..=MAX_NAME).contains(&tag.len()) {
             return false;
         }
-        let is_late =
-            || self.late.values().any(|late| matches!(late, Purpose::Consume(name) if name == queue));
         let known = self.by_queue.get(queue);
         let is_known = |consumer: &Consumer| {
             consumer.wire_tag.as_deref() == Some(tag) || (consumer.state == State::Live && consumer.is_wanted)
         };
-        if known.is_some_and(is_known) || !(self.consuming.contains_key(queue) || is_late()) {
+        if known.is_some_and(is_known) {
             return false;
         }
+        let first_late = self.first_late_consume(queue);
+        if first_late.is_none() && !self.consuming.contains_key(queue) {
+            return false;
+        }
+        // The consumer is newer than each `QUEUE_DELETE` before the oldest `CONSUME` that can have started it.
+        self.forget_late(queue, CommandId(first_late.map_or(u64::MAX, |id| id.0.saturating_sub(1))));
         self.consumed(queue, tag.into());
         true
     }
 
     fn consumed(&mut self, queue: &str, tag: String) {
         let consumer = self.by_queue.entry(queue.into()).or_insert_with(|| Consumer::new(&tag));
-        // A repeated `CONSUME` finds the restored or paused consumer, whose first tag stays valid.
-        let is_replaced = consumer.state == State::Live || !consumer.is_wanted;
-        if is_replaced && consumer.wire_tag.as_ref() != Some(&tag) {
-            *consumer = Consumer::new(&tag);
+        // That consumer has ended. With its tag, the session would ignore the end of the current one.
+        if consumer.replaced_tags.contains(&tag) {
+            return;
+        }
+        if consumer.wire_tag.as_ref() != Some(&tag) {
+            let mut replaced_tags = mem::take(&mut consumer.replaced_tags);
+            replaced_tags.extend(consumer.wire_tag.take());
+            if replaced_tags.len() > MAX_REPLACED {
+                replaced_tags.remove(0);
+            }
+            // A repeated `CONSUME` finds the restored or paused consumer, whose first tag stays valid.
+            if consumer.state == State::Live || !consumer.is_wanted {
+                *consumer = Consumer::new(&tag);
+            }
+            consumer.replaced_tags = replaced_tags;
         }
         consumer.is_wanted = true;
         self.live(queue, tag);
+    }
+
+    /// Returns the oldest `CONSUME` of a queue whose late response is still applied.
+    fn first_late_consume(&self, queue: &str) -> Option<CommandId> {
+        let is_consume = |late: &Purpose| matches!(late, Purpose::Consume(name) if name == queue);
+        self.late.iter().find(|(_, late)| is_consume(late)).map(|(id, _)| *id)
     }
 
     /// Ignores the late responses for a queue, up to this command.
@@ -354,6 +387,7 @@ impl Consumer {
             tag: tag.into(),
             repeated_tag: None,
             wire_tag: None,
+            replaced_tags: Vec::new(),
             state: State::Stopped,
             is_wanted: true,
             is_ending: false,
