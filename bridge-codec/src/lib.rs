@@ -84,8 +84,11 @@
 //! - **Lists and maps** are not sent as application properties of AMQP 1.0 and Service Bus, which do not allow them.
 //! - **Bytes** are not sent as application properties of Service Bus, which would refuse the message.
 //! - **A received `CC` or `BCC`** of RabbitMQ is left out. It would route the copy too, possibly back to its source.
-//! - **RabbitMQ's `x-delivery-count`** is a [retry count](RetryCount), which routes read and remove.
+//! - **RabbitMQ's `x-delivery-count`** is a [retry count](RetryCount), which routes read and remove. It is left out of a first delivery.
+//! - **A publisher's `sqs.ApproximateReceiveCount` or `asb.delivery-count`** is left out, so that it cannot pass for the broker's.
 //! - **An AMQP 1.0 expiry** is also sent as `ttl`, because RabbitMQ ignores `absolute-expiry-time`.
+//! - **A received `ttl`** limits the lifetime that senders set, also if `absolute-expiry-time` is later.
+//! - **A `TimeToLive` of Service Bus** gives the expiry if `ExpiresAt` is missing.
 //! - **AMQP 1.0 ids** keep their type on the way to AMQP 1.0, so that a reply still matches its request.
 //! - **Attributes of SNS notifications** become headers.
 //! - **KMS errors of SQS** are also recognised by their long names, such as `KMS.DisabledException`.

@@ -18,7 +18,7 @@ pub enum Why {
     Private,
     /// The name is reserved for the native properties of a transport.
     TransportName,
-    /// It is a retry count of another broker.
+    /// It is a retry count of another broker, or one that the publisher has set.
     RetryCount,
     /// Another value with the same name or purpose takes precedence.
     Superseded,

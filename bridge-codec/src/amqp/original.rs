@@ -5,13 +5,21 @@ use alloc::{boxed::Box, vec::Vec};
 use super::{AmqpId, AmqpProperties, print};
 use crate::{Envelope, Timestamp};
 
-/// Only an AMQP 1.0 sender can tell whether an envelope has these, so they do not count for equality.
+/// Only senders can tell whether an envelope has these, so they do not count for equality.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Original {
     /// The ids that were not strings, by the names of their headers.
     ids: Box<[(&'static str, AmqpId)]>,
-    /// The `ttl`, and the expiry that the envelope got.
-    ttl: Option<(u32, Timestamp)>,
+    ttl: Option<Ttl>,
+}
+
+/// A `ttl` that arrived.
+#[derive(Clone, Copy, Debug)]
+pub(super) struct Ttl {
+    pub(super) millis: u32,
+    pub(super) received_at: Timestamp,
+    /// The expiry that the envelope got. An `absolute-expiry-time` can make it later than the end of the `ttl`.
+    pub(super) expiry: Timestamp,
 }
 
 impl PartialEq for Original {
@@ -21,7 +29,7 @@ impl PartialEq for Original {
 }
 
 impl Original {
-    pub(super) fn new(properties: &AmqpProperties, ttl: Option<(u32, Timestamp)>) -> Self {
+    pub(super) fn new(properties: &AmqpProperties, ttl: Option<Ttl>) -> Self {
         let mut ids = Vec::new();
         for (name, id) in [
             ("amqp10.message-id", &properties.message_id),
@@ -48,7 +56,12 @@ impl Envelope {
 
     /// Returns the `ttl` that arrived, if the expiry is unchanged.
     pub(super) fn received_ttl(&self) -> Option<u32> {
-        let (ttl, expiry) = self.original.ttl?;
-        (self.expires_at == Some(expiry)).then_some(ttl)
+        self.original.ttl.filter(|ttl| self.expires_at == Some(ttl.expiry)).map(|ttl| ttl.millis)
+    }
+
+    /// Returns the milliseconds that are left of that `ttl`.
+    pub(crate) fn ttl_left(&self, now: Timestamp) -> Option<u64> {
+        let passed = now.millis_since(self.original.ttl?.received_at);
+        Some(u64::from(self.received_ttl()?).saturating_sub(passed))
     }
 }

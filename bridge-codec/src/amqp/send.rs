@@ -73,6 +73,7 @@ pub fn envelope_to_amqp(envelope: &Envelope, options: &AmqpSender) -> Result<Map
 
 /// Converts an envelope like [`envelope_to_amqp`], and sets `ttl` to the time that is left, at least 1 millisecond.
 ///
+/// A message from AMQP 1.0 gets at most the rest of its own `ttl`, unless the expiry was changed.
 /// A `ttl` has at most 49 days. A later expiry is sent only as `absolute-expiry-time`.
 ///
 /// # Errors
@@ -84,7 +85,9 @@ pub fn envelope_to_amqp_at(
 ) -> Result<Mapped<AmqpMessage>, MapError> {
     let mut sent = envelope_to_amqp(envelope, options)?;
     let expiry = sent.value.properties.as_ref().and_then(|properties| properties.absolute_expiry_time);
-    let ttl = expiry.and_then(|expiry| u32::try_from(expiry.millis_since(now).max(1)).ok());
+    // The expiry can also come from a header.
+    let left = envelope.millis_left(now).or(expiry.map(|expiry| expiry.millis_since(now).max(1)));
+    let ttl = left.and_then(|left| u32::try_from(left).ok());
     sent.value.header = header(options, ttl);
     Ok(sent)
 }

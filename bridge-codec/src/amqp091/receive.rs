@@ -4,7 +4,7 @@ use alloc::{format, string::String};
 
 use super::{Amqp091Message, PREFIX, ROUTING_HEADERS};
 use crate::amqp::{nested, set_header};
-use crate::names::{GENERATED_ID, is_reserved};
+use crate::names::{GENERATED_ID, RABBITMQ_DELIVERY_COUNT, is_reserved};
 use crate::own::SUBJECT;
 use crate::{AmqpValue, Envelope, HeaderValue, Headers, Identity, Mapped, Report, Timestamp, Why};
 
@@ -20,7 +20,11 @@ use crate::{AmqpValue, Envelope, HeaderValue, Headers, Identity, Mapped, Report,
 /// | properties except `user-id` and `headers`; `exchange`, `routing-key`, `consumer-tag` | headers `amqp091.<name>`, unless they are empty or 0 |
 /// | `delivery-tag`, `redelivered` | headers `amqp091.delivery-tag`, `amqp091.redelivered` |
 /// | entries `CC` and `BCC` | left out: RabbitMQ would route the copy by them |
+/// | entry `x-delivery-count` | header of that name, used to count retries. It is left out unless `redelivered` is set |
 /// | other entries of the table `headers` | headers of the same name and type, also lists and tables. Names that start with `x-bridge.` or `amqp091.` are left out |
+///
+/// Only quorum queues set `x-delivery-count`. If a classic queue delivers a message again, the header is the publisher's.
+/// Since RabbitMQ 4.3, `basic.nack` does not raise this count, but `x-acquired-count`, which is an ordinary header here.
 #[must_use]
 pub fn amqp091_to_envelope(
     message: Amqp091Message,
@@ -38,6 +42,8 @@ pub fn amqp091_to_envelope(
                 }
             }
             (SUBJECT, _) => report.leave_out(name, Why::NotText),
+            // A first delivery has no earlier ones, so any other count is the publisher's.
+            (RABBITMQ_DELIVERY_COUNT, _) if !message.redelivered => report.leave_out(name, Why::RetryCount),
             _ if is_reserved(&name) => report.leave_out(name, Why::Reserved),
             // The broker has routed the message by them, and would do so again for each copy.
             _ if ROUTING_HEADERS.contains(&name.as_str()) => report.leave_out(name, Why::TransportName),

@@ -64,6 +64,7 @@ impl Default for Amqp091Sender {
 /// | header `amqp091.priority` | `priority`: a whole number from 0 to 255, or its text |
 /// | header `amqp091.timestamp` | `timestamp`: a time, its RFC 3339 text, or seconds since 1970 |
 /// | expiry, else header `amqp091.expiration` | `expiration`: the milliseconds that are left, at least 1 and at most ten years |
+/// | the `ttl` of a message from AMQP 1.0, unless the expiry was changed | `expiration` is at most the rest of it |
 /// | other headers | entries of the table `headers`, except `amqp091.*` and private headers. Numbers without a sign become signed ones, as RabbitMQ has none of 64 bits |
 ///
 /// Values that RabbitMQ would refuse are left out: names and text properties of over 255 bytes, `CC` and `BCC` unless they

@@ -30,11 +30,13 @@ pub struct AsbReceiver {
 /// | body | payload |
 /// | `Subject` | subject, and header `asb.subject`. The queue or topic is never the subject |
 /// | receive time | creation time |
-/// | `ExpiresAt` | expiry |
+/// | `ExpiresAt`, else `TimeToLive` after `EnqueuedTime` or the receive time | expiry |
 /// | `MessageId`, `CorrelationId`, `SessionId`, `PartitionKey`, `ContentType`, `To`, `ReplyTo` | headers `asb.message-id`, `.correlation-id`, `.session-id`, `.partition-key`, `.content-type`, `.to`, `.reply-to` |
 /// | `TimeToLive`, `EnqueuedTime`, `SequenceNumber` | headers `asb.ttl` (nanoseconds), `asb.enqueued-time`, `asb.sequence-number` |
 /// | `DeliveryCount` plus application property `x-bridge.retry-attempt` | header `asb.delivery-count`, used to count retries |
-/// | other application properties | headers of the same name and type, also lists and maps. UUIDs become text. Names that start with `x-bridge.` are left out, as are lists named `CC` or `BCC`, by which RabbitMQ would route |
+/// | other application properties | headers of the same name and type, also lists and maps. UUIDs become text. Names that start with `x-bridge.` are left out, as are `asb.delivery-count` and lists named `CC` or `BCC`, by which RabbitMQ would route |
+///
+/// gobridge sets `x-bridge.retry-attempt` when it schedules a message again. Any other publisher can set it too, and so raise the count.
 #[must_use]
 pub fn asb_to_envelope(
     message: AsbMessage,
@@ -81,6 +83,8 @@ pub fn asb_to_envelope(
             // These two have become the identity and a part of the count.
             (ORIGINAL_ID, AmqpValue::String(text)) if id == *text => {}
             (EARLIER_DELIVERIES, _) if earlier.is_some() => {}
+            // A publisher must not replace the broker's count.
+            (ASB_DELIVERY_COUNT, _) => report.leave_out(name, Why::Superseded),
             _ if is_reserved(&name) => report.leave_out(name, Why::Reserved),
             (key, AmqpValue::List(_)) if ROUTING_HEADERS.contains(&key) => {
                 report.leave_out(name, Why::TransportName)
@@ -91,7 +95,10 @@ pub fn asb_to_envelope(
     let mut envelope = Envelope::new(id, message.body, now);
     envelope.set_subject(subject);
     envelope.headers = headers;
-    envelope.expires_at = message.expires_at;
+    envelope.expires_at = message.expires_at.or_else(|| {
+        let millis = i64::try_from(message.time_to_live?).unwrap_or(i64::MAX);
+        Some(message.enqueued_time.unwrap_or(now).plus_millis(millis))
+    });
     Mapped { value: envelope, report }
 }
 

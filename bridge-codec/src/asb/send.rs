@@ -39,6 +39,7 @@ pub struct AsbSender {
 /// | header `asb.session-id`, else [`AsbSender::session_id`] | `SessionId` |
 /// | headers `asb.correlation-id`, `.partition-key`, `.content-type`, `.to`, `.reply-to` | properties of those names, if they are text |
 /// | expiry | `TimeToLive`: the time that is left, at least 1 millisecond |
+/// | the `ttl` of a message from AMQP 1.0, unless the expiry was changed | `TimeToLive` is at most the rest of it |
 /// | other headers | application properties of the same name, except bytes, lists, maps, `asb.*` and private headers |
 ///
 /// Values that Service Bus would refuse are left out: properties over 32 KiB, headers that do not fit into 64 KiB with the

@@ -87,7 +87,9 @@ impl Envelope {
 
     /// Returns the milliseconds until the expiry. An expired message gets 1, as it would live forever without any.
     pub(crate) fn millis_left(&self, now: Timestamp) -> Option<u64> {
-        self.expires_at.map(|expiry| expiry.millis_since(now).max(1))
+        let left = self.expires_at?.millis_since(now);
+        // An AMQP 1.0 message can have a `ttl` that ends before its expiry.
+        Some(left.min(self.ttl_left(now).unwrap_or(left)).max(1))
     }
 
     /// Returns true if a header repeats the identity, so that nothing is lost without it.

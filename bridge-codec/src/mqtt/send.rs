@@ -38,6 +38,7 @@ pub struct MqttSender {
 /// | `x-bridge.correlation-data`, else `x-bridge.correlation-id` | Correlation Data |
 /// | `x-bridge.content-type`, `mqtt.response-topic` | Content Type, Response Topic |
 /// | expiry | Message Expiry Interval: the whole seconds that are left, at least 1 |
+/// | the `ttl` of a message from AMQP 1.0, unless the expiry was changed | Message Expiry Interval is at most the rest of it, or 1 |
 /// | other text headers | user properties of the same name. Headers of other types are left out and counted. `mqtt.topic`, `mqtt.qos`, `mqtt.retained` and private headers are left out |
 ///
 /// A property with a control character or a non-character is left out, as the broker may close the connection for it.

@@ -30,6 +30,7 @@ pub struct Route {
     /// Whether reserved headers of the message are trusted. Private ones never are.
     pub trust_bridge_headers: bool,
     /// The kind of the source, such as `sqs`, `mqtt` or `amqp10`. It decides which retry count is the source's own.
+    /// Without it, the route believes the counts of all transports, also those that a publisher has set.
     pub source: Option<String>,
     /// Becomes `x-bridge.route-id`, unless it is empty.
     pub route_id: String,

@@ -6,7 +6,9 @@ use alloc::{
 };
 
 use super::{SqsMessage, SqsValue, sns, unwrap_sns};
-use crate::names::{DEDUP_ID, GENERATED_ID, IDEMPOTENCY_KEY, ORDERING_KEY, is_reserved, take_reserved};
+use crate::names::{
+    DEDUP_ID, GENERATED_ID, IDEMPOTENCY_KEY, ORDERING_KEY, SQS_RECEIVE_COUNT, is_reserved, take_reserved,
+};
 use crate::{Envelope, HeaderValue, Headers, Identity, Mapped, Payload, Report, Timestamp, Why};
 
 /// The settings of an SQS receiver.
@@ -22,7 +24,7 @@ pub struct SqsReceiver {
 /// |---|---|
 /// | `MessageId` | identity. If it is missing, `new_id`, with `x-bridge.generated-id` |
 /// | body | payload; with [`SqsReceiver::sns_unwrap`] the message inside an SNS notification |
-/// | message attribute | header of the same name: text or bytes. Names that start with `x-bridge.` are left out |
+/// | message attribute | header of the same name: text or bytes. `sqs.ApproximateReceiveCount` and names that start with `x-bridge.` are left out |
 /// | `MessageAttributes` of an unwrapped notification | the same. An attribute of the SQS message takes precedence |
 /// | attribute `x-bridge.idempotency-key` | header of that name, if the type is String and the text is not empty. The exact name takes precedence over variants in other case, and among those the first one in byte order |
 /// | `Subject` attribute | subject, and a header |
@@ -50,10 +52,16 @@ pub fn sqs_to_envelope(
     let key = take_reserved(&mut message.attributes, IDEMPOTENCY_KEY, |key| {
         key.as_text().filter(|_| key.data_type == "String")
     });
+    let has_count = message.system_attributes.iter().any(|(name, _)| name == "ApproximateReceiveCount");
     let mut subject = None;
     for (name, attribute) in message.attributes {
         if is_reserved(&name) {
             report.leave_out(name, Why::Reserved);
+            continue;
+        }
+        // SQS sends its own count only on request, so the publisher's could take its place.
+        if name == SQS_RECEIVE_COUNT {
+            report.leave_out(name, if has_count { Why::Superseded } else { Why::RetryCount });
             continue;
         }
         let value = match attribute.value {

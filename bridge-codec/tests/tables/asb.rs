@@ -108,7 +108,7 @@ fn application_properties_are_headers() {
         ("s", text("t")),
         ("b", bytes(&[0, 255])),
         ("id", text("abababab-abab-abab-abab-abababababab")),
-        ("asb.delivery-count", HeaderValue::Int(9)),
+        ("asb.delivery-count", HeaderValue::Int(1)),
     ] {
         assert_eq!(got.value.headers.get(name), Some(&value), "{name}");
     }

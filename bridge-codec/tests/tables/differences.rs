@@ -5,7 +5,8 @@ use bridge_codec::*;
 use super::{NOW, bytes, envelope, lost, new_id, text};
 
 fn from_rabbitmq(name: &str, value: AmqpValue) -> Mapped<Envelope> {
-    let message = Amqp091Message { headers: vec![(name.into(), value)], ..Amqp091Message::default() };
+    let headers = vec![(name.into(), value)];
+    let message = Amqp091Message { headers, redelivered: true, ..Amqp091Message::default() };
     amqp091_to_envelope(message, NOW, new_id)
 }
 
@@ -44,6 +45,26 @@ fn the_count_of_a_quorum_queue_is_read_and_not_sent() {
 }
 
 #[test]
+fn the_count_of_a_first_delivery_from_rabbitmq_is_left_out() {
+    let headers = vec![("x-delivery-count".into(), AmqpValue::Long(1000))];
+    let got = amqp091_to_envelope(Amqp091Message { headers, ..Amqp091Message::default() }, NOW, new_id);
+    assert_eq!(RetryCount::read(&got.value.headers), RetryCount::default());
+    assert_eq!(lost(&got), ["x-delivery-count: retry_count"]);
+}
+
+#[test]
+fn a_publisher_cannot_set_the_count_of_sqs() {
+    let own = vec![("ApproximateReceiveCount".into(), "2".into())];
+    for (system_attributes, count, why) in [(vec![], 0, "retry_count"), (own, 2, "superseded")] {
+        let attributes = vec![("sqs.ApproximateReceiveCount".into(), SqsAttribute::number("1000"))];
+        let message = SqsMessage { attributes, system_attributes, ..SqsMessage::default() };
+        let got = sqs_to_envelope(message, &SqsReceiver::default(), NOW, new_id);
+        assert_eq!(RetryCount::read(&got.value.headers).count, count);
+        assert_eq!(lost(&got), [format!("sqs.ApproximateReceiveCount: {why}")]);
+    }
+}
+
+#[test]
 fn bytes_do_not_reach_service_bus() {
     let sent = envelope_to_asb(&envelope(&[("sig", bytes(&[0]))]), &AsbSender::default(), NOW).unwrap();
     assert_eq!(
@@ -58,13 +79,57 @@ fn a_ttl_is_passed_on_or_set_to_the_time_that_is_left() {
     let mut got = from_amqp(AmqpMessage { header, ..AmqpMessage::default() });
     let sender = AmqpSender { durable: false, ..AmqpSender::default() };
     assert_eq!(envelope_to_amqp(&got, &sender).unwrap().value.header, header);
-    for (passed, ttl) in [(500, Some(1500)), (9000, Some(1)), (-(1 << 32), None)] {
+    for (passed, ttl) in [(500, Some(1500)), (9000, Some(1)), (-500, Some(2000))] {
         let sent = envelope_to_amqp_at(&got, &sender, NOW.plus_millis(passed)).unwrap().value;
         assert_eq!(sent.header.and_then(|header| header.ttl), ttl);
         assert_eq!(sent.properties.unwrap().absolute_expiry_time, got.expires_at);
     }
+    got.expires_at = Some(NOW.plus_millis(1 << 32));
+    assert_eq!(envelope_to_amqp_at(&got, &sender, NOW).unwrap().value.header, None);
     got.expires_at = None;
     assert_eq!(envelope_to_amqp(&got, &sender).unwrap().value.header, None);
+}
+
+/// Returns the milliseconds that a message may live on AMQP 1.0, AMQP 0.9.1, Service Bus and MQTT.
+fn lifetimes(made: &Envelope, now: Timestamp) -> [Option<u64>; 4] {
+    let amqp = envelope_to_amqp_at(made, &AmqpSender::default(), now).unwrap().value;
+    let sender = Amqp091Sender { address: Some("k".into()), ..Amqp091Sender::default() };
+    let amqp091 = envelope_to_amqp091(made, &sender, now).unwrap().value;
+    let asb = envelope_to_asb(made, &AsbSender::default(), now).unwrap().value;
+    let sender = MqttSender { address: Some("t".into()), ..MqttSender::default() };
+    let mqtt = envelope_to_mqtt(made, &sender, now).unwrap().value;
+    [
+        amqp.header.unwrap().ttl.map(u64::from),
+        amqp091.expiration.map(|text| text.parse().unwrap()),
+        asb.time_to_live,
+        mqtt.message_expiry_interval.map(|seconds| u64::from(seconds) * 1000),
+    ]
+}
+
+#[test]
+fn a_ttl_does_not_grow_to_a_later_expiry() {
+    const DAY: u32 = 86_400;
+    for (expiry, left) in [(2, 1000), (DAY, 2000), (60 * DAY, 2000)] {
+        let header = Some(AmqpHeader { ttl: Some(3000), ..AmqpHeader::default() });
+        let absolute_expiry_time = Some(NOW.plus_seconds(expiry));
+        let properties = Some(AmqpProperties { absolute_expiry_time, ..AmqpProperties::default() });
+        let mut got = from_amqp(AmqpMessage { header, properties, ..AmqpMessage::default() });
+        let now = NOW.plus_seconds(1);
+        assert_eq!(lifetimes(&got, now), [Some(left); 4], "{expiry}");
+        assert_eq!(lifetimes(&got.clone().stored().unwrap(), now), [Some(left); 4], "{expiry}");
+
+        got.expires_at = Some(now.plus_seconds(9));
+        assert_eq!(lifetimes(&got, now), [Some(9000); 4], "the application has chosen another expiry");
+    }
+}
+
+#[test]
+fn a_time_to_live_of_service_bus_applies_without_an_expiry() {
+    for (enqueued_time, left) in [(None, 3000), (Some(NOW.plus_millis(-1000)), 2000)] {
+        let message = AsbMessage { time_to_live: Some(3000), enqueued_time, ..AsbMessage::default() };
+        let got = asb_to_envelope(message, &AsbReceiver::default(), NOW, new_id).value;
+        assert_eq!(lifetimes(&got, NOW), [Some(left); 4]);
+    }
 }
 
 #[test]
