@@ -181,12 +181,31 @@ mod growing {
     use alloc::vec::Vec;
     use bytes::BytesMut;
 
+    /// The longest copy for which glibc does not use `rep movsb`.
+    const PIECE_BYTES: usize = 2048;
+
+    /// Appends many bytes.
+    ///
+    /// On AMD processors, `rep movsb` takes 15 times as long if the target is slightly after the source in its page.
+    /// That is common, because large allocations start at the same offset, and headers differ in length.
+    #[inline(never)]
+    fn put_long<B: Buffer>(buffer: &mut B, bytes: &[u8], extend: impl Fn(&mut B, &[u8])) {
+        let _ = buffer.reserve(bytes.len());
+        let distance = buffer.written().as_ptr_range().end.addr().wrapping_sub(bytes.as_ptr().addr());
+        let piece = if distance % 4096 < 64 { PIECE_BYTES } else { usize::MAX };
+        bytes.chunks(piece).for_each(|piece| extend(buffer, piece));
+    }
+
     macro_rules! growing {
         ($($type:ty)*) => {$(
             impl Buffer for $type {
                 #[inline(always)]
                 fn put(&mut self, bytes: &[u8]) {
-                    self.extend_from_slice(bytes);
+                    if cfg!(target_arch = "x86_64") && bytes.len() > PIECE_BYTES {
+                        put_long(self, bytes, Self::extend_from_slice);
+                    } else {
+                        self.extend_from_slice(bytes);
+                    }
                 }
 
                 #[inline]
