@@ -45,8 +45,6 @@ macro_rules! limits {
         }
     };
 }
-#[cfg(feature = "alloc")]
-pub(crate) use limits;
 
 limits! {
     /// Limits that decoders enforce, so that a peer cannot use unlimited memory, time or stack.

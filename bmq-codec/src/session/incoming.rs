@@ -1,7 +1,8 @@
 //! The receive buffer of clients and brokers.
 
 use super::Error;
-use crate::{FrameDecoder, Limits, Split, split_frame};
+use crate::{EventHeader, FrameDecoder, Limits, Split, split_frame};
+use codec_common::invariant::lossless;
 use codec_common::session::space;
 
 /// The receive buffer, and the position in its first event.
@@ -41,6 +42,12 @@ impl Incoming {
     /// Returns the number of received bytes that are not handled yet.
     pub(super) fn buffered(&self) -> usize {
         self.frames.buffered()
+    }
+
+    /// Returns the number of received bytes after an event that was taken.
+    pub(super) fn unread(&self) -> usize {
+        let taken = if self.position > 0 { lossless(EventHeader::LENGTH.get(self.bytes())) } else { 0 };
+        self.buffered().saturating_sub(taken)
     }
 
     pub(super) const fn frames(&self) -> &FrameDecoder {

@@ -21,8 +21,8 @@
 //! # Memory
 //!
 //! The receive buffer grows with the received bytes, up to the size of one event and one read. The bytes to
-//! send grow with your requests and those of the peer. [`SessionLimits`] bounds both, and an idle session
-//! releases its large buffers: a client after one second, and a broker at once.
+//! send grow with your requests and those of the peer. [`SessionLimits`] bounds both. A busy session keeps
+//! its large buffers, and gives them back one second after it last needed them.
 
 pub mod broker;
 pub mod client;

@@ -5,9 +5,10 @@ use crate::build::{Build, EventBuilder};
 use crate::{EventHeader, EventType};
 use alloc::vec::Vec;
 use bytes::Bytes;
-use codec_common::Secret;
 use codec_common::invariant::{certain, lossless};
 use codec_common::padding::split_padding;
+use codec_common::session::Guard;
+use codec_common::{Buffer, Secret};
 
 /// The length at which an event is complete.
 const LONG: usize = 64 * 1024;
@@ -72,7 +73,7 @@ impl Outgoing {
             self.buffer.share(payload.clone());
             rest = padding;
         }
-        self.buffer.own.extend_from_slice(rest);
+        self.buffer.own.put(rest);
         let len = lossless::<u32>(self.len().saturating_sub(preceding));
         EventHeader::LENGTH.set_bytes(certain(self.buffer.own.get_mut(start..)), len.to_be_bytes());
     }
@@ -87,23 +88,23 @@ impl Outgoing {
         }
     }
 
-    /// Removes and returns all events.
-    pub(super) fn transmit(&mut self) -> Vec<u8> {
-        let mut bytes = Vec::new();
-        self.transmit_into(&mut bytes);
-        bytes
-    }
-
     /// Moves all events to the end of `buffer`.
-    pub(super) fn transmit_into(&mut self, buffer: &mut Vec<u8>) {
+    #[inline]
+    pub(super) fn transmit_into(&mut self, buffer: &mut Vec<u8>, guard: &mut Guard) {
         self.last = None;
-        self.buffer.copy_into(buffer);
+        self.buffer.copy_into(buffer, guard);
     }
 
     /// Moves all events to the end of `transmission`.
-    pub(super) fn transmit_vectored(&mut self, transmission: &mut Transmission) {
+    pub(super) fn transmit_vectored(&mut self, transmission: &mut Transmission, guard: &mut Guard) {
         self.last = None;
-        self.buffer.move_into(transmission);
+        self.buffer.move_into(transmission, guard);
+    }
+
+    /// Gives back the memory of a burst that is over.
+    #[inline]
+    pub(super) fn release(&mut self, guard: &Guard) {
+        guard.release(&mut self.buffer.own);
     }
 
     /// Returns the number of bytes to send.
@@ -128,7 +129,7 @@ mod tests {
         outgoing.messages::<Push>().push(&push).unwrap();
         outgoing.events().extend([0, 0, 0, 8, 0x4B, 2, 0, 0]);
         outgoing.messages::<AckMessage>().push(&ack).unwrap();
-        let bytes = outgoing.transmit();
+        let bytes = outgoing.events();
         let events = [(0, 60, 5), (60, 48, 4), (60 + 48, 8, 11), (60 + 48 + 8, 36, 5)];
         for (offset, len, event_type) in events {
             assert_eq!((bytes[offset + 3], bytes[offset + 4] & 0x3F), (len, event_type));

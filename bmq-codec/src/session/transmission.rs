@@ -3,7 +3,7 @@
 use alloc::vec::Vec;
 use bytes::{Buf, Bytes};
 use codec_common::invariant::{certain, lossless};
-use codec_common::session::transmit_into;
+use codec_common::session::Guard;
 use core::{fmt, iter, mem};
 
 /// The number of payloads for which an empty transmission keeps room.
@@ -62,18 +62,19 @@ impl Transmission {
 
     /// Moves all bytes to the end of `buffer`. Writing must not have started.
     #[inline]
-    pub(super) fn copy_into(&mut self, buffer: &mut Vec<u8>) {
+    pub(super) fn copy_into(&mut self, buffer: &mut Vec<u8>, guard: &mut Guard) {
         if self.payloads.is_empty() {
-            return transmit_into(&mut self.own, buffer);
+            return guard.transmit_into(&mut self.own, buffer);
         }
         buffer.reserve(self.len());
         mem::take(self).pieces().for_each(|piece| buffer.extend_from_slice(piece));
     }
 
     /// Moves all pieces to the end of `other`. Writing `self` must not have started.
-    pub(super) fn move_into(&mut self, other: &mut Self) {
+    pub(super) fn move_into(&mut self, other: &mut Self, guard: &mut Guard) {
         if other.len() == 0 {
             other.clear();
+            guard.release(&mut other.own);
         } else if other.position > other.own.len() / 2 {
             other.remove_written();
         }
@@ -82,12 +83,11 @@ impl Transmission {
         other.payloads.extend(self.payloads.drain(..).map(moved));
         other.shared = other.shared.saturating_add(mem::take(&mut self.shared));
         self.payloads.shrink_to(KEPT);
-        transmit_into(&mut self.own, &mut other.own);
+        guard.transmit_into(&mut self.own, &mut other.own);
     }
 
     fn clear(&mut self) {
         self.own.clear();
-        self.own.shrink_to(codec_common::session::LARGE);
         self.payloads.clear();
         self.payloads.shrink_to(KEPT);
         self.position = 0;

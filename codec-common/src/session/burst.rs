@@ -1,13 +1,14 @@
-//! The size of recent input, for which a session keeps its receive buffer.
+//! The size of recent traffic, for which a session keeps its buffers.
 
+use super::is_due;
 use core::time::Duration;
 
-/// The time after the last long read at which the memory is given back.
+/// The time after the last long read or transmission at which the memory is given back.
 const PATIENCE: Duration = Duration::from_secs(1);
 
-/// Tracks how many bytes a busy connection has had in its receive buffer.
+/// Tracks how many bytes a busy connection has had in one of its buffers.
 ///
-/// Fresh memory costs several times as much as reading into it, so a stream of long frames must not release the
+/// Fresh memory costs several times as much as filling it, so a stream of long frames must not release the
 /// buffer whenever that is empty.
 #[derive(Debug, Default)]
 pub struct Burst {
@@ -16,7 +17,9 @@ pub struct Burst {
 }
 
 impl Burst {
-    /// Records the number of bytes in the buffer after a read.
+    pub(super) const NONE: Self = Self { len: 0, end: None };
+
+    /// Records the number of bytes in the buffer.
     #[inline]
     pub fn received(&mut self, buffered: usize, now: Duration) {
         // Short frames do not keep the memory of long ones.
@@ -28,9 +31,11 @@ impl Burst {
 
     /// Ends the burst if its time is over.
     #[inline]
-    pub fn set_time(&mut self, now: Duration) {
-        if self.end.is_some_and(|end| end <= now) {
-            *self = Self::default();
+    pub const fn set_time(&mut self, now: Duration) {
+        if let Some(end) = self.end
+            && is_due(end, now)
+        {
+            *self = Self::NONE;
         }
     }
 

@@ -113,8 +113,8 @@ pub trait Session {
     /// Returns true if no further event comes on this connection.
     fn has_ended(&self) -> bool;
 
-    /// Returns true if the loop should read: all events are taken, reading is not paused, and the session is not
-    /// congested.
+    /// Returns true if the loop should read: all events are taken, reading is not paused, the session is not
+    /// congested, and no input waits for your answer to the login.
     fn wants_input(&self) -> bool;
 
     /// Returns the buffer to read into.
@@ -133,8 +133,9 @@ pub trait Session {
 
     /// Tells the session that you stop reading, and possibly taking events. Keep writing and running the timers.
     ///
-    /// The peer's silence then does not count, and heartbeats still go out, so that both sides keep the
-    /// connection. The time limits of the login and of a client's requests still apply.
+    /// The peer's silence then does not count, and heartbeats still go out. The time limits of the login and of a
+    /// client's requests still apply, on both sides: MessageX has no heartbeats, so its client gives up after three
+    /// timeouts.
     fn pause_reading(&mut self);
 
     /// Ends a [pause](Self::pause_reading).
@@ -143,122 +144,12 @@ pub trait Session {
     /// Returns how full the session is.
     fn fill(&self) -> Fill;
 
-    /// Returns the limits that were set.
+    /// Returns the limits that apply: those that you have set, and the defaults of this session.
     fn limits(&self) -> SessionLimits;
 
     /// Replaces the limits, also for later connections of a client. What is already stored remains.
+    ///
+    /// Those that are not set in `limits` return to the defaults of this session, so start from
+    /// [`limits`](Self::limits) to change only one.
     fn set_limits(&mut self, limits: SessionLimits);
-}
-
-/// Implements [`Session`] for the `Output` of a codec, and gives it the methods that are the same in all.
-///
-/// `Output` has a field `guard`, and a server's also has the method `untransmitted_bytes`. The trait's other
-/// methods call those of `Output` and `Input` with the same names.
-#[doc(hidden)]
-#[macro_export]
-macro_rules! impl_session {
-    (client $output:ident, $($types:tt)+) => {
-        $crate::impl_session!(|_output| false; $output, $($types)+);
-    };
-    (server $output:ident, $($types:tt)+) => {
-        $crate::impl_session!(
-            |output| output.guard.is_congested(output.untransmitted_bytes()); $output, $($types)+
-        );
-    };
-    (|$this:ident| $is_congested:expr; $output:ident, $input:ident, $event:ident, $error:ident) => {
-        /// # Back pressure and limits
-        impl $output {
-            /// Returns true if [the loop](codec_common::session::Session) should read.
-            #[inline]
-            #[must_use]
-            pub fn wants_input(&self) -> bool {
-                self.guard.wants_input() && !self.is_congested()
-            }
-
-            /// Returns true if a server [should take no events](codec_common::session::Session::is_congested)
-            /// until it has transmitted. A client is never congested.
-            #[inline]
-            #[must_use]
-            pub fn is_congested(&self) -> bool {
-                let $this = self;
-                $is_congested
-            }
-
-            /// Tells the session that a write has taken [some bytes, but not all](codec_common::session::Session::wrote_part),
-            /// so that it does not take a slow peer for dead.
-            #[inline]
-            pub fn wrote_part(&mut self) {
-                self.guard.wrote_part(self.is_congested());
-            }
-
-            /// Tells the session that you [stop reading](codec_common::session::Session::pause_reading), so that
-            /// it does not take the peer for dead.
-            #[inline]
-            pub const fn pause_reading(&mut self) {
-                self.guard.set_paused(true);
-            }
-
-            /// Ends a [pause](Self::pause_reading).
-            #[inline]
-            pub const fn resume_reading(&mut self) {
-                self.guard.set_paused(false);
-            }
-
-            /// Returns the limits that were set.
-            #[must_use]
-            pub const fn limits(&self) -> $crate::session::SessionLimits {
-                self.guard.limits
-            }
-
-            /// Replaces the limits. What is already stored remains.
-            pub const fn set_limits(&mut self, limits: $crate::session::SessionLimits) {
-                self.guard.limits = limits;
-            }
-        }
-
-        impl $crate::session::Session for $output {
-            type Input = $input;
-            type Event<'i> = $event<'i>;
-            type Error = $error;
-
-            #[inline(always)]
-            fn next<'i>(&mut self, input: &'i mut $input) -> Result<Option<$event<'i>>, $error> {
-                input.next(self)
-            }
-
-            #[inline]
-            fn is_fatal(error: &$error) -> bool {
-                error.is_fatal()
-            }
-
-            #[inline]
-            fn space(input: &mut $input) -> &mut [u8] {
-                input.space()
-            }
-
-            #[inline]
-            fn received(&mut self, input: &mut $input, len: usize, now: core::time::Duration) {
-                input.received(len, now, self);
-            }
-
-            $crate::impl_session!(forward &mut: transmit_into(buffer: &mut alloc::vec::Vec<u8>),
-                timed_out(now: core::time::Duration), wrote_part(), pause_reading(), resume_reading(),
-                set_limits(limits: $crate::session::SessionLimits));
-            $crate::impl_session!(forward &: is_congested -> bool, has_ended -> bool, wants_input -> bool,
-                deadline -> Option<core::time::Duration>, fill -> $crate::session::Fill,
-                limits -> $crate::session::SessionLimits);
-        }
-    };
-    (forward &mut: $($name:ident($($argument:ident: $type:ty)?)),+) => {$(
-        #[inline]
-        fn $name(&mut self $(, $argument: $type)?) {
-            Self::$name(self $(, $argument)?);
-        }
-    )+};
-    (forward &: $($name:ident -> $result:ty),+) => {$(
-        #[inline]
-        fn $name(&self) -> $result {
-            Self::$name(self)
-        }
-    )+};
 }

@@ -1,7 +1,8 @@
 //! The state with which all sessions keep the contract.
 
-use super::{Fill, Heartbeat, SessionLimits};
+use super::{Burst, Fill, Heartbeat, LARGE, SMALL, SessionLimits, earlier, is_due, move_bytes};
 use crate::frame::{FrameDecoder, FrameHeader};
+use alloc::vec::Vec;
 use core::time::Duration;
 
 /// The longest frame of a client that is not logged in.
@@ -12,6 +13,9 @@ pub const LOGIN_UNSENT: usize = 1 << 20;
 
 /// The number of unsent bytes from which a server stops reading.
 const CONGESTED: usize = 1 << 20;
+
+/// The number of received bytes with which the default [`SessionLimits::input_timeout`] starts again.
+const PROGRESS_BYTES: usize = 64 * 1024;
 
 /// A limit that the peer exceeded, which ends the session.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -42,11 +46,42 @@ impl Overrun {
     }
 }
 
-/// The time, the limits and the state of reading of one session.
+/// The number and the length of requests or messages that wait for the application.
+#[derive(Debug, Default)]
+pub struct Load {
+    /// Their number.
+    pub count: usize,
+    /// Their length.
+    pub bytes: usize,
+}
+
+impl Load {
+    /// Counts one of this length.
+    #[inline]
+    pub const fn add(&mut self, len: usize) {
+        self.count = self.count.saturating_add(1);
+        self.bytes = self.bytes.saturating_add(len);
+    }
+
+    /// Undoes [`add`](Self::add).
+    #[inline]
+    pub const fn remove(&mut self, len: usize) {
+        self.count = self.count.saturating_sub(1);
+        self.bytes = self.bytes.saturating_sub(len);
+    }
+}
+
+/// The time, the limits, the state of reading and the recent traffic of one session.
 #[derive(Debug)]
 pub struct Guard {
-    /// The limits that the application has set.
+    /// The limits that apply.
     pub limits: SessionLimits,
+    /// The values of the limits that the application has not set.
+    defaults: SessionLimits,
+    /// True if only `max_message` limits a message, so that the default buffers must grow with it.
+    pub has_any_message_len: bool,
+    /// All that a server's application has taken and not answered.
+    pub unanswered: Load,
     now: Duration,
     is_paused: bool,
     is_closed: bool,
@@ -56,8 +91,13 @@ pub struct Guard {
     has_progress: bool,
     /// True from a read until `next` needs more bytes.
     has_input: bool,
+    /// True while received bytes wait for the answer to the login.
+    holds_input: bool,
+    is_logged_in: bool,
     buffered: usize,
     unfinished: Option<Unfinished>,
+    input_burst: Burst,
+    output_burst: Burst,
 }
 
 /// The oldest input that the peer has begun and not finished.
@@ -65,6 +105,8 @@ pub struct Guard {
 struct Unfinished {
     offset: u64,
     waited: Duration,
+    /// The bytes that have arrived since the timeout last started.
+    arrived: usize,
 }
 
 impl Guard {
@@ -73,23 +115,63 @@ impl Guard {
     pub const fn new(now: Duration) -> Self {
         Self {
             limits: SessionLimits::new(),
+            defaults: SessionLimits::new(),
+            has_any_message_len: false,
+            unanswered: Load { count: 0, bytes: 0 },
             now,
             is_paused: false,
             is_closed: false,
             was_stopped: false,
             has_progress: false,
             has_input: false,
+            holds_input: false,
+            is_logged_in: false,
             buffered: 0,
             unfinished: None,
+            input_burst: Burst::NONE,
+            output_burst: Burst::NONE,
         }
+    }
+
+    /// Replaces the limits that the application has set.
+    pub const fn set_limits(&mut self, limits: SessionLimits) {
+        let mut usual = SessionLimits::new();
+        if self.has_any_message_len {
+            let message = limits.or(self.defaults).max_message();
+            usual = usual.with_max_buffered(max(usual.max_buffered(), message));
+            // A message is longer in frames, and other bytes can wait before it.
+            usual = usual.with_max_unsent(max(usual.max_unsent(), message.saturating_mul(2)));
+        }
+        self.limits = limits.or(self.defaults.or(usual));
+    }
+
+    /// Returns the session's own defaults.
+    #[must_use]
+    pub const fn defaults(&self) -> SessionLimits {
+        self.defaults
+    }
+
+    /// Replaces the session's own defaults. Limits that the application has set remain.
+    pub const fn set_defaults(&mut self, defaults: SessionLimits) {
+        self.defaults = defaults;
+        self.set_limits(self.limits);
+    }
+
+    /// Makes the default of `max_unsent` large enough for the bytes that a client may store.
+    pub const fn allow_stored(&mut self, bytes: usize) {
+        self.set_defaults(self.defaults.with_max_unsent(max(SessionLimits::new().max_unsent(), bytes)));
     }
 
     /// Forgets the input of a connection that has ended. The limits and a pause remain.
     pub const fn reset(&mut self) {
         self.is_closed = false;
         self.has_input = false;
+        self.holds_input = false;
+        self.is_logged_in = false;
         self.buffered = 0;
         self.unfinished = None;
+        self.input_burst = Burst::NONE;
+        self.output_burst = Burst::NONE;
     }
 
     /// Records that the session reads no more, until the next [`reset`](Self::reset).
@@ -111,15 +193,16 @@ impl Guard {
     /// Advances the time, and returns it. An earlier time is ignored.
     #[inline]
     pub const fn set_time(&mut self, now: Duration) -> Duration {
-        let passed = now.saturating_sub(self.now);
-        if !passed.is_zero() {
+        if !is_due(now, self.now) {
             if let Some(unfinished) = &mut self.unfinished
                 && !self.was_stopped
                 && !self.has_input
             {
-                unfinished.waited = unfinished.waited.saturating_add(passed);
+                unfinished.waited = unfinished.waited.saturating_add(now.saturating_sub(self.now));
             }
             self.now = now;
+            self.input_burst.set_time(now);
+            self.output_burst.set_time(now);
         }
         self.was_stopped = self.is_paused;
         self.now
@@ -133,6 +216,16 @@ impl Guard {
     pub fn received<H: FrameHeader>(&mut self, len: usize, frames: &FrameDecoder<H>) -> Result<(), Overrun> {
         self.has_input |= len > 0;
         self.buffered = frames.buffered();
+        if len > 0 && self.is_logged_in {
+            self.input_burst.received(self.buffered, self.now);
+        }
+        if let Some(unfinished) = &mut self.unfinished {
+            unfinished.arrived = unfinished.arrived.saturating_add(len);
+            if unfinished.arrived >= PROGRESS_BYTES && !self.limits.is_input_timeout_set() {
+                unfinished.arrived %= PROGRESS_BYTES;
+                unfinished.waited = Duration::ZERO;
+            }
+        }
         let max = self.limits.max_buffered();
         // A read that the session asked for must fit, however low the limit is.
         if self.buffered > max && frames.backlog() > max.max(len) { Err(Overrun::Buffered) } else { Ok(()) }
@@ -146,13 +239,28 @@ impl Guard {
         self.has_input = false;
         self.buffered = buffered;
         if self.unfinished.map(|known| known.offset) != unfinished {
-            self.unfinished = unfinished.map(|offset| Unfinished { offset, waited: Duration::ZERO });
+            self.unfinished =
+                unfinished.map(|offset| Unfinished { offset, waited: Duration::ZERO, arrived: 0 });
         }
+    }
+
+    /// Records that `buffered` bytes wait for the answer to the login. The session asks for no more, because it
+    /// would have to end at some length. They are not the client's to finish either.
+    pub fn hold_input(&mut self, buffered: usize) {
+        self.drained(buffered, None);
+        self.holds_input = buffered > 0;
+    }
+
+    /// Records that the login has succeeded. From now on, a busy connection keeps its buffers.
+    pub const fn logged_in(&mut self) {
+        self.is_logged_in = true;
+        self.release_input();
     }
 
     /// Records that input which had to wait, for example for the answer to a login, can be handled now.
     #[inline]
     pub const fn release_input(&mut self) {
+        self.holds_input = false;
         self.has_input |= self.buffered > 0;
     }
 
@@ -169,7 +277,7 @@ impl Guard {
     #[inline]
     #[must_use]
     pub const fn wants_input(&self) -> bool {
-        !self.has_input && !self.is_paused && !self.is_closed
+        !self.has_input && !self.holds_input && !self.is_paused && !self.is_closed
     }
 
     /// Pauses or resumes reading.
@@ -196,9 +304,9 @@ impl Guard {
             return heartbeat.ask(self.now);
         }
         heartbeat.excuse();
-        let is_due = heartbeat.ask(self.now);
+        let is_request_due = heartbeat.ask(self.now);
         heartbeat.excuse();
-        is_due
+        is_request_due
     }
 
     /// Returns true if a server with this many unsent bytes should stop reading.
@@ -221,6 +329,48 @@ impl Guard {
         }
     }
 
+    /// Returns the number of received bytes for which the session keeps memory: 0 unless the connection is busy.
+    #[inline]
+    #[must_use]
+    pub const fn expected_input(&self) -> usize {
+        self.input_burst.expected()
+    }
+
+    /// Returns the number of bytes to send for which the session keeps memory: 0 unless the connection is busy.
+    #[inline]
+    #[must_use]
+    pub const fn expected_output(&self) -> usize {
+        self.output_burst.expected()
+    }
+
+    /// Records that the session has had `len` bytes to send.
+    #[inline]
+    pub fn sending(&mut self, len: usize) {
+        if self.is_logged_in {
+            self.output_burst.received(len, self.now);
+        }
+    }
+
+    /// Moves the bytes to send to the end of `buffer`. An empty buffer is exchanged, which copies nothing.
+    #[inline]
+    pub fn transmit_into(&mut self, outgoing: &mut Vec<u8>, buffer: &mut Vec<u8>) {
+        // Fewer bytes fit into the memory that a send buffer keeps anyway.
+        if outgoing.len() > LARGE / 2 {
+            self.sending(outgoing.len());
+        }
+        move_bytes(outgoing, buffer);
+        self.release(outgoing);
+    }
+
+    /// Gives back the memory of an empty send buffer, unless recent transmissions needed it.
+    #[inline]
+    pub fn release(&self, outgoing: &mut Vec<u8>) {
+        let capacity = outgoing.capacity();
+        if capacity > LARGE && outgoing.is_empty() && capacity / 4 > self.expected_output() {
+            outgoing.shrink_to(SMALL);
+        }
+    }
+
     /// Records that the peer has taken a part of the transmitted bytes. A heartbeat request waits after the rest.
     #[inline]
     pub const fn wrote_part(&mut self, is_congested: bool) {
@@ -237,6 +387,16 @@ impl Guard {
         let max = self.limits.max_unsent();
         let max = if is_logged_in { max } else { max.min(LOGIN_UNSENT) };
         if unsent > max { Err(Overrun::Unsent) } else { Ok(()) }
+    }
+
+    /// Returns the time at which unfinished input has waited too long, or the buffers are given back.
+    #[inline]
+    #[must_use]
+    pub const fn deadline(&self) -> Option<Duration> {
+        if self.unfinished.is_none() && self.expected_input() == 0 && self.expected_output() == 0 {
+            return None;
+        }
+        earlier(self.input_deadline(), earlier(self.input_burst.deadline(), self.output_burst.deadline()))
     }
 
     /// Returns the time at which unfinished input has waited too long.
@@ -256,11 +416,10 @@ impl Guard {
     /// # Errors
     /// If it has waited too long.
     #[inline]
-    pub fn check_unfinished(&self) -> Result<(), Overrun> {
-        if self.input_deadline().is_some_and(|due| due <= self.now) {
-            Err(Overrun::Unfinished)
-        } else {
-            Ok(())
+    pub const fn check_unfinished(&self) -> Result<(), Overrun> {
+        match self.input_deadline() {
+            Some(deadline) if is_due(deadline, self.now) => Err(Overrun::Unfinished),
+            _ => Ok(()),
         }
     }
 
@@ -270,4 +429,9 @@ impl Guard {
     pub const fn fill(&self, pending: usize, stored_bytes: usize, unsent_bytes: usize) -> Fill {
         Fill { pending, stored_bytes, unsent_bytes, buffered_bytes: self.buffered }
     }
+}
+
+/// `Ord::max` is not a `const fn`.
+const fn max(first: usize, second: usize) -> usize {
+    if first > second { first } else { second }
 }

@@ -2,31 +2,100 @@
 
 use core::time::Duration;
 
-crate::limits::limits! {
+/// The value of a limit, and whether the application has chosen it.
+#[derive(Clone, Copy, Debug, Eq)]
+struct Limit<T> {
+    value: T,
+    is_set: bool,
+}
+
+// Programs compare the limits of a session with values that they build themselves.
+impl<T: PartialEq> PartialEq for Limit<T> {
+    fn eq(&self, other: &Self) -> bool {
+        self.value == other.value
+    }
+}
+
+impl<T: Copy> Limit<T> {
+    const fn or(self, default: T) -> Self {
+        if self.is_set { self } else { Self { value: default, is_set: false } }
+    }
+}
+
+/// Declares [`SessionLimits`]. Each limit has a getter, a builder method and a default.
+macro_rules! session_limits {
+    (
+        $(#[$type_doc:meta])* $limits:ident;
+        $($(#[$doc:meta])* $name:ident, $with:ident: $type:ty = $default:expr;)+
+    ) => {
+        $(#[$type_doc])*
+        #[derive(Clone, Copy, Debug, PartialEq, Eq)]
+        #[non_exhaustive]
+        pub struct $limits {
+            $($name: Limit<$type>,)+
+        }
+
+        impl $limits {
+            /// Returns limits of which none is set.
+            #[must_use]
+            pub const fn new() -> Self {
+                Self { $($name: Limit { value: $default, is_set: false },)+ }
+            }
+
+            /// Gives each limit that is not set the value that it has in `defaults`.
+            pub(super) const fn or(self, defaults: Self) -> Self {
+                Self { $($name: self.$name.or(defaults.$name.value),)+ }
+            }
+
+            $(
+                $(#[$doc])*
+                #[inline]
+                #[must_use]
+                pub const fn $name(&self) -> $type {
+                    self.$name.value
+                }
+
+                #[doc = concat!("Sets [`", stringify!($name), "`](Self::", stringify!($name), ").")]
+                #[inline]
+                #[must_use]
+                pub const fn $with(mut self, value: $type) -> Self {
+                    self.$name = Limit { value, is_set: true };
+                    self
+                }
+            )+
+        }
+    };
+}
+
+session_limits! {
     /// Limits on the memory and the time that a peer can take from a session.
     ///
-    /// Every session accepts them with [`set_limits`](super::Session::set_limits). No handshake raises them.
-    /// If the protocol or the session's settings have a lower limit, that one applies. Until a client is
-    /// logged in, a server accepts at most 128 KiB in a frame and keeps at most 1 MiB of answers.
+    /// Every session accepts them with [`set_limits`](super::Session::set_limits). A limit that you set applies,
+    /// also if it equals the default. Any other limit keeps the session's own default, which
+    /// [`limits`](super::Session::limits) shows. `==` compares only the values.
+    ///
+    /// No handshake raises a limit. If the protocol or the session's settings have a lower one, that one applies.
+    /// Until a client is logged in, a server accepts at most 128 KiB in a frame and keeps at most 1 MiB of answers.
     ///
     /// ```
-    /// use codec_common::session::SessionLimits;
+    /// use codec_common::session::Session;
     /// use core::time::Duration;
     ///
-    /// const SMALL: SessionLimits = SessionLimits::new()
-    ///     .with_max_frame(1 << 20)
-    ///     .with_max_message(1 << 20)
-    ///     .with_input_timeout(Duration::from_secs(30));
-    /// assert_eq!(SMALL.max_requests(), 100_000);
+    /// fn restrict(session: &mut impl Session) {
+    ///     let limits = session.limits().with_max_frame(2 << 20).with_max_message(1 << 20);
+    ///     session.set_limits(limits.with_input_timeout(Duration::from_secs(30)));
+    /// }
     /// ```
     SessionLimits;
 
     /// The maximum length of a received frame or event. A longer one ends the session before it is stored. By
     /// default, only the limit of the protocol applies.
+    ///
+    /// Keep it above [`max_message`](Self::max_message), so that a long message is refused and the session continues.
     max_frame, with_max_frame: usize = usize::MAX;
 
-    /// The maximum length of a message as it is transmitted: the payload in BlazingMQ, the body of an operation
-    /// in Fila, and the JSON text in MessageX. Default 64 MiB.
+    /// The maximum length of a message as it is transmitted: its properties and payload in BlazingMQ, the body of an
+    /// operation in Fila, and the JSON text in MessageX. Default 64 MiB.
     max_message, with_max_message: usize = 64 << 20;
 
     /// The maximum length of a compressed message that the session itself inflates. Default 64 MiB.
@@ -36,16 +105,21 @@ crate::limits::limits! {
     max_depth, with_max_depth: usize = usize::MAX;
 
     /// The maximum number of received bytes that wait after the current frame, and of those in Fila's
-    /// unfinished operations. Default 128 MiB.
+    /// unfinished operations. Default 128 MiB, and in Fila at least `max_message`.
     max_buffered, with_max_buffered: usize = 128 << 20;
 
     /// The maximum number of bytes that wait for `transmit`. A server ends the session if it has to read while
-    /// more are waiting. A client is full. Default 256 MiB.
+    /// more are waiting. A client is full.
+    ///
+    /// Default 256 MiB. In a client, the default is at least its limit on stored bytes. In Fila's server, it is at least
+    /// twice `max_message`.
     max_unsent, with_max_unsent: usize = 256 << 20;
 
     /// The maximum number of requests that wait for an answer. A server refuses further ones, and a client is
-    /// full. Messages can still be settled. Default 100,000. The BlazingMQ and MessageX clients accept more
-    /// messages than that unless you change the limit.
+    /// full. Messages can still be settled.
+    ///
+    /// Default 100,000, and in Fila's client at least its `max_pending`. By default, the BlazingMQ and MessageX clients
+    /// limit only the stored bytes.
     max_requests, with_max_requests: usize = 100_000;
 
     /// The maximum number of subscriptions of a connection, and that of its open queues. Further ones are
@@ -53,6 +127,21 @@ crate::limits::limits! {
     max_subscriptions, with_max_subscriptions: usize = 250_000;
 
     /// The time within which a peer must finish a frame or an operation that it has begun. Time in which this
-    /// side does not read is not counted. 0 means forever. Default 10 minutes.
+    /// side does not read is not counted. 0 means forever.
+    ///
+    /// The default is 10 minutes, and starts again with every 64 KiB that arrive, so that a slow transfer can finish.
+    /// A time that you set does not start again.
     input_timeout, with_input_timeout: Duration = Duration::from_secs(600);
+}
+
+impl SessionLimits {
+    pub(super) const fn is_input_timeout_set(&self) -> bool {
+        self.input_timeout.is_set
+    }
+}
+
+impl Default for SessionLimits {
+    fn default() -> Self {
+        Self::new()
+    }
 }

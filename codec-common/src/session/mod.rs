@@ -7,13 +7,15 @@ mod burst;
 mod contract;
 mod guard;
 mod limits;
+mod macros;
 mod pending;
 
+// The codecs of all releases must compile with this crate, so the hidden items cannot change either.
 #[doc(hidden)]
 pub use burst::Burst;
 pub use contract::Session;
 #[doc(hidden)]
-pub use guard::{Guard, LOGIN_FRAME, LOGIN_UNSENT, Overrun};
+pub use guard::{Guard, LOGIN_FRAME, LOGIN_UNSENT, Load, Overrun};
 pub use limits::SessionLimits;
 pub use pending::Pending;
 
@@ -34,8 +36,8 @@ pub struct Fill {
     /// The number of messages or requests that wait for their result: from the peer in a client, and from you
     /// in a server.
     pub pending: usize,
-    /// Their length. A client stores these bytes, which count towards its limit. In a server, they are what you
-    /// have taken and not answered yet.
+    /// Their length. A client stores these bytes, which count towards its limit. In a server, they are all that you
+    /// have taken and not answered yet, including credentials.
     pub stored_bytes: usize,
     /// The bytes that the next `transmit` returns.
     pub unsent_bytes: usize,
@@ -68,13 +70,42 @@ pub fn space<H: FrameHeader>(frames: &mut FrameDecoder<H>) -> &mut [u8] {
 /// Moves the bytes to send to the end of `buffer`. An empty buffer is exchanged, which copies nothing.
 #[inline]
 pub fn transmit_into(outgoing: &mut Vec<u8>, buffer: &mut Vec<u8>) {
-    if buffer.is_empty() && !outgoing.is_empty() {
+    move_bytes(outgoing, buffer);
+    // One burst must not occupy memory for the rest of the connection.
+    outgoing.shrink_to(LARGE);
+}
+
+#[inline]
+fn move_bytes(outgoing: &mut Vec<u8>, buffer: &mut Vec<u8>) {
+    if outgoing.is_empty() {
+        return;
+    }
+    if buffer.is_empty() {
         mem::swap(outgoing, buffer);
     } else {
         buffer.append(outgoing);
     }
-    // One burst must not occupy memory for the rest of the connection.
-    outgoing.shrink_to(LARGE);
+}
+
+/// Compares times in a `const fn`.
+#[doc(hidden)]
+#[inline]
+#[must_use]
+pub const fn is_due(deadline: Duration, now: Duration) -> bool {
+    deadline.as_secs() < now.as_secs()
+        || (deadline.as_secs() == now.as_secs() && deadline.subsec_nanos() <= now.subsec_nanos())
+}
+
+/// Returns the earlier of two deadlines.
+#[doc(hidden)]
+#[inline]
+#[must_use]
+pub const fn earlier(first: Option<Duration>, second: Option<Duration>) -> Option<Duration> {
+    match (first, second) {
+        (Some(one), Some(other)) if is_due(other, one) => second,
+        (None, _) => second,
+        _ => first,
+    }
 }
 
 /// Decides when to send heartbeat requests.

@@ -180,6 +180,13 @@ impl<K: Copy + Ord + Hash, V> Pending<K, V> {
     /// Starts the timeouts of new values.
     #[inline]
     pub fn start(&mut self, now: Duration) {
+        // Most turns of a loop have no new value, and should not pay for a call.
+        if !self.unstarted.is_empty() {
+            self.start_timers(now);
+        }
+    }
+
+    fn start_timers(&mut self, now: Duration) {
         for timer in self.unstarted.drain(..) {
             self.running.push(Timer { time: now.saturating_add(timer.time), ..timer });
         }
@@ -187,14 +194,22 @@ impl<K: Copy + Ord + Hash, V> Pending<K, V> {
 
     /// Returns the time at which to call [`start`](Self::start) and [`expire`](Self::expire). It can be early
     /// if a value was removed since the last `expire`.
+    #[inline]
     #[must_use]
     pub fn deadline(&self, now: Duration) -> Option<Duration> {
+        if self.is_empty() {
+            return None;
+        }
         if self.unstarted.is_empty() { self.running.peek().map(|timer| timer.time) } else { Some(now) }
     }
 
     /// Removes the value with the earliest deadline, if that has passed.
     #[inline]
     pub fn expire(&mut self, now: Duration) -> Option<(K, V)> {
+        if self.is_empty() { None } else { self.expire_first(now) }
+    }
+
+    fn expire_first(&mut self, now: Duration) -> Option<(K, V)> {
         while self.running.peek()?.id(&self.slots).is_none() {
             self.running.pop();
         }

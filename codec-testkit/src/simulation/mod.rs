@@ -38,3 +38,14 @@ pub mod mx {
         assert!(owned_by(session) < 1 << 20, "an idle session keeps its memory");
     }
 }
+
+/// Returns true if a session has the expected deadline, or an earlier one at which it gives its buffers back.
+#[cfg(any(feature = "fila", feature = "mx"))]
+fn is_deadline(
+    actual: Option<std::time::Duration>,
+    expected: Option<std::time::Duration>,
+    now: std::time::Duration,
+) -> bool {
+    let latest = expected.unwrap_or(std::time::Duration::MAX).min(now + std::time::Duration::from_secs(1));
+    actual == expected || actual.is_some_and(|actual| now < actual && actual <= latest)
+}

@@ -4,24 +4,23 @@ use std::time::Duration;
 
 use codec_common::session::SessionLimits;
 
+use crate::SECOND;
 use crate::sides::{Client, End, START, Seen, Server, Side};
 
-const SECOND: Duration = Duration::from_secs(1);
-
-fn the_limit_of_frames_applies_before_the_login<S: Side>() {
+pub fn the_limit_of_frames_applies_before_the_login<S: Side>() {
     let mut end = End::<S>::new();
     end.output.set_limits(SessionLimits::new().with_max_frame(1000));
     end.feed(&[0, 0, 8, 0, 0x41, 2, 0, 0]);
     end.assert_over_limit();
 }
 
-fn silence_ends_the_login_but_exceeds_no_limit<S: Side>() {
+pub fn silence_ends_the_login_but_exceeds_no_limit<S: Side>() {
     let mut end = End::<S>::new();
     end.wait(1000 * SECOND, true);
     assert!(end.error.as_ref().is_some_and(|error| !S::is_over_limit(error)), "{:?}", end.error);
 }
 
-fn an_unfinished_frame_gets_its_full_time_after_a_pause<S: Side>() {
+pub fn an_unfinished_frame_gets_its_full_time_after_a_pause<S: Side>() {
     let (mut end, mut peer) = End::<S>::ready();
     end.output.set_limits(SessionLimits::new().with_input_timeout(2 * SECOND));
     end.feed(&peer.message(100)[..50]);
@@ -36,7 +35,7 @@ fn an_unfinished_frame_gets_its_full_time_after_a_pause<S: Side>() {
     end.assert_over_limit();
 }
 
-fn waiting_events_are_due_when_a_pause_ends<S: Side>() {
+pub fn waiting_events_are_due_when_a_pause_ends<S: Side>() {
     let (mut end, mut peer) = End::<S>::ready();
     end.output.pause_reading();
     end.read(&mut &peer.message(100)[..]);
@@ -45,14 +44,14 @@ fn waiting_events_are_due_when_a_pause_ends<S: Side>() {
     assert_eq!(end.output.deadline(), Some(end.now));
 }
 
-fn a_stranger_that_never_reads_exceeds_a_limit<S: Server>() {
+fn flood<S: Server>() {
     let mut end = End::<S>::new();
     end.feed(&S::PING.repeat((2 << 20) / S::PING.len()));
     end.assert_over_limit();
     assert!(end.output.fill().unsent_bytes < (1 << 20) + 1000);
 }
 
-fn an_answer_that_is_read_late_beats_its_timeout<S: Client>() {
+pub fn an_answer_that_is_read_late_beats_its_timeout<S: Client>() {
     let (mut end, mut peer) = End::<S>::ready();
     peer.feed(&end.message(100));
     end.wait(Duration::ZERO, true);
@@ -61,7 +60,7 @@ fn an_answer_that_is_read_late_beats_its_timeout<S: Client>() {
     assert_eq!(end.seen, [Seen::Success]);
 }
 
-fn an_earlier_time_does_not_shorten_a_timeout<S: Client>() {
+pub fn an_earlier_time_does_not_shorten_a_timeout<S: Client>() {
     let deadline = |now| {
         let (mut end, _) = End::<S>::ready();
         end.message(100);
@@ -71,36 +70,9 @@ fn an_earlier_time_does_not_shorten_a_timeout<S: Client>() {
     assert_eq!(deadline(Duration::ZERO), deadline(START));
 }
 
-/// Runs each test with one session.
-macro_rules! run {
-    ($side:ident, $session:ty, $($test:ident)*) => {
-        run!(@ $side, $session, $($test)*
-            the_limit_of_frames_applies_before_the_login
-            silence_ends_the_login_but_exceeds_no_limit
-            an_unfinished_frame_gets_its_full_time_after_a_pause
-            waiting_events_are_due_when_a_pause_ends);
-    };
-    (client $side:ident, $session:ty) => {
-        run!($side, $session,
-            an_answer_that_is_read_late_beats_its_timeout
-            an_earlier_time_does_not_shorten_a_timeout);
-    };
-    (@ $side:ident, $session:ty, $($test:ident)*) => {
-        mod $side {
-            $(
-                #[test]
-                fn $test() {
-                    super::$test::<$session>();
-                }
-            )*
-        }
-    };
+#[test]
+fn a_stranger_that_never_reads_exceeds_a_limit() {
+    // Fila answers no ping before the handshake.
+    flood::<bmq_codec::session::broker::Output>();
+    flood::<mx_codec::session::broker::Output>();
 }
-
-run!(client bmq_client, bmq_codec::session::client::Output);
-run!(client fila_client, fila_codec::session::client::Output);
-run!(client mx_client, mx_codec::session::client::Output);
-run!(bmq_broker, bmq_codec::session::broker::Output, a_stranger_that_never_reads_exceeds_a_limit);
-run!(mx_broker, mx_codec::session::broker::Output, a_stranger_that_never_reads_exceeds_a_limit);
-// Fila answers no ping before the handshake.
-run!(fila_server, fila_codec::session::server::Output,);

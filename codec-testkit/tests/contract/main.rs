@@ -1,12 +1,17 @@
 //! The contract of `codec_common::session::Session`, for all six sessions.
 
+mod buffers;
 mod edges;
+mod limits;
 mod sides;
 
 use std::time::Duration;
 
+use buffers::*;
 use codec_common::session::SessionLimits;
 use codec_testkit::alloc_count;
+use edges::*;
+use limits::*;
 use sides::{Client, End, START, Seen, Server, Side};
 
 codec_testkit::count_allocations!();
@@ -320,16 +325,32 @@ contract! {
         limits_input_whose_events_are_not_taken
         ignores_a_time_that_goes_backwards
         reports_its_fill
-        gives_memory_back;
+        gives_memory_back
+        the_limit_of_frames_applies_before_the_login
+        silence_ends_the_login_but_exceeds_no_limit
+        an_unfinished_frame_gets_its_full_time_after_a_pause
+        waiting_events_are_due_when_a_pause_ends
+        the_default_timeout_starts_again_while_an_upload_makes_progress
+        a_timeout_that_was_set_stays_absolute
+        a_limit_that_is_not_set_keeps_the_default_of_the_session
+        a_busy_sender_keeps_its_buffers_for_a_second
+        a_busy_receiver_keeps_its_buffers_for_a_second;
     servers:
         a_silent_stranger_does_not_stay
         a_stranger_gets_little_memory
         stops_reading_from_a_client_that_does_not_read
         keeps_a_slow_reader_if_partial_writes_are_reported
-        a_partial_write_keeps_neither_a_stranger_nor_a_dead_client;
+        a_partial_write_keeps_neither_a_stranger_nor_a_dead_client
+        wants_no_input_that_would_wait_for_the_login
+        the_fill_counts_credentials
+        a_stranger_gets_no_kept_buffers;
     clients:
         an_answer_that_has_arrived_beats_its_timeout
+        an_answer_that_is_read_late_beats_its_timeout
+        an_earlier_time_does_not_shorten_a_timeout
         is_full_at_the_limit_of_requests
+        a_limit_that_equals_the_default_applies
+        a_client_stores_as_much_as_its_setting_allows
         calls_wait_without_a_connection
         no_handshake_times_out_without_a_connection
         disconnects_at_once_without_a_connection;

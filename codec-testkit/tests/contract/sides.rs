@@ -1,9 +1,11 @@
 //! One interface for the six sessions. The other side of the same protocol only supplies valid bytes.
 
 use std::io::Read;
+use std::sync::LazyLock;
 use std::time::Duration;
 
 use codec_common::session::Session;
+use codec_testkit::alloc_count;
 
 pub const START: Duration = Duration::from_secs(100);
 
@@ -20,6 +22,9 @@ pub enum Seen {
 pub trait Side: Session + Sized {
     type Peer: Side;
 
+    /// True if the session must keep a copy of each message that it sends.
+    const COPIES_MESSAGES: bool = false;
+
     fn start() -> (Self::Input, Self);
     /// Produces or delivers a message with a payload of about this length.
     fn send_message(&mut self, len: usize);
@@ -30,6 +35,14 @@ pub trait Side: Session + Sized {
 pub trait Server: Side {
     /// A request that the session answers by itself.
     const PING: &[u8];
+
+    /// The value that answers a login.
+    type Login;
+
+    fn client_with_password(password: &str) -> End<Self::Peer>;
+    /// Panics if the event is no login.
+    fn login(event: Self::Event<'_>) -> Self::Login;
+    fn accept_login(&mut self, login: Self::Login);
 }
 
 pub trait Client: Side {
@@ -37,6 +50,9 @@ pub trait Client: Side {
     fn connect_again(&mut self, input: &mut Self::Input, now: Duration);
     fn leave(&mut self);
     fn has_no_room(&self) -> bool;
+    fn store_up_to(&mut self, bytes: usize);
+    /// Returns a client whose settings allow 150,000 requests.
+    fn for_many_requests() -> Self;
 }
 
 /// A session, with what it has reported.
@@ -50,7 +66,10 @@ pub struct End<S: Side> {
 
 impl<S: Side> End<S> {
     pub fn new() -> Self {
-        let (input, output) = S::start();
+        Self::of(S::start())
+    }
+
+    fn of((input, output): (S::Input, S)) -> Self {
         Self { input, output, now: START, seen: Vec::new(), error: None }
     }
 
@@ -132,7 +151,7 @@ impl<S: Side> End<S> {
 }
 
 macro_rules! client {
-    ($output:ty) => {
+    ($output:ty, $for_many_requests:expr) => {
         impl Client for $output {
             fn lose(&mut self, input: &mut Self::Input, now: Duration) {
                 input.connection_lost(now, self);
@@ -149,8 +168,22 @@ macro_rules! client {
             fn has_no_room(&self) -> bool {
                 self.is_full()
             }
+
+            fn store_up_to(&mut self, bytes: usize) {
+                self.set_max_stored_bytes(bytes);
+            }
+
+            fn for_many_requests() -> Self {
+                $for_many_requests
+            }
         }
     };
+}
+
+/// Returns a payload without allocating, so that tests can count the allocations of a session.
+fn payload(len: usize) -> &'static [u8] {
+    static BYTES: LazyLock<Vec<u8>> = LazyLock::new(|| alloc_count::uncounted(|| vec![b'x'; 1 << 20]));
+    &BYTES[..len]
 }
 
 fn result(is_ok: bool) -> Option<Seen> {
@@ -162,15 +195,17 @@ mod bmq {
     use bmq_codec::schema::QueueFlags;
     use bmq_codec::session::broker::{self, BrokerEvent, Delivery};
     use bmq_codec::session::client::{self, ClientEvent};
-    use bmq_codec::session::{Error, Handle, Subscription};
+    use bmq_codec::session::{Credentials, Error, Handle, Subscription};
     use bmq_codec::{AckStatus, MessageGuid, NewPut, PutBuilder, PutMessage};
 
     const QUEUE: Handle = Handle { queue_id: 0, sub_queue_id: 0 };
 
-    client!(client::Output);
+    client!(client::Output, End::<Self>::ready().0.output);
 
     impl Side for client::Output {
         type Peer = broker::Output;
+
+        const COPIES_MESSAGES: bool = true;
 
         fn start() -> (client::Input, Self) {
             let (input, mut output) = client::connect(client::Settings::new([1; 6]), START);
@@ -181,7 +216,7 @@ mod bmq {
         }
 
         fn send_message(&mut self, len: usize) {
-            self.put(QUEUE, &[], &vec![7; len]).unwrap();
+            self.put(QUEUE, &[], payload(len)).unwrap();
         }
 
         fn handle(&mut self, event: ClientEvent<'_>) -> Option<Seen> {
@@ -199,6 +234,24 @@ mod bmq {
 
     impl Server for broker::Output {
         const PING: &[u8] = &[0, 0, 0, 8, 0x4B, 2, 0, 0];
+
+        type Login = broker::Unanswered;
+
+        fn client_with_password(password: &str) -> End<client::Output> {
+            let credentials = Some(Credentials { mechanism: "BASIC".into(), data: password.into() });
+            End::of(client::connect(client::Settings { credentials, ..client::Settings::new([1; 6]) }, START))
+        }
+
+        fn login(event: BrokerEvent<'_>) -> Self::Login {
+            match event {
+                BrokerEvent::Authenticate(login, _) | BrokerEvent::Connect(login, _) => login,
+                other => panic!("{other:?}"),
+            }
+        }
+
+        fn accept_login(&mut self, login: Self::Login) {
+            self.accept(login);
+        }
     }
 
     impl Side for broker::Output {
@@ -210,7 +263,9 @@ mod bmq {
 
         fn send_message(&mut self, len: usize) {
             let mut event = PutBuilder::new(Vec::new());
-            event.push(&NewPut { payload: &vec![7; len], ..NewPut::default() }).unwrap();
+            alloc_count::uncounted(|| {
+                event.push(&NewPut { payload: payload(len), ..NewPut::default() }).unwrap()
+            });
             let subscription = (0..9).find(|id| self.is_subscribed(QUEUE, *id)).unwrap();
             let to =
                 Delivery { handle: QUEUE, subscription, guid: MessageGuid([0x40; 16]), is_redelivery: false };
@@ -247,7 +302,10 @@ mod fila {
     use fila_codec::session::client::{self, ClientEvent};
     use fila_codec::session::server::{self, ServerEvent};
 
-    client!(client::Output);
+    client!(
+        client::Output,
+        client::connect(client::Settings { max_pending: 150_000, ..Default::default() }, START).1
+    );
 
     impl Side for client::Output {
         type Peer = server::Output;
@@ -259,9 +317,8 @@ mod fila {
         }
 
         fn send_message(&mut self, len: usize) {
-            let payload = vec![7; len];
             let message =
-                EnqueueMessage { queue: "q".into(), payload: payload[..].into(), ..Default::default() };
+                EnqueueMessage { queue: "q".into(), payload: payload(len).into(), ..Default::default() };
             self.send(&Enqueue { messages: [message][..].into() }).unwrap();
         }
 
@@ -281,6 +338,24 @@ mod fila {
 
     impl Server for server::Output {
         const PING: &[u8] = &[0, 0, 0, 6, 3, 0, 0, 0, 0, 9];
+
+        type Login = server::Unanswered<Handshake<'static>>;
+
+        fn client_with_password(password: &str) -> End<client::Output> {
+            End::of(client::connect(
+                client::Settings { api_key: Some(password.into()), ..Default::default() },
+                START,
+            ))
+        }
+
+        fn login(event: ServerEvent<'_>) -> Self::Login {
+            let ServerEvent::Connect(login, _) = event else { panic!("{event:?}") };
+            login
+        }
+
+        fn accept_login(&mut self, login: Self::Login) {
+            self.welcome(login);
+        }
     }
 
     impl Side for server::Output {
@@ -291,8 +366,7 @@ mod fila {
         }
 
         fn send_message(&mut self, len: usize) {
-            let payload = vec![7; len];
-            let message = DeliveredMessage { payload: payload[..].into(), ..Default::default() };
+            let message = DeliveredMessage { payload: payload(len).into(), ..Default::default() };
             assert!(self.deliver(RequestId(1), &message).unwrap());
         }
 
@@ -327,10 +401,10 @@ mod mx {
     use mx_codec::session::broker::{self, BrokerEvent};
     use mx_codec::session::client::{self, ClientEvent};
 
-    client!(client::Output);
+    client!(client::Output, End::<Self>::ready().0.output);
 
     fn body(len: usize) -> String {
-        format!("{:?}", "x".repeat(len))
+        alloc_count::uncounted(|| ["\"", str::from_utf8(payload(len)).unwrap(), "\""].concat())
     }
 
     impl Side for client::Output {
@@ -375,6 +449,23 @@ mod mx {
     impl Server for broker::Output {
         const PING: &[u8] =
             b"\0\0\0\x51{\"version\":1,\"type\":\"COMMAND\",\"command\":\"HEARTBEAT\",\"requestId\":\"h\",\"payload\":{}}";
+
+        type Login = broker::Unanswered<Auth<'static>>;
+
+        fn client_with_password(password: &str) -> End<client::Output> {
+            let settings =
+                client::Settings { username: "a".into(), password: password.into(), ..Default::default() };
+            End::of(client::connect(settings, START))
+        }
+
+        fn login(event: BrokerEvent<'_>) -> Self::Login {
+            let BrokerEvent::Auth(login, _) = event else { panic!("{event:?}") };
+            login
+        }
+
+        fn accept_login(&mut self, login: Self::Login) {
+            self.accept(login, &AuthOk::default());
+        }
     }
 
     impl Side for broker::Output {

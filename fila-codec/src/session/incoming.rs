@@ -10,11 +10,12 @@ use crate::{
 };
 use alloc::string::ToString;
 use alloc::vec::Vec;
+use codec_common::Buffer;
 use codec_common::invariant::lossless;
 use codec_common::session::{Guard, LOGIN_FRAME, Overrun, SessionLimits, space};
 use core::fmt;
 
-/// The largest memory to keep for the next message.
+/// The largest memory that an idle session keeps for the next message.
 const KEPT: usize = 192 * 1024;
 
 const HANDSHAKE: Limits = LIMITS.with_max_frame(LOGIN_FRAME).with_max_open_streams(0);
@@ -126,9 +127,11 @@ impl Incoming {
 
     /// Receives the next message. Returns `None` if more bytes are needed. The inner error concerns only this
     /// message.
-    pub(super) fn next(&mut self) -> Result<Option<Result<(), Error>>, Error> {
+    pub(super) fn next(&mut self, guard: &Guard) -> Result<Option<Result<(), Error>>, Error> {
+        self.frames.expect(guard.expected_input());
         self.message.body.clear();
-        if self.message.body.capacity() > KEPT {
+        let capacity = self.message.body.capacity();
+        if capacity > KEPT && capacity / 4 > guard.expected_input() {
             self.message.body = Vec::new();
         }
         loop {
@@ -202,13 +205,11 @@ impl Stored {
     }
 
     /// Checks and stores the body of an operation in the peer's layout.
+    #[inline]
     pub(super) fn read(&mut self, operation: &Operation<'_>, layout: &Layout) -> Result<(), Error> {
         if layout == Layout::SPECIFIED {
             operation.decode()?;
-            // Both buffers often have nearly the same offset in their pages. On AMD processors, that makes glibc's
-            // copy of more than 2 KiB take longer than all other work.
-            self.body.reserve(operation.body().len());
-            operation.body().chunks(2048).for_each(|part| self.body.extend_from_slice(part));
+            self.body.put(operation.body());
         } else {
             self.header.opcode = convert::from_deployed(operation, &mut self.body)?;
         }

@@ -40,12 +40,14 @@ pub use codec_common::session::{Fill, Session, SessionLimits};
 pub use error::{Error, Refusal};
 
 use crate::message::*;
+use codec_common::session::Guard;
+use core::time::Duration;
 
-/// Returns the limits after `set_max_message`. By default, the buffers have room for one message of any allowed length.
-const fn with_max_message(limits: SessionLimits, bytes: usize) -> SessionLimits {
-    let limits = limits.with_max_message(bytes);
-    let is_default = limits.max_buffered() >= SessionLimits::new().max_buffered();
-    if is_default && bytes > limits.max_buffered() { limits.with_max_buffered(bytes) } else { limits }
+/// Returns the guard of a new session.
+const fn new_guard(now: Duration) -> Guard {
+    let mut guard = Guard::new(now);
+    guard.has_any_message_len = true;
+    guard
 }
 
 /// A request that a server answers with a result, or with an [`Error`](struct@crate::message::Error).

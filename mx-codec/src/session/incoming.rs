@@ -14,11 +14,13 @@ pub(super) struct Incoming {
     frames: FrameDecoder,
     /// The length of the frames in the buffer that were handled.
     handled: usize,
+    /// The number of bytes for which the buffer keeps memory.
+    expected: usize,
 }
 
 impl Incoming {
     pub(super) const fn new() -> Self {
-        Self { frames: FrameDecoder::new(LIMITS), handled: 0 }
+        Self { frames: FrameDecoder::new(LIMITS), handled: 0, expected: 0 }
     }
 
     pub(super) fn space(&mut self) -> &mut [u8] {
@@ -42,8 +44,11 @@ impl Incoming {
         guard.received(len, &self.frames)
     }
 
-    pub(super) fn unread(&mut self) -> Unread<'_> {
-        if self.handled > 0 {
+    pub(super) fn unread(&mut self, guard: &Guard) -> Unread<'_> {
+        self.frames.expect(guard.expected_input());
+        let has_burst_ended = guard.expected_input() < self.expected;
+        self.expected = guard.expected_input();
+        if self.handled > 0 || has_burst_ended {
             self.discard_handled();
         }
         Unread { frames: &self.frames, handled: &mut self.handled }

@@ -30,6 +30,7 @@ impl Output {
         match self.settle(request) {
             RequestKind::Connect(client) => {
                 self.state = State::Connected(client);
+                self.guard.logged_in();
                 let most = self.settings.max_missed_heartbeats;
                 let interval = if most == 0 { Duration::ZERO } else { self.settings.heartbeat };
                 self.heartbeat = Heartbeat::new(interval, most, self.guard.now());
@@ -98,16 +99,18 @@ impl Output {
         }
     }
 
-    /// Counts a request that the application has to answer.
-    pub(super) fn ask(&mut self, kind: RequestKind) -> Unanswered {
-        self.unanswered.add(kind.stored_bytes());
-        Unanswered { kind: kind.into() }
+    /// Counts a request that the application has to answer. `len` is the length of its texts and data.
+    pub(super) fn ask(&mut self, kind: RequestKind, len: usize) -> Unanswered {
+        self.requests.add(kind.response_len());
+        self.guard.unanswered.add(len);
+        Unanswered { kind: kind.into(), len }
     }
 
     /// Counts a request as answered, and returns the work that remains.
     fn settle(&mut self, request: Unanswered) -> RequestKind {
-        debug_assert!(self.unanswered.count > 0, "the request belongs to this session");
-        self.unanswered.remove(request.kind.stored_bytes());
+        debug_assert!(self.requests.count > 0, "the request belongs to this session");
+        self.requests.remove(request.kind.response_len());
+        self.guard.unanswered.remove(request.len);
         if self.has_ended() { RequestKind::Settled } else { *request.kind }
     }
 
@@ -149,8 +152,8 @@ impl Output {
 }
 
 impl RequestKind {
-    /// Returns the length of the part that has no small limit.
-    const fn stored_bytes(&self) -> usize {
+    /// Returns the length of the response that is stored with the request.
+    const fn response_len(&self) -> usize {
         if let Self::Configure { response, .. } = self { response.len() } else { 0 }
     }
 }

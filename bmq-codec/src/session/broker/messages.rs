@@ -154,7 +154,7 @@ impl Output {
     /// It gets none after it has closed the queue or disconnected: that would crash the official client.
     #[inline]
     pub fn ack(&mut self, put: Unacknowledged, status: AckStatus) {
-        self.unacknowledged.remove(lossless(put.len));
+        self.guard.unanswered.remove(lossless(put.len));
         let is_needed = put.is_wanted || status != AckStatus::SUCCESS;
         if is_needed && self.queues.get(put.handle).is_some_and(|queue| Some(queue.grant) == put.grant) {
             self.send_ack(&put, status);
@@ -217,7 +217,7 @@ impl Output {
                     Dialect::NodeSdk => rebuild(&message, rebuilt).is_ok(),
                 };
             if is_valid {
-                self.unacknowledged.add(lossless(put.len));
+                self.guard.unanswered.add(lossless(put.len));
                 return Ok(Some(put));
             }
             self.refuse_put(&put)?;

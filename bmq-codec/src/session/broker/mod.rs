@@ -46,7 +46,7 @@
 //! | input | limit | beyond it |
 //! |---|---|---|
 //! | an event before you have accepted `Connect` | 128 KiB | the session ends |
-//! | input while you answer the login | 256 KiB | the session ends |
+//! | input while you answer the login, if you read although the session wants none | 256 KiB | the session ends |
 //! | a control or authentication event | 4 MiB | the session ends |
 //! | any other event | 66 MiB | the session ends |
 //! | properties and payload of a message, as transmitted | 64 MiB | a negative ACK |
@@ -160,7 +160,8 @@ pub fn accept(settings: Settings, now: Duration) -> (Input, Output) {
 /// [`Output::queue_uri`] and [`Output::queue_app`] return the names that belong to a [`Handle`].
 #[derive(Debug)]
 pub enum BrokerEvent<'i> {
-    /// A client introduces itself. It can do nothing else before you accept it. A refusal ends the session.
+    /// A client introduces itself. It can do nothing else before you accept it. Its further input waits. A refusal
+    /// ends the session.
     ///
     /// A client can leave out `Authenticate`. If you require credentials and have accepted none, refuse it here.
     Connect(Unanswered, Identity),
@@ -200,6 +201,8 @@ pub enum BrokerEvent<'i> {
 pub struct Unanswered {
     // The box keeps all events small.
     kind: Box<RequestKind>,
+    /// The bytes that it adds to the fill level.
+    len: usize,
 }
 
 impl Unanswered {
@@ -315,8 +318,7 @@ impl Input {
     #[inline]
     pub fn next(&mut self, output: &mut Output) -> Result<Option<BrokerEvent<'_>>, Error> {
         if !output.resume()? {
-            // Input that waits for the application is not the client's to finish.
-            output.guard.drained(self.incoming.buffered(), None);
+            output.guard.hold_input(self.incoming.unread());
             return Ok(None);
         }
         loop {
@@ -333,15 +335,13 @@ impl Input {
                 }
             }
             self.incoming.set_limits(output.decoder_limits());
+            self.incoming.expect(output.guard.expected_input());
             let found = self.incoming.next(|event, position| output.take(event, position));
             match found.map_err(|error| output.failed(error))? {
                 None => return self.wait(output).map(|()| None).map_err(|error| output.failed(error)),
                 Some(Found::Event(event)) => {
                     // After the last request, a loop that sleeps without asking again misses nothing.
-                    let rest = self.incoming.bytes();
-                    if output.closing.is_none()
-                        && lossless::<usize>(EventHeader::LENGTH.get(rest)) == rest.len()
-                    {
+                    if output.closing.is_none() && self.incoming.unread() == 0 {
                         output.guard.drained(0, None);
                     }
                     return Ok(Some(event));
@@ -353,9 +353,10 @@ impl Input {
 
     /// Prepares for the next read, after all complete events are handled.
     fn wait(&mut self, output: &mut Output) -> Result<(), Error> {
-        if self.rebuilt.0.capacity() > KEPT {
+        if self.rebuilt.0.capacity() > KEPT.max(output.guard.expected_input().saturating_mul(4)) {
             self.rebuilt.0 = Vec::new();
         }
+        output.outgoing.release(&output.guard);
         let buffered = self.incoming.buffered();
         output.guard.drained(buffered, (buffered > 0).then(|| self.incoming.frames().offset()));
         check_control_len(self.incoming.bytes())?;

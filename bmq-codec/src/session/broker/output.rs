@@ -11,7 +11,7 @@ use crate::session::{Error, Guids, Handle};
 use crate::{Body, Dialect, EncodingType, Event, Limits, MessageGuid, limits};
 use alloc::collections::VecDeque;
 use alloc::vec::Vec;
-use codec_common::session::{Guard, Heartbeat, LOGIN_FRAME, Overrun};
+use codec_common::session::{Guard, Heartbeat, LOGIN_FRAME, Load, Overrun, earlier};
 use core::time::Duration;
 
 /// The state of a connection, and the bytes to send.
@@ -24,8 +24,8 @@ pub struct Output {
     pub(super) queues: Queues,
     /// The request id and queue id of a final `closeQueue` whose handles are not all reported yet.
     pub(super) closing: Option<(i32, u32)>,
-    pub(super) unanswered: Load,
-    pub(super) unacknowledged: Load,
+    /// The unanswered requests without messages, and the length of the responses that are stored for them.
+    pub(super) requests: Load,
     /// The bytes to send, without those that the application has added since the last read.
     owed: usize,
     pub(super) heartbeat: Heartbeat,
@@ -40,27 +40,6 @@ pub struct Output {
     pub(super) inflater: Option<Inflater>,
 }
 
-/// The number and the length of requests or messages that wait for the application.
-#[derive(Debug, Default)]
-pub(super) struct Load {
-    pub(super) count: usize,
-    pub(super) bytes: usize,
-}
-
-impl Load {
-    #[inline]
-    pub(super) const fn add(&mut self, len: usize) {
-        self.count = self.count.saturating_add(1);
-        self.bytes = self.bytes.saturating_add(len);
-    }
-
-    #[inline]
-    pub(super) const fn remove(&mut self, len: usize) {
-        self.count = self.count.saturating_sub(1);
-        self.bytes = self.bytes.saturating_sub(len);
-    }
-}
-
 /// The stages of a connection.
 #[derive(Clone, Copy, Debug)]
 pub(super) enum State {
@@ -68,7 +47,7 @@ pub(super) enum State {
     Introducing,
     /// The application has to answer `Authenticate`. Further input waits.
     Authenticating,
-    /// The application has to answer `Connect`. The client must wait.
+    /// The application has to answer `Connect`. Further input waits.
     Connecting,
     Connected(Client),
     /// The client has disconnected.
@@ -101,8 +80,7 @@ impl Output {
             state: State::Introducing,
             queues: Queues::default(),
             closing: None,
-            unanswered: Load::default(),
-            unacknowledged: Load::default(),
+            requests: Load::default(),
             owed: 0,
             expires: None,
             puts: 0,
@@ -112,22 +90,15 @@ impl Output {
         }
     }
 
-    /// Removes and returns the bytes to send.
-    #[must_use = "the session does not keep the bytes"]
-    pub fn transmit(&mut self) -> Vec<u8> {
-        self.transmitting(&[]);
-        self.outgoing.transmit()
-    }
-
     /// Moves the bytes to send to the end of `buffer`. A reused buffer saves allocations.
     pub fn transmit_into(&mut self, buffer: &mut Vec<u8>) {
-        self.transmitting(buffer);
-        self.outgoing.transmit_into(buffer);
-    }
-
-    fn transmitting(&mut self, buffer: &[u8]) {
         self.guard.transmitting(self.outgoing.len(), buffer, Some(&mut self.heartbeat));
         self.owed = 0;
+        self.outgoing.transmit_into(buffer, &mut self.guard);
+    }
+
+    pub(super) const fn unsent_len(&self) -> usize {
+        self.outgoing.len()
     }
 
     /// Returns the time at which to call [`timed_out`](Self::timed_out) if no bytes arrive before.
@@ -139,10 +110,7 @@ impl Output {
             State::Disconnected | State::Failed(_) => None,
             State::Refused(_) => Some(self.guard.now()),
             _ if self.guard.expects_next() && !self.is_congested() => Some(self.guard.now()),
-            _ => [self.heartbeat.deadline(), self.expires, self.guard.input_deadline()]
-                .into_iter()
-                .flatten()
-                .min(),
+            _ => earlier(self.heartbeat.deadline(), earlier(self.expires, self.guard.deadline())),
         }
     }
 
@@ -220,8 +188,8 @@ impl Output {
             self.state = State::Failed(Error::Ended(reason));
         }
         match self.state {
-            State::Introducing | State::Connecting | State::Connected(_) => Ok(true),
-            State::Authenticating | State::Disconnected | State::Refused(_) => Ok(false),
+            State::Introducing | State::Connected(_) => Ok(true),
+            State::Authenticating | State::Connecting | State::Disconnected | State::Refused(_) => Ok(false),
             State::Failed(error) => Err(error),
         }
     }

@@ -100,8 +100,9 @@ impl Output {
         if self.client().is_none() {
             self.state = State::Authenticating;
         }
+        let len = credentials.mechanism.len().saturating_add(credentials.data.len());
         // The features of the client may not be known yet.
-        let request = self.ask(RequestKind::Authenticate(message.encoding()));
+        let request = self.ask(RequestKind::Authenticate(message.encoding()), len);
         Ok(Some(BrokerEvent::Authenticate(request, credentials)))
     }
 
@@ -149,7 +150,8 @@ impl Output {
             reads_new_properties: !is_node && features.has(Features::MPS, Features::MESSAGE_PROPERTIES_EX),
         };
         self.state = State::Connecting;
-        Ok(BrokerEvent::Connect(self.ask(RequestKind::Connect(client)), Identity::decode(&identity)))
+        let request = self.ask(RequestKind::Connect(client), message.body().len());
+        Ok(BrokerEvent::Connect(request, Identity::decode(&identity)))
     }
 
     fn open(&mut self, id: i32, request: OpenQueue<'_>) -> Taken {
@@ -181,7 +183,8 @@ impl Output {
         let app = uri.app_id().map_or_else(|| stream.clone(), ToOwned::to_owned);
         let names = Names { uri: queue.clone(), app: app.clone(), stream };
         self.queues.reserve(handle, names, self.guard.limits.max_subscriptions())?;
-        let request = self.ask(RequestKind::Open { id, handle, request: OpenRequest::new(parameters) });
+        let len = queue.len().saturating_add(app.len());
+        let request = self.ask(RequestKind::Open { id, handle, request: OpenRequest::new(parameters) }, len);
         Ok(Some(BrokerEvent::Open(request, Open { handle, queue, app, flags })))
     }
 
@@ -202,7 +205,7 @@ impl Output {
             Closed::Handle => BrokerEvent::Close(handle),
             Closed::Consumer => {
                 let configure = Configure { handle, subscriptions: Vec::new() };
-                BrokerEvent::Configure(self.ask(RequestKind::Settled), configure)
+                BrokerEvent::Configure(self.ask(RequestKind::Settled, 0), configure)
             }
         }))
     }
@@ -225,7 +228,7 @@ impl Output {
     pub(super) const fn check_room(&self) -> Result<(), Refusal<'static>> {
         let limits = &self.guard.limits;
         // The stored responses become bytes to send.
-        if self.unanswered.count >= limits.max_requests() || self.unanswered.bytes > limits.max_unsent() {
+        if self.requests.count >= limits.max_requests() || self.requests.bytes > limits.max_unsent() {
             return Err((StatusCategory::E_NOT_READY, TOO_MANY_REQUESTS));
         }
         Ok(())

@@ -66,7 +66,9 @@ impl Output {
         self.check_room()?;
         let max = self.guard.limits.max_subscriptions();
         let change = self.queues.propose(configure.handle, &configure.subscriptions, max)?;
-        Ok(Some(BrokerEvent::Configure(self.ask(RequestKind::Configure { id, change, response }), configure)))
+        let len = response.len();
+        let request = self.ask(RequestKind::Configure { id, change, response }, len);
+        Ok(Some(BrokerEvent::Configure(request, configure)))
     }
 
     /// Returns the number of consumers in a request of `len` bytes, unless it needs far more memory than that.

@@ -17,7 +17,7 @@ use alloc::format;
 use alloc::string::{String, ToString};
 use alloc::vec::Vec;
 use codec_common::Secret;
-use codec_common::session::{Burst, Heartbeat, IdMap, Pending};
+use codec_common::session::{Heartbeat, IdMap, Pending};
 use core::time::Duration;
 
 /// The shortest time between renewals, even if the broker announces a shorter lifetime.
@@ -224,7 +224,7 @@ impl Output {
     pub(super) fn connection_lost(&mut self, now: Duration) {
         self.queues.handles().into_iter().for_each(|handle| self.recall_messages(handle));
         let mut untransmitted = Transmission::default();
-        self.outgoing.transmit_vectored(&mut untransmitted);
+        self.outgoing.transmit_vectored(&mut untransmitted, &mut self.guard);
         self.recall_transmission(&untransmitted);
         // The outage may have been long, so the last messages count as sent before it.
         self.unacknowledged.messages.start(self.guard.now());
@@ -242,7 +242,6 @@ impl Output {
         self.timers = Pending::default();
         self.heartbeat = Heartbeat::new(Duration::ZERO, 0, now);
         self.renews_at = None;
-        self.burst = Burst::default();
         self.routes = Routes::default();
         self.delivering = Delivering::default();
         self.broker = Broker { has_answered_disconnect: self.is_disconnect_answered(), ..Broker::default() };
@@ -352,6 +351,7 @@ impl Output {
             has_answered_disconnect: false,
         };
         self.link = Link::Open;
+        self.guard.logged_in();
         self.events.push_back(ClientEvent::Connected(Identity::decode(&response.broker_identity)));
         self.queues.handles().into_iter().for_each(|handle| self.advance(handle));
     }

@@ -22,7 +22,9 @@ pub(super) struct Delivering {
 impl Delivering {
     #[inline]
     pub(super) fn release_memory(&mut self, is_busy: bool) {
-        self.wire_ids.shrink_to(KEPT);
+        if self.wire_ids.capacity() > KEPT {
+            self.wire_ids.shrink_to(KEPT);
+        }
         if !is_busy {
             self.copies.release();
         }
@@ -60,7 +62,7 @@ impl Output {
     /// its receive buffer has held. A copy keeps at most twice its length alive.
     #[inline]
     pub fn copy_message(&mut self, message: &PushMessage<'_>) -> Bytes {
-        let batch = self.burst.expected();
+        let batch = self.guard.expected_input();
         // A consumer on another thread is a few batches late.
         let kept = batch.saturating_mul(4).min(batch.saturating_add(16 << 20));
         self.delivering.copies.copy(message.bytes(), kept)

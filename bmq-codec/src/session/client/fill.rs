@@ -3,7 +3,7 @@
 use super::output::CONGESTED;
 use super::{Output, Timeout};
 use crate::session::Handle;
-use codec_common::session::{Fill, IdMap, Pending, SessionLimits};
+use codec_common::session::{Fill, IdMap, Pending};
 use core::hash::Hash;
 use core::time::Duration;
 
@@ -58,18 +58,19 @@ impl Output {
     fn takes_messages(&self) -> bool {
         let max_bytes = self.settings.max_unacknowledged_bytes;
         let limits = &self.guard.limits;
-        // The size limit admits far more small messages than the default number of requests.
-        let is_default = limits.max_requests() == SessionLimits::new().max_requests();
         // Messages without an acknowledgement occupy only the send buffer.
         self.outgoing.len() <= max_bytes.saturating_add(CONGESTED).min(limits.max_unsent())
-            && (is_default || self.unacknowledged.messages.len() < limits.max_requests())
+            && self.unacknowledged.messages.len() < limits.max_requests()
     }
 
     /// Gives back the memory of a burst. Call this when all events are taken.
     #[inline]
     pub(super) fn release_memory(&mut self) {
-        self.events.shrink_to(KEPT);
-        self.delivering.release_memory(self.burst.expected() > 0);
+        if self.events.capacity() > KEPT {
+            self.events.shrink_to(KEPT);
+        }
+        self.outgoing.release(&self.guard);
+        self.delivering.release_memory(self.guard.expected_input() > 0);
         self.unacknowledged.release_memory();
         if self.requests.is_empty() && self.requests.capacity() > KEPT && self.timers.is_empty() {
             self.requests = IdMap::default();
@@ -85,6 +86,7 @@ impl Output {
     /// messages remain.
     pub const fn set_max_stored_bytes(&mut self, max: usize) {
         self.settings.max_unacknowledged_bytes = max;
+        self.guard.allow_stored(max.saturating_add(CONGESTED));
     }
 
     /// Replaces [`Settings::timeout`](super::Settings::timeout) for later operations of one kind, and for the

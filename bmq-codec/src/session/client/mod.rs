@@ -63,7 +63,7 @@
 //! | `max_frame`, `max_buffered`, `input_timeout` | the connection ends |
 //! | `max_message`, `max_depth` | [`Input::next`] reports and skips the message |
 //! | `max_unsent` | [`Output::put`] fails with [`Error::Full`] |
-//! | `max_requests` | `put`, `open` and `configure` fail with [`Error::Full`]. The default allows 4,194,304 messages |
+//! | `max_requests` | `put`, `open` and `configure` fail with [`Error::Full`]. By default, that happens only at 4,194,304 messages |
 //! | `max_subscriptions` | `open` and `configure` fail with [`Error::Usage`] |
 
 mod copies;
@@ -172,9 +172,6 @@ impl Input {
         output.received(len, now);
         if output.link.reads() {
             self.incoming.received(len);
-            if len > 0 {
-                output.burst.received(self.incoming.buffered(), output.guard.now());
-            }
             if let Err(overrun) = output.guard.received(len, self.incoming.frames()) {
                 output.fail(Error::Ended(overrun.text()));
             }
@@ -234,7 +231,7 @@ impl Input {
     fn take_event(&mut self, output: &mut Output) -> Result<bool, Error> {
         let max_frame = output.guard.limits.max_frame().min(limits::EVENT_SOFT_MAX);
         self.incoming.set_limits(limits::client().with_max_frame(max_frame));
-        self.incoming.expect(output.burst.expected());
+        self.incoming.expect(output.guard.expected_input());
         match self.incoming.next(|event, position| output.take(event, position)) {
             Ok(Some(())) => {}
             Ok(None) => {

@@ -15,7 +15,7 @@ use crate::session::{Error, Guids, Handle, Transmission};
 use crate::{Body, Event, Push, Strictness};
 use alloc::collections::{BTreeSet, VecDeque};
 use alloc::vec::Vec;
-use codec_common::session::{Burst, Guard, Heartbeat, IdMap, Pending};
+use codec_common::session::{Guard, Heartbeat, IdMap, Pending, SessionLimits, earlier};
 use core::time::Duration;
 
 /// The number of unsent bytes from which the broker counts as not reading.
@@ -60,7 +60,6 @@ pub struct Output {
     pub(super) timers: Pending<Timer, ()>,
     pub(super) heartbeat: Heartbeat,
     pub(super) renews_at: Option<Duration>,
-    pub(super) burst: Burst,
     pub(super) routes: Routes,
     pub(super) delivering: Delivering,
 }
@@ -73,15 +72,6 @@ pub(super) enum Timer {
     /// All steps of `close` together.
     Close(Handle),
     Disconnect,
-}
-
-/// Does the same as `flatten().min()`, with fewer instructions.
-#[inline]
-fn earliest<const N: usize>(deadlines: [Option<Duration>; N]) -> Option<Duration> {
-    deadlines.into_iter().fold(None, |earliest, next| match (earliest, next) {
-        (Some(earliest), Some(next)) => Some(earliest.min(next)),
-        _ => earliest.or(next),
-    })
 }
 
 /// # The loop
@@ -115,10 +105,12 @@ impl Output {
             timers: Pending::default(),
             heartbeat: Heartbeat::new(Duration::ZERO, 0, now),
             renews_at: None,
-            burst: Burst::default(),
             routes: Routes::default(),
             delivering: Delivering::default(),
         };
+        // The limit on bytes admits far more small messages than the usual number of requests.
+        output.guard.set_defaults(SessionLimits::new().with_max_requests(usize::MAX));
+        output.set_max_stored_bytes(output.settings.max_unacknowledged_bytes);
         output.introduce();
         output
     }
@@ -126,21 +118,22 @@ impl Output {
     /// Removes and returns the bytes to send.
     #[must_use = "the session does not keep the bytes"]
     pub fn transmit(&mut self) -> Vec<u8> {
-        self.transmission = self.transmission.wrapping_add(1);
-        self.outgoing.transmit()
+        let mut bytes = Vec::new();
+        self.transmit_into(&mut bytes);
+        bytes
     }
 
     /// Moves the bytes to send to the end of `buffer`. Reusing the buffer avoids allocations.
     pub fn transmit_into(&mut self, buffer: &mut Vec<u8>) {
         self.transmission = self.transmission.wrapping_add(1);
-        self.outgoing.transmit_into(buffer);
+        self.outgoing.transmit_into(buffer, &mut self.guard);
     }
 
     /// Moves the bytes to send to the end of `transmission`, without copying the payloads of
     /// [`put_shared`](Self::put_shared). It may forget the events that are written, and reuses their memory.
     pub fn transmit_vectored(&mut self, transmission: &mut Transmission) {
         self.transmission = self.transmission.wrapping_add(1);
-        self.outgoing.transmit_vectored(transmission);
+        self.outgoing.transmit_vectored(transmission, &mut self.guard);
     }
 
     /// Returns the time at which to call [`timed_out`](Self::timed_out) if no bytes arrive before.
@@ -165,10 +158,8 @@ impl Output {
             self.unacknowledged.time_limits.deadline(now),
             self.heartbeat.deadline(),
             self.renews_at,
-            self.guard.input_deadline(),
-            self.burst.deadline(),
         ];
-        earliest(deadlines)
+        deadlines.into_iter().fold(self.guard.deadline(), earlier)
     }
 
     pub(super) fn has_events(&self) -> bool {
@@ -195,12 +186,11 @@ impl Output {
 
     fn set_time(&mut self, now: Duration) {
         let now = self.guard.set_time(now);
-        self.burst.set_time(now);
         self.timers.start(now);
         self.unacknowledged.time_limits.start(now);
         // A loop that missed a heartbeat was stalled. Its last messages must not count as newer than they are.
         self.unacknowledged.messages.start(self.heartbeat.deadline().map_or(now, |due| due.min(now)));
-        if self.events.is_empty() {
+        if self.events.is_empty() && !self.never_sent.is_empty() {
             self.never_sent.clear();
         }
         if self.renews_at.take_if(|at| *at <= now).is_some() && !self.link.is_over() {
@@ -215,7 +205,9 @@ impl Output {
         if self.guard.ask(&mut self.heartbeat) {
             self.send_heartbeat(&HEARTBEAT_REQ);
         }
-        self.expire_messages();
+        if !self.unacknowledged.messages.is_empty() {
+            self.expire_messages();
+        }
         while !self.link.is_over()
             && let Some((timer, ())) = self.timers.expire(self.guard.now())
         {

@@ -216,12 +216,18 @@ impl World {
         }
     }
 
-    /// Sends an event that needs the handshake. An early one must end the session.
+    /// Sends an event that needs the handshake. An early one must end the session, or wait for the login's answer.
     fn send_after_handshake(&mut self, event: &[u8], script: &mut Script<'_>) {
         let is_early = !self.client.is_accepted;
         self.client.is_at_fault |= is_early;
         self.send(event, script);
-        assert!(!is_early || self.has_ended || self.application.credentials > 0, "the handshake was skipped");
+        if is_early && !self.has_ended {
+            let (login, _) = self.application.requests.pop().expect("the handshake was skipped");
+            assert!(!self.output.wants_input());
+            // The scripted client cannot foresee the effect of an event that waits.
+            self.output.refuse(login, StatusCategory::E_REFUSED, "no");
+            self.handle_events();
+        }
     }
 
     fn authenticate(&mut self, script: &mut Script<'_>) {
@@ -575,7 +581,8 @@ impl World {
         if self.has_ended {
             return assert_eq!(deadline, None);
         }
-        assert_eq!(self.output.wants_input(), !self.is_paused);
+        let holds_input = !self.client.is_accepted && fill.pending > 0 && fill.buffered_bytes > 0;
+        assert_eq!(self.output.wants_input(), !self.is_paused && !holds_input);
         assert!(self.application.open.iter().eq(self.client.queues.keys()), "the application disagrees");
         assert!(deadline.is_none_or(|deadline| deadline > self.now), "a timer did not run");
         let limits = [

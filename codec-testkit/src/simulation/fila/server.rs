@@ -1,5 +1,6 @@
 //! Drives a server with a client on the bare codec that does not wait for the welcome. A model predicts each event and frame.
 
+use crate::simulation::is_deadline;
 use fila_codec::message::*;
 use fila_codec::session::server::{Input, Output, ServerEvent, Settings, Unanswered, accept};
 use fila_codec::session::{Error, SessionLimits};
@@ -343,9 +344,10 @@ impl World {
             (Ok(None), Phase::Deciding | Phase::Ready | Phase::ClientLeft | Phase::Closed) => {}
             other => panic!("{other:?}"),
         }
-        assert_eq!(output.deadline(), model.deadline());
+        assert!(is_deadline(output.deadline(), model.deadline(), model.now));
         assert_eq!(output.fill().pending, model.unanswered);
-        assert_eq!(output.wants_input(), !model.is_paused && !output.has_ended());
+        let holds_input = model.phase == Phase::Deciding && output.fill().buffered_bytes > 0;
+        assert_eq!(output.wants_input(), !model.is_paused && !output.has_ended() && !holds_input);
         assert_eq!(output.has_ended(), !matches!(model.phase, Phase::Deciding | Phase::Ready));
 
         let layout = if model.is_deployed { Layout::DEPLOYED } else { Layout::SPECIFIED };

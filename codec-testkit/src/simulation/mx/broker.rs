@@ -1,6 +1,7 @@
 //! Runs a broker session against a scripted client that never waits for a response, and asserts the laws of a
 //! session after every step.
 
+use crate::simulation::is_deadline;
 use std::collections::VecDeque;
 use std::time::Duration;
 
@@ -249,10 +250,13 @@ impl World {
         assert!(if is_timed {
             output.deadline() > Some(self.now)
         } else {
-            output.deadline() == self.deadline
+            is_deadline(output.deadline(), self.deadline, self.now)
         });
         assert_eq!(output.fill().pending, self.publishes.len() + usize::from(self.auth.is_some()));
-        assert!(output.wants_input() && self.publishes.len() <= output.limits().max_requests());
+        let holds_input =
+            self.auth.is_some() && (!self.arrived.is_empty() || output.fill().buffered_bytes > 0);
+        assert_eq!(output.wants_input(), !holds_input);
+        assert!(self.publishes.len() <= output.limits().max_requests());
         true
     }
 

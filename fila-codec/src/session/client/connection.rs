@@ -142,6 +142,7 @@ impl Output {
         debug_assert!(max_frame.is_ok(), "the rules of the handshake check the size");
         let peer = Peer::new(layout, max_frame.unwrap_or_default(), answer.server_capabilities);
         self.peer = Some(Peer { loses_batches: peer.is_deployed() && answer.node_id != 0, ..peer });
+        self.guard.logged_in();
         self.heartbeat = Heartbeat::new(self.settings.ping_interval, 1, self.guard.now());
         let state = mem::replace(&mut self.state, State::Open);
         // Subscriptions that have failed once wait for `transmit`: the application may replace them when it learns of the

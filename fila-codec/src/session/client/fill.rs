@@ -1,7 +1,7 @@
 //! The fill level of the session, and its limits.
 
 use super::{ClientEvent, Input, Output};
-use crate::session::{Error, Fill, with_max_message};
+use crate::session::{Error, Fill};
 
 /// The requests and bytes by which settlements and `Pong`s may exceed the limits.
 const RESERVE: (usize, usize) = (1 << 16, 4 << 20);
@@ -45,7 +45,10 @@ impl Output {
 
     /// Releases the memory of a burst, once its events are taken.
     pub(super) fn release(&mut self) {
-        self.notices.shrink_to(16);
+        self.guard.release(&mut self.outgoing.0);
+        if self.notices.capacity() > 16 {
+            self.notices.shrink_to(16);
+        }
         self.pending.release();
         self.settlements.release();
         self.subscriptions.timers.release();
@@ -55,18 +58,13 @@ impl Output {
     /// default is 64 MiB.
     pub const fn set_max_stored_bytes(&mut self, bytes: usize) {
         self.max_stored_bytes = bytes;
-        if bytes > self.guard.limits.max_unsent() {
-            self.guard.limits = self.guard.limits.with_max_unsent(bytes);
-        }
+        self.guard.allow_stored(bytes);
     }
 
-    /// Limits the body of a delivery or an answer. A longer frame ends the connection. The default is 64 MiB.
-    ///
-    /// [`send`](Self::send) refuses to enqueue a message that this session could not receive. It leaves 256 bytes for the fields
-    /// that a server adds.
-    ///
-    /// **Set 16 MiB if the official Rust SDK consumes your messages.** A longer one ends its connection at every delivery.
+    /// Sets [`max_message`](crate::session::SessionLimits::max_message), and makes it the default.
+    #[deprecated(since = "0.1.3", note = "use `set_limits` with `with_max_message`")]
     pub const fn set_max_message(&mut self, bytes: usize) {
-        self.guard.limits = with_max_message(self.guard.limits, bytes);
+        self.guard.set_defaults(self.guard.defaults().with_max_message(bytes));
+        self.set_limits(self.limits().with_max_message(bytes));
     }
 }

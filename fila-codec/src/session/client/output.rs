@@ -8,13 +8,13 @@ use super::subscriptions::Subscriptions;
 use crate::message::{CancelConsume, Credit, Enqueue, Message, MessageType};
 use crate::session::incoming::Stored;
 use crate::session::peer::{Peer, body_len};
-use crate::session::{Error, Request};
+use crate::session::{Error, Request, new_guard};
 use crate::wire::{Wire, field};
 use crate::{EncodeError, ErrorCode, Layout, Opcode, RequestId, RequestIds, Uuid};
 use alloc::collections::{BTreeSet, VecDeque};
 use alloc::sync::Arc;
 use alloc::vec::Vec;
-use codec_common::session::{Guard, Heartbeat, Pending, transmit_into};
+use codec_common::session::{Guard, Heartbeat, Pending, earlier};
 use codec_common::{FirstError, Rule, Secret};
 use core::time::Duration;
 
@@ -93,8 +93,9 @@ pub(super) enum Notice {
 /// # The loop
 impl Output {
     pub(super) fn new(settings: Settings, now: Duration) -> Self {
-        let mut guard = Guard::new(now);
-        guard.limits = guard.limits.with_max_requests(guard.limits.max_requests().max(settings.max_pending));
+        let mut guard = new_guard(now);
+        let defaults = guard.defaults();
+        guard.set_defaults(defaults.with_max_requests(defaults.max_requests().max(settings.max_pending)));
         Self {
             settings,
             guard,
@@ -139,7 +140,7 @@ impl Output {
         if self.peer.is_some() && self.state.is_open() {
             self.transmissions = self.transmissions.wrapping_add(1);
         }
-        transmit_into(&mut self.outgoing.0, buffer);
+        self.guard.transmit_into(&mut self.outgoing.0, buffer);
     }
 
     /// Returns the time at which to call [`timed_out`](Self::timed_out) if no bytes arrive before. It is due while an event waits,
@@ -150,8 +151,8 @@ impl Output {
         if self.guard.expects_next() || self.has_event() && !self.guard.is_paused() {
             return Some(now);
         }
-        let timers = self.pending.deadline(now).into_iter().chain(self.heartbeat.deadline());
-        timers.chain(self.guard.input_deadline()).chain(self.subscriptions.timers.deadline(now)).min()
+        let timers = earlier(self.pending.deadline(now), self.subscriptions.timers.deadline(now));
+        earlier(timers, earlier(self.heartbeat.deadline(), self.guard.deadline()))
     }
 
     /// Sends a `Ping` if one is due, and reports requests without an answer in time. You can call it at any time.
@@ -175,8 +176,12 @@ impl Output {
     /// **A cluster of the deployed layout loses all items of a batch but the first**, so the session refuses a longer `Enqueue`,
     /// `Ack` or `Nack` for it. Send several requests without waiting instead.
     ///
+    /// The session refuses to enqueue a message that it could not receive: one longer than
+    /// [`max_message`](crate::session::SessionLimits::max_message), less 256 bytes for the fields that a server adds. **Set that limit
+    /// to 16 MiB if the official Rust SDK consumes your messages.** A longer one ends its connection at every delivery.
+    ///
     /// # Errors
-    /// [`Error::Full`] if the session [is full](Self::is_full); [`Error::Encode`] if a value is [too long](Self::set_max_message), or
+    /// [`Error::Full`] if the session [is full](Self::is_full); [`Error::Encode`] if a value or a message is too long, or
     /// if the server does not support the request or one of its fields; [`Error::Usage`] for a `Consume` beyond
     /// [`max_subscriptions`](crate::session::SessionLimits::max_subscriptions) and after the end of the session, or the error that
     /// ended it.

@@ -22,7 +22,7 @@ macro_rules! events {
         #[derive(Debug)]
         pub enum ServerEvent<'a> {
             /// A client connects. Check its API key, and pass the request to [`Output::welcome`] or [`Output::refuse`].
-            /// Up to 1 MiB of further frames wait until then; more end the connection.
+            /// Further frames wait until then, and the session wants no more input. If you read on, 1 MiB ends the connection.
             Connect(Unanswered<Handshake<'static>>, Handshake<'a>),
             $(
                 #[doc = concat!("The request [`", stringify!($request), "`].")]
@@ -63,7 +63,7 @@ requests!(events);
 /// A request that waits for its answer.
 ///
 /// Pass it to [`Output::accept`] or [`Output::refuse`], now or later, in any order. If you drop it, it counts as
-/// [unanswered](Output::unanswered_requests) until the connection ends.
+/// [unanswered](Output::fill) until the connection ends.
 #[must_use = "the client waits for an answer"]
 pub struct Unanswered<R> {
     pub(super) token: Token,

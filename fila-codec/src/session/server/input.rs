@@ -55,7 +55,9 @@ impl Input {
             if let Some(event) = output.events.pop_front() {
                 return Ok(Some(event));
             }
-            output.events.shrink_to(16);
+            if output.events.capacity() > 16 {
+                output.events.shrink_to(16);
+            }
             if !output.state.is_open() {
                 *self = Self::new();
                 let (State::Failing(error) | State::Failed(error)) = output.state else { return Ok(None) };
@@ -76,8 +78,7 @@ impl Input {
         let message = &self.incoming.message;
         let event = ServerEvent::read(message.decode()?, message.header.request_id, message.body.len());
         debug_assert!(event.is_some(), "the session handles all messages that are not requests");
-        output.unanswered = output.unanswered.saturating_add(1);
-        output.unanswered_bytes = output.unanswered_bytes.saturating_add(message.body.len());
+        output.guard.unanswered.add(message.body.len());
         Ok(event)
     }
 
@@ -97,13 +98,14 @@ impl Input {
         match output.state {
             State::Deciding if self.incoming.backlog() > MAX_EARLY => return Err(Error::Ended(TOO_EARLY)),
             State::Deciding => {
-                output.guard.drained(self.incoming.backlog(), None);
+                output.guard.hold_input(self.incoming.backlog());
                 return Ok(None);
             }
             State::Ready => self.incoming.set_ready(output.max_frame(), &output.guard.limits),
             _ => self.incoming.set_new(&output.guard.limits),
         }
-        let Some(result) = self.incoming.next()? else {
+        let Some(result) = self.incoming.next(&output.guard)? else {
+            output.guard.release(&mut output.outgoing.0);
             self.incoming.drained(&mut output.guard);
             return output.guard.check_unfinished().map(|()| None).map_err(Error::overrun);
         };

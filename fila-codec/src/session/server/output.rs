@@ -7,7 +7,7 @@ use crate::message::{self, DeliveredMessage, Delivery, Disconnect, Handshake, Ha
 use crate::metadata::LEADER_ADDR;
 use crate::session::incoming::refusal;
 use crate::session::peer::{CAPABILITIES, Peer, body_len};
-use crate::session::{Error, Request};
+use crate::session::{Error, Request, new_guard};
 use crate::wire::field;
 use crate::{
     Capabilities, EncodeError, ErrorCode, Layout, MaxFrame, Opcode, RequestId, RequestIds, truncate,
@@ -17,7 +17,7 @@ use alloc::vec::Vec;
 use codec_common::Secret;
 use codec_common::frame::PREFIX;
 use codec_common::invariant::lossless;
-use codec_common::session::{Guard, Heartbeat, transmit_into};
+use codec_common::session::{Guard, Heartbeat, earlier};
 use core::time::Duration;
 
 pub(super) const ID_IN_USE: &str = "the request id belongs to a subscription";
@@ -37,9 +37,6 @@ pub struct Output {
     pub(super) last_accepted: RequestId,
     pub(super) events: VecDeque<ServerEvent<'static>>,
     pub(super) heartbeat: Heartbeat,
-    /// The requests that the application has taken and not answered, and the length of their bodies.
-    pub(super) unanswered: usize,
-    pub(super) unanswered_bytes: usize,
     /// The delivered messages, less the items of accepted `Ack`s and `Nack`s.
     pub(super) unsettled: usize,
 }
@@ -71,7 +68,7 @@ impl State {
 impl Output {
     pub(super) fn new(settings: Settings, now: Duration) -> Self {
         Self {
-            guard: Guard::new(now),
+            guard: new_guard(now),
             outgoing: Secret::default(),
             settings,
             // The messages before the handshake are the same in all layouts.
@@ -84,23 +81,14 @@ impl Output {
             last_accepted: RequestId::HANDSHAKE,
             events: VecDeque::new(),
             heartbeat: Heartbeat::new(settings.timeout, 0, now),
-            unanswered: 0,
-            unanswered_bytes: 0,
             unsettled: 0,
         }
-    }
-
-    /// Removes and returns the bytes to send.
-    #[must_use = "the session does not keep the bytes"]
-    pub fn transmit(&mut self) -> Vec<u8> {
-        self.guard.transmitting(self.outgoing.0.len(), &[], Some(&mut self.heartbeat));
-        core::mem::take(&mut self.outgoing.0)
     }
 
     /// Moves the bytes to send to the end of `buffer`. Reusing it saves allocations.
     pub fn transmit_into(&mut self, buffer: &mut Vec<u8>) {
         self.guard.transmitting(self.outgoing.0.len(), buffer, Some(&mut self.heartbeat));
-        transmit_into(&mut self.outgoing.0, buffer);
+        self.guard.transmit_into(&mut self.outgoing.0, buffer);
     }
 
     /// Returns the time at which to call [`timed_out`](Self::timed_out) if no bytes arrive before. It is due while an event waits,
@@ -111,7 +99,7 @@ impl Output {
         if has_event && !self.is_congested() {
             return Some(self.guard.now());
         }
-        self.heartbeat.deadline().into_iter().chain(self.guard.input_deadline()).min()
+        earlier(self.heartbeat.deadline(), self.guard.deadline())
     }
 
     /// Sends a `Ping` if one is due, and detects a silent client. You can call it at any time.
@@ -155,7 +143,7 @@ impl Output {
         self.state = State::Ready;
         let interval = if self.peer.is_deployed() { Duration::ZERO } else { self.settings.ping_interval };
         self.heartbeat = Heartbeat::new(interval, 1, self.guard.now());
-        self.guard.release_input();
+        self.guard.logged_in();
     }
 
     /// Answers a request with its result.
@@ -224,7 +212,8 @@ impl Output {
     /// [`ServerEvent::Credit`] reports new credit.
     ///
     /// # Errors
-    /// [`Error::Encode`] if a value or [the message](Self::set_max_message) is too long. For a client of the deployed layout, it
+    /// [`Error::Encode`] if a value is too long, or the message exceeds
+    /// [`max_message`](crate::session::SessionLimits::max_message). For a client of the deployed layout, it
     /// must fit into [one frame](Settings::max_frame).
     pub fn deliver(
         &mut self,
@@ -268,7 +257,7 @@ impl Output {
     }
 
     /// Returns true if no further request arrives, and all events were taken. Answer the
-    /// [open requests](Self::unanswered_requests), transmit, and close.
+    /// [open requests](Self::fill), transmit, and close.
     #[must_use]
     pub fn has_ended(&self) -> bool {
         !self.state.is_open() && !self.has_event()
@@ -284,8 +273,11 @@ impl Output {
     }
 
     const fn answered<R>(&mut self, request: &Unanswered<R>) {
-        self.unanswered = self.unanswered.saturating_sub(1);
-        self.unanswered_bytes = self.unanswered_bytes.saturating_sub(request.token.len);
+        self.guard.unanswered.remove(request.token.len);
+    }
+
+    pub(super) const fn unsent_len(&self) -> usize {
+        self.outgoing.0.len()
     }
 
     pub(super) fn max_frame(&self) -> usize {

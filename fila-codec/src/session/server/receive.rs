@@ -95,7 +95,7 @@ impl Output {
     /// Returns true if another request may wait for the application, with `extra` ones beyond the limit.
     /// Otherwise it is refused.
     fn admit(&mut self, id: RequestId, extra: usize) -> Result<bool, Error> {
-        if self.unanswered < self.guard.limits.max_requests().saturating_add(extra) {
+        if self.guard.unanswered.count < self.guard.limits.max_requests().saturating_add(extra) {
             return Ok(true);
         }
         self.reject(id, ErrorCode::ChannelFull, "too many requests wait for their answers")

@@ -33,15 +33,6 @@ fn settings_above_the_default_limits_apply() {
 }
 
 #[test]
-#[expect(deprecated, reason = "released behaviour")]
-fn set_max_message_makes_room_in_the_buffers() {
-    let mut client = Client::new(Settings::default());
-    client.output.set_max_message(1 << 29);
-    let limits = client.output.limits();
-    assert_eq!((limits.max_message(), limits.max_buffered()), (1 << 29, 1 << 29));
-}
-
-#[test]
 fn a_long_message_passes_in_short_frames_and_leaves_no_memory() {
     let (mut client, []) = consumer();
     let payload = vec![0; 5 << 20];

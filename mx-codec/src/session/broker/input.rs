@@ -57,7 +57,7 @@ impl Input {
             self.incoming = Incoming::new();
             return Err(failure.to_error());
         }
-        output.next_event(&mut self.incoming.unread()).map_err(|failure| {
+        output.next_event(&mut self.incoming.unread(&output.guard)).map_err(|failure| {
             let error = failure.to_error();
             output.end(failure);
             error
@@ -69,7 +69,7 @@ impl Output {
     /// Answers commands until the application must answer one.
     fn next_event<'i>(&mut self, unread: &mut Unread<'i>) -> Result<Option<BrokerEvent<'i>>, Fatal> {
         if self.login == Login::Checking {
-            self.guard.drained(unread.bytes().len(), None);
+            self.guard.hold_input(unread.bytes().len());
             return if unread.bytes().len() > MAX_HELD { Err(Fatal::Flooded) } else { Ok(None) };
         }
         let mut limits = frame_limits(&self.guard.limits);
@@ -102,6 +102,7 @@ impl Output {
             self.fail(&command.request_id.to_cow(), refusal.code, refusal.message);
         }
         unread.drained(&mut self.guard);
+        self.guard.release(&mut self.outgoing.0);
         self.guard.check_unfinished()?;
         Ok(None)
     }
@@ -133,7 +134,7 @@ impl Output {
     /// Counts a command for the application, unless that exceeds a limit.
     fn admit(&mut self, command: &Command<'_>) -> Result<Open, Refusal> {
         let is = |name: &str| command.command == name;
-        if let Some(excess) = self.unanswered.checked_sub(self.guard.limits.max_requests())
+        if let Some(excess) = self.guard.unanswered.count.checked_sub(self.guard.limits.max_requests())
             && (excess >= RESERVE
                 || ![names::AUTH, names::ACK, names::NACK, names::CANCEL].into_iter().any(is))
         {
@@ -153,8 +154,7 @@ impl Output {
             self.login = Login::Checking;
         }
         let len = command.payload.as_str().len();
-        self.unanswered = self.unanswered.saturating_add(1);
-        self.unanswered_bytes = self.unanswered_bytes.saturating_add(len);
+        self.guard.unanswered.add(len);
         Ok(Open { request_id: command.request_id.to_cow().into(), is_auth, len, change })
     }
 

@@ -5,7 +5,7 @@ use alloc::vec::Vec;
 use core::mem;
 use core::time::Duration;
 
-use codec_common::session::{Fill, Guard, Overrun, transmit_into};
+use codec_common::session::{Guard, Overrun, earlier, is_due};
 use codec_common::{Rule, Secret};
 use serde::Serialize;
 
@@ -32,7 +32,7 @@ pub(super) enum Login {
 #[derive(Debug)]
 pub struct Output {
     pub(super) guard: Guard,
-    outgoing: Secret<Vec<u8>>,
+    pub(super) outgoing: Secret<Vec<u8>>,
     pub(super) connection_id: String,
     pub(super) client_name: Option<String>,
     pub(super) login: Login,
@@ -41,9 +41,6 @@ pub struct Output {
     failed_logins: usize,
     max_failed_logins: usize,
     pub(super) failure: Option<Fatal>,
-    /// The number of commands that the application has to answer, and the length of their payloads.
-    pub(super) unanswered: usize,
-    pub(super) unanswered_bytes: usize,
     pub(super) consumers: Consumers,
 }
 
@@ -61,23 +58,14 @@ impl Output {
             failed_logins: 0,
             max_failed_logins: 0,
             failure: None,
-            unanswered: 0,
-            unanswered_bytes: 0,
             consumers: Consumers::default(),
         }
-    }
-
-    /// Removes and returns the bytes to send.
-    #[must_use = "the session does not keep the bytes"]
-    pub fn transmit(&mut self) -> Vec<u8> {
-        self.guard.transmitting(self.outgoing.0.len(), &[], None);
-        mem::take(&mut self.outgoing.0)
     }
 
     /// Moves the bytes to send to the end of `buffer`, whose memory you can use again.
     pub fn transmit_into(&mut self, buffer: &mut Vec<u8>) {
         self.guard.transmitting(self.outgoing.0.len(), buffer, None);
-        transmit_into(&mut self.outgoing.0, buffer);
+        self.guard.transmit_into(&mut self.outgoing.0, buffer);
     }
 
     /// Returns the time at which to call [`timed_out`](Self::timed_out) if no bytes arrive before.
@@ -88,14 +76,10 @@ impl Output {
         if self.has_ended() {
             return None;
         }
-        if self.guard.expects_next() && !self.guard.is_congested(self.untransmitted_bytes()) {
+        if self.guard.expects_next() && !self.guard.is_congested(self.unsent_len()) {
             return Some(self.guard.now());
         }
-        match (self.login_deadline, self.guard.input_deadline()) {
-            (Some(login), Some(input)) if is_due(input, login) => Some(input),
-            (None, input) => input,
-            (login, _) => login,
-        }
+        earlier(self.login_deadline, self.guard.deadline())
     }
 
     /// Detects a client that does not log in, or does not finish a frame. You can call this at any time.
@@ -111,11 +95,6 @@ impl Output {
         mem::forget(self.failure.replace(failure));
         self.guard.close();
     }
-}
-
-/// Compares times in a `const fn`.
-const fn is_due(deadline: Duration, now: Duration) -> bool {
-    deadline.saturating_sub(now).is_zero()
 }
 
 /// # Answering requests
@@ -163,32 +142,19 @@ impl Output {
 
 /// # The fill level
 impl Output {
-    /// Returns the number of commands that you have to answer, the length of their payloads, and the bytes that
-    /// wait in both directions.
-    #[must_use]
-    pub const fn fill(&self) -> Fill {
-        self.guard.fill(self.unanswered, self.unanswered_bytes, self.untransmitted_bytes())
-    }
-
     /// Returns the number of commands that you have to answer.
+    #[deprecated(since = "0.1.3", note = "use `fill().pending`")]
     #[must_use]
     pub const fn unanswered_requests(&self) -> usize {
-        self.unanswered
+        self.guard.unanswered.count
     }
 
-    /// Returns the number of bytes that the next [`transmit`](Self::transmit) returns.
-    #[must_use]
-    pub const fn untransmitted_bytes(&self) -> usize {
+    pub(super) const fn unsent_len(&self) -> usize {
         self.outgoing.0.len()
-    }
-
-    /// Sets [`max_unsent`](crate::session::SessionLimits::max_unsent).
-    pub const fn set_max_untransmitted_bytes(&mut self, bytes: usize) {
-        self.guard.limits = self.guard.limits.with_max_unsent(bytes);
     }
 }
 
-codec_common::impl_session!(server Output, Input, BrokerEvent, Error);
+codec_common::impl_server!(Output, Input, BrokerEvent, Error);
 
 /// # The end
 impl Output {
@@ -208,7 +174,7 @@ impl Output {
     }
 
     pub(super) fn check_unsent(&self) -> Result<(), Overrun> {
-        self.guard.check_unsent(self.untransmitted_bytes(), self.login == Login::Done)
+        self.guard.check_unsent(self.unsent_len(), self.login == Login::Done)
     }
 
     /// Returns true if the client may not try another password.
@@ -218,8 +184,7 @@ impl Output {
 
     /// Applies the answer that the client got: a payload or an error code.
     fn answered(&mut self, open: Open, answer: Result<Raw<'_>, &str>) {
-        self.unanswered = self.unanswered.saturating_sub(1);
-        self.unanswered_bytes = self.unanswered_bytes.saturating_sub(open.len);
+        self.guard.unanswered.remove(open.len);
         if let Some(change) = open.change {
             self.consumers.answered(change, answer);
         }
@@ -229,6 +194,7 @@ impl Output {
                 Ok(_) => {
                     self.login = Login::Done;
                     self.login_deadline = None;
+                    self.guard.logged_in();
                 }
                 Err(names::ERR_AUTH_INTERNAL) => {}
                 Err(_) => self.failed_logins = self.failed_logins.saturating_add(1),

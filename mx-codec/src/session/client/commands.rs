@@ -59,7 +59,15 @@ pub(super) struct Stored {
 
 impl Stored {
     pub(super) fn new<R: Request>(id: CommandId, request: &R) -> Result<Self, EncodeError> {
-        let mut frame = Vec::new();
+        Self::with_memory(id, request, Vec::new())
+    }
+
+    /// Encodes a command into an empty buffer.
+    pub(super) fn with_memory<R: Request>(
+        id: CommandId,
+        request: &R,
+        mut frame: Vec<u8>,
+    ) -> Result<Self, EncodeError> {
         request.encode(itoa::Buffer::new().format(id.0), &mut frame)?;
         if R::COMMAND == names::PUBLISH {
             deliverable::check(&frame)?;

@@ -76,7 +76,13 @@ impl Consumers {
     }
 
     /// Returns the queue and the tag of a consumer to cancel.
+    #[inline]
     pub(super) fn next_to_stop(&mut self) -> Option<(String, String)> {
+        // Each command asks, and hardly any finds one.
+        if self.to_stop.capacity() == 0 { None } else { self.pop_to_stop() }
+    }
+
+    fn pop_to_stop(&mut self) -> Option<(String, String)> {
         while let Some(queue) = self.to_stop.pop() {
             if let Some(consumer) = self.by_queue.get_mut(&queue)
                 && consumer.state == State::Live

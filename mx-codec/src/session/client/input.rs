@@ -48,7 +48,7 @@ impl Input {
             self.incoming = Incoming::new();
         }
         let limits = frame_limits(&output.guard.limits);
-        let mut unread = self.incoming.unread();
+        let mut unread = self.incoming.unread(&output.guard);
         while output.unanswered.is_empty() && output.link.is_up() {
             match unread.next(&limits) {
                 Ok(Some(envelope)) => {
@@ -126,6 +126,7 @@ impl Output {
             }
             (Purpose::Auth, Ok(_)) => {
                 self.link = Link::Open;
+                self.guard.logged_in();
                 Ok(Some(ClientEvent::Connected))
             }
             (Purpose::Connect | Purpose::Auth, Err(failure)) => {

@@ -3,9 +3,12 @@
 use alloc::collections::VecDeque;
 use core::mem;
 
+use codec_common::Buffer;
+
 use super::commands::{Purpose, Running, Stored};
 use super::connection::Link;
 use super::output::KEPT;
+use super::spare::LONG_BYTES;
 use super::{CommandId, Output};
 use crate::payload::{Cancel, Consume, Request};
 
@@ -112,8 +115,13 @@ impl Output {
         self.consumers.started(&purpose);
         let bytes = if matches!(purpose, Purpose::Stop(..)) { &mut self.stops } else { &mut self.outgoing.0 };
         let start = bytes.len();
-        bytes.extend_from_slice(&frame.0);
+        if start == 0 && frame.0.len() >= LONG_BYTES {
+            mem::swap(bytes, &mut frame.0);
+        } else {
+            bytes.put(&frame.0);
+        }
         let place = start..bytes.len();
+        self.spare.keep(frame.0, &self.guard);
         self.line.turns = self.line.turns.saturating_add(has_turn.into());
         let command = Running { purpose, len, transmission: self.transmission, place, has_turn };
         self.running.insert(id, command, self.settings.timeout);

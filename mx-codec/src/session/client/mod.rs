@@ -83,6 +83,7 @@ mod deliverable;
 mod events;
 mod input;
 mod line;
+mod spare;
 mod timers;
 
 // Rustdoc lists methods in the order of these modules. The empty lines keep rustfmt from sorting them.

@@ -6,13 +6,14 @@ use alloc::vec::Vec;
 use core::mem;
 use core::time::Duration;
 
-use codec_common::session::{Fill, Guard, Pending, transmit_into};
+use codec_common::session::{Fill, Guard, Pending, earlier};
 use codec_common::{Rule, Secret};
 
 use super::commands::{Purpose, Running, Stored};
 use super::connection::{AUTH, Link};
 use super::consumers::Consumers;
 use super::line::Line;
+use super::spare::{LONG_BYTES, Spare};
 use super::timers::Silence;
 use super::{ClientEvent, CommandId, Input, Settings, Unsettled};
 use crate::payload::{Ack, Nack, Request};
@@ -48,6 +49,7 @@ pub struct Output {
     /// The number of the next `transmit`.
     pub(super) transmission: u64,
     pub(super) line: Line,
+    pub(super) spare: Spare,
     pub(super) running: Pending<CommandId, Running>,
     /// The number of the application's commands in `line` and `running`.
     pub(super) open: usize,
@@ -69,7 +71,7 @@ impl Output {
     pub(super) fn new(settings: Settings, now: Duration) -> Self {
         let mut guard = Guard::new(now);
         // `max_stored_bytes` already limits the number of commands.
-        guard.limits = guard.limits.with_max_requests(usize::MAX);
+        guard.set_defaults(guard.defaults().with_max_requests(usize::MAX));
         let mut output = Self {
             guard,
             settings,
@@ -82,6 +84,7 @@ impl Output {
             stops: Vec::new(),
             transmission: 0,
             line: Line::default(),
+            spare: Spare::default(),
             running: Pending::default(),
             open: 0,
             stored_bytes: 0,
@@ -111,7 +114,7 @@ impl Output {
         if !self.stops.is_empty() {
             buffer.extend(mem::take(&mut self.stops));
         }
-        transmit_into(&mut self.outgoing.0, buffer);
+        self.guard.transmit_into(&mut self.outgoing.0, buffer);
     }
 
     /// Returns the time at which to call [`timed_out`](Self::timed_out) if no bytes arrive before.
@@ -126,10 +129,7 @@ impl Output {
         if self.guard.expects_next() || (has_event && !self.guard.is_paused()) {
             return Some(now);
         }
-        [self.running.deadline(now), self.guard.input_deadline(), self.probe_deadline()]
-            .into_iter()
-            .flatten()
-            .min()
+        earlier(self.running.deadline(now), earlier(self.guard.deadline(), self.probe_deadline()))
     }
 
     /// Reports commands without a response in time. While received bytes wait, [`Input::next`] does that after them.
@@ -174,7 +174,8 @@ impl Output {
         if self.is_full() && !(has_reserve && settles(request)) {
             return Err(EncodeError::new(EncodeReason::SessionFull, &fields::COMMAND));
         }
-        let command = Stored::new(self.next_id(), request)?;
+        let mut command = Stored::with_memory(self.next_id(), request, self.spare.take())?;
+        self.spare.fit(&mut command.frame.0);
         if let Purpose::Consume(queue) = &command.purpose
             && !self.consumers.has_room(queue, self.guard.limits.max_subscriptions())
         {
@@ -182,6 +183,9 @@ impl Output {
         }
         let id = command.id;
         self.count(&command);
+        if command.frame.0.len() >= LONG_BYTES {
+            self.guard.sending(self.stored_bytes);
+        }
         self.line.push(command);
         self.proceed();
         Ok(id)
@@ -243,10 +247,10 @@ impl Output {
     /// Sets the limit for commands without a result: 64 MiB by default. The last accepted command can exceed
     /// it, so an empty session accepts a command of any size.
     ///
-    /// This raises [`max_unsent`](crate::session::SessionLimits::max_unsent) if that is lower.
+    /// If you have set a lower [`max_unsent`](crate::session::SessionLimits::max_unsent), that one applies.
     pub fn set_max_stored_bytes(&mut self, bytes: usize) {
         self.max_stored_bytes = bytes.max(1);
-        self.guard.limits = self.guard.limits.with_max_unsent(self.guard.limits.max_unsent().max(bytes));
+        self.guard.allow_stored(bytes);
     }
 
     fn max_bytes(&self) -> usize {
@@ -261,7 +265,11 @@ impl Output {
 
     /// Releases the memory of a burst of commands, when all have their results.
     pub(super) fn release_memory(&mut self) {
-        self.unanswered.shrink_to(KEPT);
+        self.guard.release(&mut self.outgoing.0);
+        self.spare.release(&self.guard);
+        if self.unanswered.capacity() > KEPT {
+            self.unanswered.shrink_to(KEPT);
+        }
         if self.had_burst && self.open == 0 && self.running.is_empty() {
             self.had_burst = false;
             self.running = Pending::default();

@@ -46,6 +46,7 @@ impl Output {
     }
 
     /// Returns the time at which to test the connection. Any running command does that too.
+    #[inline]
     pub(super) fn probe_deadline(&self) -> Option<Duration> {
         let Silence { idle_interval, is_suspect, since, .. } = self.silence;
         if !self.running.is_empty() || !matches!(self.link, Link::Open) || self.guard.is_paused() {

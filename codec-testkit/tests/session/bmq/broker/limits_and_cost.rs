@@ -48,7 +48,9 @@ impl Broker {
         summary(&self.sent())
     }
 
-    fn assert_idle(self) {
+    fn assert_idle(mut self) {
+        self.output.timed_out(SECOND);
+        assert!(self.input.next(&mut self.output).unwrap().is_none());
         assert!(is_counting());
         let bytes = owned_by((self.input, self.output));
         assert!(bytes < MIB as u64, "an idle session has {bytes} bytes");

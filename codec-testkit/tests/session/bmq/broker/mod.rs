@@ -364,10 +364,10 @@ fn a_client_can_do_nothing_before_it_is_accepted() {
     let open = OpenQueue { handle_parameters: parameters("bmq://d/q", 1, 0, 4) };
     let mut bytes = Vec::new();
     control_event(&mut bytes, EncodingType::BER, &ControlMessage::new(1, open)).unwrap();
-    assert!(broker.receive(&bytes).is_err());
+    broker.receive(&bytes).unwrap();
     broker.output.refuse(request, StatusCategory::E_REFUSED, "no");
-    assert!(broker.receive(&bytes).is_err());
-    assert_eq!(broker.receive(&put(1)), Err(Error::NoNegotiation));
+    assert!(!broker.output.transmit().is_empty());
+    assert_eq!(broker.receive(&put(1)), Err(Error::Ended("the client was refused")));
     assert!(broker.events.is_empty());
 }
 

@@ -1,0 +1,160 @@
+//! The methods that are the same in all sessions, or in all servers.
+
+/// Implements [`Session`](super::Session) for the `Output` of a codec, and gives it the methods that are the same in all.
+///
+/// `Output` has a field `guard`. The trait's other methods call those of `Output` and `Input` with the same names.
+#[doc(hidden)]
+#[macro_export]
+macro_rules! impl_session {
+    (client $output:ident, $($types:tt)+) => {
+        $crate::impl_session!(|_output| false; $output, $($types)+);
+    };
+    (server $output:ident, $($types:tt)+) => {
+        $crate::impl_session!(
+            |output| output.guard.is_congested(output.fill().unsent_bytes); $output, $($types)+
+        );
+    };
+    (|$this:ident| $is_congested:expr; $output:ident, $input:ident, $event:ident, $error:ident) => {
+        /// # Back pressure and limits
+        impl $output {
+            /// Returns true if [the loop](codec_common::session::Session) should read.
+            #[inline]
+            #[must_use]
+            pub fn wants_input(&self) -> bool {
+                self.guard.wants_input() && !self.is_congested()
+            }
+
+            /// Returns true if a server [should take no events](codec_common::session::Session::is_congested)
+            /// until it has transmitted. A client is never congested.
+            #[inline]
+            #[must_use]
+            pub fn is_congested(&self) -> bool {
+                let $this = self;
+                $is_congested
+            }
+
+            /// Tells the session that a write has taken [some bytes, but not all](codec_common::session::Session::wrote_part),
+            /// so that it does not take a slow peer for dead.
+            #[inline]
+            pub fn wrote_part(&mut self) {
+                self.guard.wrote_part(self.is_congested());
+            }
+
+            /// Tells the session that you [stop reading](codec_common::session::Session::pause_reading), so that
+            /// it does not take the peer for dead.
+            #[inline]
+            pub const fn pause_reading(&mut self) {
+                self.guard.set_paused(true);
+            }
+
+            /// Ends a [pause](Self::pause_reading).
+            #[inline]
+            pub const fn resume_reading(&mut self) {
+                self.guard.set_paused(false);
+            }
+
+            /// Returns the limits that apply: those that you have set, and the defaults of this session.
+            #[must_use]
+            pub const fn limits(&self) -> $crate::session::SessionLimits {
+                self.guard.limits
+            }
+
+            /// Replaces the limits. Those that are not set in `limits` return to the defaults of this session, so
+            /// start from [`limits`](Self::limits) to change only one. What is already stored remains.
+            pub const fn set_limits(&mut self, limits: $crate::session::SessionLimits) {
+                self.guard.set_limits(limits);
+            }
+        }
+
+        impl $crate::session::Session for $output {
+            type Input = $input;
+            type Event<'i> = $event<'i>;
+            type Error = $error;
+
+            #[inline(always)]
+            fn next<'i>(&mut self, input: &'i mut $input) -> Result<Option<$event<'i>>, $error> {
+                input.next(self)
+            }
+
+            #[inline]
+            fn is_fatal(error: &$error) -> bool {
+                error.is_fatal()
+            }
+
+            #[inline]
+            fn space(input: &mut $input) -> &mut [u8] {
+                input.space()
+            }
+
+            #[inline]
+            fn received(&mut self, input: &mut $input, len: usize, now: core::time::Duration) {
+                input.received(len, now, self);
+            }
+
+            $crate::impl_session!(forward &mut: transmit_into(buffer: &mut alloc::vec::Vec<u8>),
+                timed_out(now: core::time::Duration), wrote_part(), pause_reading(), resume_reading(),
+                set_limits(limits: $crate::session::SessionLimits));
+            $crate::impl_session!(forward &: is_congested -> bool, has_ended -> bool, wants_input -> bool,
+                deadline -> Option<core::time::Duration>, fill -> $crate::session::Fill,
+                limits -> $crate::session::SessionLimits);
+        }
+    };
+    (forward &mut: $($name:ident($($argument:ident: $type:ty)?)),+) => {$(
+        #[inline]
+        fn $name(&mut self $(, $argument: $type)?) {
+            Self::$name(self $(, $argument)?);
+        }
+    )+};
+    (forward &: $($name:ident -> $result:ty),+) => {$(
+        #[inline]
+        fn $name(&self) -> $result {
+            Self::$name(self)
+        }
+    )+};
+}
+
+/// Does the same as `impl_session!(server ..)`, and adds the methods that are the same in all servers.
+///
+/// `Output` has the methods `unsent_len` and `transmit_into`.
+#[doc(hidden)]
+#[macro_export]
+macro_rules! impl_server {
+    ($output:ident, $($types:tt)+) => {
+        $crate::impl_session!(server $output, $($types)+);
+
+        /// # Sending and the fill level
+        impl $output {
+            /// Removes and returns the bytes to send.
+            #[must_use = "the session does not keep the bytes"]
+            pub fn transmit(&mut self) -> alloc::vec::Vec<u8> {
+                let mut bytes = alloc::vec::Vec::new();
+                self.transmit_into(&mut bytes);
+                bytes
+            }
+
+            /// Returns how full the session is.
+            ///
+            /// `pending` counts the requests and messages that you have taken and not answered, and `stored_bytes`
+            /// is their length. If that is too much for you, [pause reading](Self::pause_reading).
+            #[inline]
+            #[must_use]
+            pub const fn fill(&self) -> $crate::session::Fill {
+                self.guard.fill(self.guard.unanswered.count, self.guard.unanswered.bytes, self.unsent_len())
+            }
+
+            /// Returns the number of bytes to send.
+            #[deprecated(since = "0.1.3", note = "use `fill().unsent_bytes`")]
+            #[must_use]
+            pub const fn untransmitted_bytes(&self) -> usize {
+                self.unsent_len()
+            }
+
+            /// Sets [`max_unsent`](codec_common::session::SessionLimits::max_unsent), and makes it the default.
+            #[deprecated(since = "0.1.3", note = "use `set_limits` with `with_max_unsent`")]
+            pub const fn set_max_untransmitted_bytes(&mut self, max: usize) {
+                self.guard.set_defaults(self.guard.defaults().with_max_unsent(max));
+                self.set_limits(self.limits().with_max_unsent(max));
+            }
+        }
+    };
+}

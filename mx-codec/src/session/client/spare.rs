@@ -1,0 +1,58 @@
+//! The memory of long commands, which a busy client uses again.
+
+use alloc::vec::Vec;
+use core::mem;
+
+use codec_common::Secret;
+use codec_common::session::Guard;
+
+/// The length from which a frame costs page faults, so that its memory is worth keeping.
+pub(super) const LONG_BYTES: usize = 8 * 1024;
+
+/// Empty buffers of commands that have started.
+#[derive(Debug, Default)]
+pub(super) struct Spare {
+    buffers: Vec<Secret<Vec<u8>>>,
+    capacity: usize,
+}
+
+impl Spare {
+    /// Returns an empty buffer for the next frame.
+    #[inline]
+    pub(super) fn take(&mut self) -> Vec<u8> {
+        let Secret(buffer) = self.buffers.pop().unwrap_or_default();
+        self.capacity = self.capacity.saturating_sub(buffer.capacity());
+        buffer
+    }
+
+    /// Moves a short frame out of a long buffer, which the limit on stored bytes would not count.
+    #[inline]
+    pub(super) fn fit(&mut self, frame: &mut Vec<u8>) {
+        if frame.capacity() >= LONG_BYTES && frame.capacity() / 4 > frame.len() {
+            let short = frame.clone();
+            self.push(mem::replace(frame, short));
+        }
+    }
+
+    /// Keeps the buffer of a long frame, unless recent commands needed less memory.
+    #[inline]
+    pub(super) fn keep(&mut self, frame: Vec<u8>, guard: &Guard) {
+        if frame.capacity() >= LONG_BYTES && self.capacity / 4 < guard.expected_output() {
+            self.push(frame);
+        }
+    }
+
+    /// Drops all buffers if the connection is not busy any more.
+    #[inline]
+    pub(super) fn release(&mut self, guard: &Guard) {
+        if self.capacity > 0 && guard.expected_output() == 0 {
+            *self = Self::default();
+        }
+    }
+
+    fn push(&mut self, mut buffer: Vec<u8>) {
+        buffer.clear();
+        self.capacity = self.capacity.saturating_add(buffer.capacity());
+        self.buffers.push(Secret(buffer));
+    }
+}
