@@ -75,6 +75,12 @@ pub fn transmit(output: &mut impl Session, wire: &mut Vec<u8>) {
     }
 }
 
+/// Lets a second pass, after which a session gives its buffers back.
+pub fn rest<S: Session>(input: &mut S::Input, output: &mut S) {
+    output.timed_out(NOW + Duration::from_secs(1));
+    assert!(output.next(input).unwrap().is_none());
+}
+
 macro_rules! bare_transmit {
     () => {
         fn transmit(&mut self, wire: &mut Vec<u8>) {
@@ -138,9 +144,12 @@ impl Link {
 
     /// `starter` sends a batch, and the sides take turns until all is answered.
     pub fn work(&self, starter: usize, timed: usize, batch: usize, len: usize) -> Work {
-        let (link, payload) = (self.clone(), payload(len));
+        let link = self.clone();
+        // A row that does not run must not change the state of the allocator.
+        let payload = LazyCell::new(move || payload(len));
         Box::new(move |meter| {
             let mut lanes = link.0.borrow_mut();
+            let payload = *payload;
             let messages = batch * lanes.len();
             for step in 0.. {
                 let (side, mut events) = ((starter + step) % 2, 0);
@@ -183,6 +192,7 @@ pub fn sessions(table: &mut Table, name: &str, ours: fn() -> Pair, bare: fn() ->
             table.time(&name, ours, bare);
         }
     }
+    crate::long::rows(table, name, ours, bare);
 }
 
 /// Returns the memory that a client keeps after it has received a payload of `len` bytes.

@@ -5,6 +5,7 @@ mod bridge;
 mod counts;
 mod fila;
 mod link;
+mod long;
 mod meter;
 mod mx;
 mod table;
@@ -32,8 +33,6 @@ fn workloads(sizes: &'static [usize]) -> Table {
 }
 
 fn main() -> Result<(), Box<dyn std::error::Error>> {
-    // glibc adapts its thresholds to the largest freed block. Do that now, so that rows do not affect each other.
-    drop(std::hint::black_box(Vec::<u8>::with_capacity(24 << 20)));
     // Counts are exact, so a smaller size shows growth. That keeps them quick without optimisation.
     let (timed, counted) = (&[1000, 10_000], &[300]);
     let arguments: Vec<_> = std::env::args().skip(1).collect();
@@ -41,14 +40,33 @@ fn main() -> Result<(), Box<dyn std::error::Error>> {
         [] => counts::check_memory(workloads(counted)),
         ["--growth", ..] => counts::check_growth(&workloads(counted).select("^growth")?)?,
         ["--once", filter, ..] => counts::profile(workloads(counted).select(filter)?),
-        ["--table", filter, ..] => workloads(timed).select(filter)?.print(),
+        ["--table", filter, ..] => print_tables(workloads(timed).select(filter)?)?,
+        ["--long-row", name] => {
+            workloads(counted).rows.into_iter().filter(|row| row.name == name).for_each(long::print_row)
+        }
         _ => criterion(workloads(timed)),
     }
     Ok(())
 }
 
+/// glibc adapts its thresholds to the largest freed block. Do that now, so that rows do not affect each other.
+fn settle_allocator() {
+    drop(std::hint::black_box(Vec::<u8>::with_capacity(24 << 20)));
+}
+
+fn print_tables(mut table: Table) -> Result<(), Box<dyn std::error::Error>> {
+    let long: Vec<_> =
+        table.rows.extract_if(.., |row| row.name.starts_with("long ")).map(|row| row.name).collect();
+    if !table.rows.is_empty() {
+        settle_allocator();
+        table.print();
+    }
+    if long.is_empty() { Ok(()) } else { long::print(&long) }
+}
+
 /// One iteration is one message.
 fn criterion(table: Table) {
+    settle_allocator();
     let short = Criterion::default().warm_up_time(Duration::from_millis(200));
     let mut criterion = short.measurement_time(Duration::from_secs(1)).sample_size(20).configure_from_args();
     for row in table.rows {

@@ -43,8 +43,7 @@ impl Side for Client {
     }
 
     fn rest(&mut self) {
-        self.output.timed_out(NOW + std::time::Duration::from_secs(1));
-        assert!(self.input.next(&mut self.output).unwrap().is_none());
+        rest(&mut self.input, &mut self.output);
     }
 }
 

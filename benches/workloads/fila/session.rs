@@ -36,6 +36,10 @@ impl Side for Client {
     fn transmit(&mut self, wire: &mut Vec<u8>) {
         transmit(&mut self.output, wire);
     }
+
+    fn rest(&mut self) {
+        rest(&mut self.input, &mut self.output);
+    }
 }
 
 struct Server {
