@@ -30,7 +30,7 @@ mod incoming;
 mod outgoing;
 mod transmission;
 
-pub use codec_common::session::{Fill, Session, SessionLimits};
+pub use codec_common::session::{Connection, ConnectionError, Fill, Progress, Session, SessionLimits, Wait};
 pub use transmission::Transmission;
 
 use crate::schema::{ClientIdentity, ClientType};

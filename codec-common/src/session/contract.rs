@@ -1,83 +1,39 @@
-//! The loop that drives every session.
+//! The methods that all sessions have.
 
-use super::{Fill, SessionLimits};
+use super::{Fill, Guard, Role, SessionLimits};
 use alloc::vec::Vec;
 use core::time::Duration;
 
 /// One side of a connection, without I/O and without a clock.
 ///
-/// The `Output` of every client and server implements this trait, so one loop can drive them all. Each also has
-/// these methods itself, or on its `Input`: you need the trait only for code that serves several protocols.
+/// The `Output` of every client and server is a session. Drive it with a [`Connection`](super::Connection). You then need
+/// only [`pause_reading`](Self::pause_reading), [`fill`](Self::fill) and [`set_limits`](Self::set_limits) from this page.
+/// Each `Output` has these methods itself, so import the trait only for code that serves several protocols.
 ///
-/// # The loop
+/// # The layer below `Connection`
 ///
-/// You provide the connection and the time, a [`Duration`] since any fixed moment. A time that goes backwards is
-/// ignored. Repeat these steps:
+/// A loop that must own its buffers, for example for vectored writes, calls the other methods itself. It passes the time as
+/// a [`Duration`] since any fixed moment, and keeps these rules:
 ///
-/// 1. Handle events until [`next`](Self::next) returns `None`, or the session [is congested](Self::is_congested).
-/// 2. If the last bytes are written, take the next ones with [`transmit_into`](Self::transmit_into).
-/// 3. If the session [has ended](Self::has_ended), write the remaining bytes and close the connection. No timer
-///    runs any more, so give that write a timeout. A Fila server first answers its open requests.
-/// 4. Wait for one of these. If a read and a write are both possible, let neither starve the other.
-///    - a read into [`space`](Self::space), if the session [wants input](Self::wants_input). Pass its length to
-///      [`received`](Self::received).
-///    - a write. **Read while you write**: a peer may read nothing until you have read its answers. If
-///      some bytes remain unwritten, call [`wrote_part`](Self::wrote_part).
-///    - the [`deadline`](Self::deadline), but only if no read is possible: it may bring the answer. Call
-///      [`timed_out`](Self::timed_out).
-///
-/// ```
-/// use codec_common::session::Session;
-/// use core::time::Duration;
-/// # use std::io;
-///
-/// /// A connection that can wait for reading, writing and a time at once.
-/// trait Socket {
-///     /// Reads or writes once, or waits until the deadline. Returns the number of bytes read.
-///     /// The end of the stream is an error.
-///     fn transfer(&mut self, space: Option<&mut [u8]>, unsent: &mut Vec<u8>, deadline: Option<Duration>)
-///     -> io::Result<usize>;
-///     fn now(&self) -> Duration;
-///     fn close(self, unsent: &[u8]) -> io::Result<()>;
-/// }
-///
-/// fn run<S: Session>(
-///     (mut input, mut session): (S::Input, S),
-///     mut socket: impl Socket,
-///     mut handle: impl FnMut(Result<S::Event<'_>, S::Error>, &mut S),
-/// ) -> io::Result<()> {
-///     let mut unsent = Vec::new();
-///     loop {
-///         while !session.is_congested() && let Some(event) = session.next(&mut input).transpose() {
-///             let is_fatal = event.as_ref().is_err_and(S::is_fatal);
-///             handle(event, &mut session);
-///             if is_fatal {
-///                 break;
-///             }
-///         }
-///         if unsent.is_empty() || session.has_ended() {
-///             session.transmit_into(&mut unsent);
-///         }
-///         if session.has_ended() {
-///             return socket.close(&unsent);
-///         }
-///         let space = session.wants_input().then(|| S::space(&mut input));
-///         let before = unsent.len();
-///         let len = socket.transfer(space, &mut unsent, session.deadline())?;
-///         if (1..before).contains(&unsent.len()) {
-///             session.wrote_part();
-///         }
-///         match len {
-///             0 => session.timed_out(socket.now()),
-///             len => session.received(&mut input, len, socket.now()),
-///         }
-///     }
-/// }
-/// ```
-///
-/// This loop keeps a connection within its [limits](SessionLimits). They do not cover the messages that you
-/// keep or deliver, or the settlements that you have not answered. If your own program is too busy for more events, call
-/// [`pause_reading`](Self::pause_reading) and continue the loop.
+/// 1. Take events with [`next`](Self::next) until it returns `None`, but none while the session
+///    [is congested](Self::is_congested).
+/// 2. Call [`transmit_into`](Self::transmit_into) only when the last bytes are written. A server delivers only then, and
+///    about 256 KiB at a time. If it delivered until it is congested, it would hardly read.
+/// 3. Read into [`space`](Self::space) only if the session [wants input](Self::wants_input). Pass the length to
+///    [`received`](Self::received).
+/// 4. Call [`wrote_part`](Self::wrote_part) after a partial write, and never after a complete one.
+/// 5. Read while you write, and starve neither. A peer may read nothing until you have read its answers.
+/// 6. Call [`timed_out`](Self::timed_out) at the [`deadline`](Self::deadline), but try to read first: the answer may have
+///    arrived.
+/// 7. When the session [has ended](Self::has_ended), write the remaining bytes. No timer runs any more, so give that write a
+///    timeout.
+/// 8. Before a server closes, it waits for the answers that it [owes](Fill::pending), also at the end of the stream. After the
+///    last write, it shuts down writing and discards input for a moment.
+/// 9. At the end of the stream, a client calls `next` once more.
+/// 10. A BlazingMQ client passes a transmission that it could not finish to `recall_confirmations` or
+///     `recall_transmission`, before `Input::connection_lost`. Other clients discard it.
+/// 11. A client takes all events before `Input::connection_lost` and `Input::reconnect`.
+/// 12. A client asks `outcome` or `was_never_sent` when it handles the event, because the session forgets.
 pub trait Session {
     /// The receive buffer. It is a separate value, so that you can answer an event that borrows from it.
     type Input;
@@ -131,7 +87,8 @@ pub trait Session {
     /// bytes wait that may contain the answer, unless reading is paused.
     fn timed_out(&mut self, now: Duration);
 
-    /// Tells the session that you stop reading, and possibly taking events. Keep writing and running the timers.
+    /// Stops reading, because your program is too busy for more events. Continue the loop, which still writes and runs the
+    /// timers.
     ///
     /// The peer's silence then does not count, and heartbeats still go out. The time limits of the login and of a
     /// client's requests still apply, on both sides: MessageX has no heartbeats, so its client gives up after three
@@ -152,4 +109,24 @@ pub trait Session {
     /// Those that are not set in `limits` return to the defaults of this session, so start from
     /// [`limits`](Self::limits) to change only one.
     fn set_limits(&mut self, limits: SessionLimits);
+
+    // `Connection` calls the remaining methods. They have defaults, because the trait was released without them.
+
+    #[doc(hidden)]
+    fn shared_state(&self) -> Option<&Guard> {
+        None
+    }
+
+    #[doc(hidden)]
+    fn connection_role(&self) -> Role {
+        Role::Server { can_answer: true }
+    }
+
+    /// Tells a client that it has no connection. `unwritten` is a whole transmission that was not finished.
+    #[doc(hidden)]
+    fn end_connection(&mut self, _input: &mut Self::Input, _unwritten: &[u8], _now: Duration) {}
+
+    /// Tells a client that it has a new connection.
+    #[doc(hidden)]
+    fn start_connection(&mut self, _input: &mut Self::Input, _now: Duration) {}
 }

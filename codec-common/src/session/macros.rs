@@ -3,6 +3,7 @@
 /// Implements [`Session`](super::Session) for the `Output` of a codec, and gives it the methods that are the same in all.
 ///
 /// `Output` has a field `guard`. The trait's other methods call those of `Output` and `Input` with the same names.
+/// A block after the types contains further methods of the trait.
 #[doc(hidden)]
 #[macro_export]
 macro_rules! impl_session {
@@ -14,10 +15,10 @@ macro_rules! impl_session {
             |output| output.guard.is_congested(output.fill().unsent_bytes); $output, $($types)+
         );
     };
-    (|$this:ident| $is_congested:expr; $output:ident, $input:ident, $event:ident, $error:ident) => {
+    (|$this:ident| $is_congested:expr; $output:ident, $input:ident, $event:ident, $error:ident $({ $($more:tt)* })?) => {
         /// # Back pressure and limits
         impl $output {
-            /// Returns true if [the loop](codec_common::session::Session) should read.
+            /// Returns true if [a loop without `Connection`](codec_common::session::Session) should read.
             #[inline]
             #[must_use]
             pub fn wants_input(&self) -> bool {
@@ -90,6 +91,13 @@ macro_rules! impl_session {
             fn received(&mut self, input: &mut $input, len: usize, now: core::time::Duration) {
                 input.received(len, now, self);
             }
+
+            #[inline]
+            fn shared_state(&self) -> Option<&$crate::session::Guard> {
+                Some(&self.guard)
+            }
+
+            $($($more)*)?
 
             $crate::impl_session!(forward &mut: transmit_into(buffer: &mut alloc::vec::Vec<u8>),
                 timed_out(now: core::time::Duration), wrote_part(), pause_reading(), resume_reading(),

@@ -1,9 +1,12 @@
 //! The parts of a session that do not depend on the protocol.
 //!
+//! [`Connection`] drives any [`Session`]. Each codec exports both from its module `session`.
+//!
 //! [`Pending`], [`Heartbeat`], [`space`] and [`transmit_into`] are parts from which the codecs build their
 //! sessions. Programs do not need them: use the module `session` of your protocol's crate.
 
 mod burst;
+mod connection;
 mod contract;
 mod guard;
 mod limits;
@@ -13,6 +16,9 @@ mod pending;
 // The codecs of all releases must compile with this crate, so the hidden items cannot change either.
 #[doc(hidden)]
 pub use burst::Burst;
+#[doc(hidden)]
+pub use connection::Role;
+pub use connection::{Connection, ConnectionError, Progress, Wait};
 pub use contract::Session;
 #[doc(hidden)]
 pub use guard::{Guard, LOGIN_FRAME, LOGIN_UNSENT, Load, Overrun};

@@ -36,7 +36,7 @@ mod incoming;
 mod peer;
 pub mod server;
 
-pub use codec_common::session::{Fill, Session, SessionLimits};
+pub use codec_common::session::{Connection, ConnectionError, Fill, Progress, Session, SessionLimits, Wait};
 pub use error::{Error, Refusal};
 
 use crate::message::*;

@@ -18,5 +18,5 @@ mod error;
 mod incoming;
 mod lenient;
 
-pub use codec_common::session::{Fill, Session, SessionLimits};
+pub use codec_common::session::{Connection, ConnectionError, Fill, Progress, Session, SessionLimits, Wait};
 pub use error::Error;

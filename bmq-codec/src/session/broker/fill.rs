@@ -2,8 +2,14 @@
 
 use super::{BrokerEvent, Input, Output};
 use crate::session::Error;
+use codec_common::session::Role;
 
-codec_common::impl_server!(Output, Input, BrokerEvent, Error);
+codec_common::impl_server!(Output, Input, BrokerEvent, Error {
+    #[inline]
+    fn connection_role(&self) -> Role {
+        Role::Server { can_answer: !self.has_ended() }
+    }
+});
 
 /// # Requests that wait
 impl Output {

@@ -59,7 +59,7 @@ impl Link {
         matches!(self, Self::Authenticating | Self::Negotiating)
     }
 
-    const fn is_leaving(&self) -> bool {
+    pub(super) const fn is_leaving(&self) -> bool {
         matches!(self, Self::Draining | Self::Disconnecting(_))
     }
 
@@ -98,6 +98,7 @@ impl Link {
 pub(super) struct Broker {
     pub(super) configures_streams: bool,
     pub(super) reads_new_properties: bool,
+    pub(super) has_accepted: bool,
     has_answered_disconnect: bool,
 }
 
@@ -348,6 +349,7 @@ impl Output {
         self.broker = Broker {
             configures_streams: features.has(Features::SUBSCRIPTIONS, Features::CONFIGURE_STREAM),
             reads_new_properties: features.has(Features::MPS, Features::MESSAGE_PROPERTIES_EX),
+            has_accepted: true,
             has_answered_disconnect: false,
         };
         self.link = Link::Open;

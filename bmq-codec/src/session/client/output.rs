@@ -15,7 +15,7 @@ use crate::session::{Error, Guids, Handle, Transmission};
 use crate::{Body, Event, Push, Strictness};
 use alloc::collections::{BTreeSet, VecDeque};
 use alloc::vec::Vec;
-use codec_common::session::{Guard, Heartbeat, IdMap, Pending, SessionLimits, earlier};
+use codec_common::session::{Guard, Heartbeat, IdMap, Pending, Role, SessionLimits, earlier};
 use core::time::Duration;
 
 /// The number of unsent bytes from which the broker counts as not reading.
@@ -267,4 +267,22 @@ impl Output {
     }
 }
 
-codec_common::impl_session!(client Output, Input, ClientEvent, Error);
+codec_common::impl_session!(client Output, Input, ClientEvent, Error {
+    #[inline]
+    fn connection_role(&self) -> Role {
+        let has_disconnected = self.link.is_leaving() || self.link == Link::Disconnected;
+        let lacks_answer = self.broker.has_accepted && !self.is_disconnect_answered();
+        Role::Client { has_disconnected, lacks_answer }
+    }
+
+    fn end_connection(&mut self, input: &mut Input, unwritten: &[u8], now: Duration) {
+        if !self.is_disconnect_answered() {
+            self.recall_confirmations(unwritten);
+        }
+        input.connection_lost(now, self);
+    }
+
+    fn start_connection(&mut self, input: &mut Input, now: Duration) {
+        input.reconnect(now, self);
+    }
+});

@@ -1,10 +1,17 @@
 //! The fill level of the session, and its limits.
 
+use super::output::State;
 use super::{Input, Output, ServerEvent};
 use crate::Layout;
 use crate::session::Error;
+use codec_common::session::Role;
 
-codec_common::impl_server!(Output, Input, ServerEvent, Error);
+codec_common::impl_server!(Output, Input, ServerEvent, Error {
+    #[inline]
+    fn connection_role(&self) -> Role {
+        Role::Server { can_answer: self.state != State::Ended }
+    }
+});
 
 /// # Limits
 impl Output {

@@ -6,7 +6,7 @@ use alloc::vec::Vec;
 use core::mem;
 use core::time::Duration;
 
-use codec_common::session::{Fill, Guard, Pending, earlier};
+use codec_common::session::{Fill, Guard, Pending, Role, earlier};
 use codec_common::{Rule, Secret};
 
 use super::commands::{Purpose, Running, Stored};
@@ -225,7 +225,20 @@ impl Output {
     }
 }
 
-codec_common::impl_session!(client Output, Input, ClientEvent, Error);
+codec_common::impl_session!(client Output, Input, ClientEvent, Error {
+    #[inline]
+    fn connection_role(&self) -> Role {
+        Role::Client { has_disconnected: self.is_leaving, lacks_answer: false }
+    }
+
+    fn end_connection(&mut self, input: &mut Input, _: &[u8], now: Duration) {
+        input.connection_lost(now, self);
+    }
+
+    fn start_connection(&mut self, input: &mut Input, now: Duration) {
+        input.reconnect(now, self);
+    }
+});
 
 /// # The fill level
 impl Output {

@@ -1,0 +1,207 @@
+//! The end of a connection, and the start of a client's next one.
+
+use super::wait::{Plan, Socket};
+use super::{Connection, Phase, Session};
+use crate::session::earlier;
+use alloc::vec::Vec;
+use core::mem;
+use core::time::Duration;
+use thiserror::Error;
+
+/// The silence after which a server that has shut down writing stops waiting for its client to close.
+const LINGER: Duration = Duration::from_secs(5);
+
+/// The reason why a connection did not end cleanly, from [`Connection::wait`].
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Error)]
+#[non_exhaustive]
+pub enum ConnectionError<E> {
+    /// The session had a fatal error: the peer sent something invalid, exceeded a limit or does not respond.
+    #[error(transparent)]
+    Session(E),
+    /// The socket failed, or the peer ended the connection early. For a client, that includes a refused login, and a
+    /// disconnect that a BlazingMQ broker did not answer.
+    #[error("the connection was lost, or the peer ended it")]
+    Lost,
+    /// The peer did not take the last bytes, or you did not give the last answers, within the
+    /// [closing timeout](Connection::set_closing_timeout).
+    #[error("the last bytes were not sent in time")]
+    TimedOut,
+}
+
+/// The side of a session, with what a [`Connection`] must know about its end.
+#[derive(Clone, Copy, Debug)]
+pub enum Role {
+    /// A server.
+    Server {
+        /// False if the session drops further answers.
+        can_answer: bool,
+    },
+    /// A client.
+    Client {
+        /// True after the application has called `disconnect`.
+        has_disconnected: bool,
+        /// True if the server has yet to confirm that it has read everything.
+        lacks_answer: bool,
+    },
+}
+
+/// # The end
+impl<S: Session> Connection<S> {
+    /// Continues a client on a new socket. It logs in again, restores its subscriptions, and sends the calls that have
+    /// waited.
+    ///
+    /// You can call this at any time: before the first socket, after an error, or to leave a working connection. The
+    /// remaining events of the old connection come first.
+    ///
+    /// Returns false, and does nothing, for a server and after `disconnect`.
+    pub fn reconnect(&mut self, now: Duration) -> bool {
+        if !self.may_reconnect() {
+            return false;
+        }
+        self.apply_reports();
+        self.socket.has_failed = true;
+        self.last_chance = None;
+        if self.has_events && self.phase != Phase::Closed {
+            self.reconnects = true;
+        } else {
+            self.restart(now);
+        }
+        true
+    }
+
+    /// Returns true if the connection is closing or closed, and you have taken its events.
+    ///
+    /// A server can then give the client's unsettled messages to other consumers. Continue the loop for the last bytes.
+    #[must_use]
+    pub fn is_closing(&self) -> bool {
+        self.phase != Phase::Open && !self.has_events
+    }
+
+    /// Sets how long a closing connection waits without writing a byte: for the answers that you owe, and for a peer that
+    /// does not read. It also limits how long a server discards input. The default is 30 seconds; 0 means forever.
+    pub const fn set_closing_timeout(&mut self, timeout: Duration) {
+        self.closing_timeout = timeout;
+    }
+
+    pub(super) fn is_over(&self) -> bool {
+        self.socket.has_failed || self.socket.is_at_end || self.session.has_ended()
+    }
+
+    pub(super) fn start_closing(&mut self, now: Duration) {
+        if self.reconnects && self.may_reconnect() {
+            return self.restart(now);
+        }
+        self.phase = Phase::Closing;
+        self.last_chance = None;
+        self.socket.wrote_at = now;
+        if let Role::Client { has_disconnected, lacks_answer } = self.session.connection_role() {
+            let is_clean = has_disconnected && !lacks_answer && self.session.has_ended();
+            if !is_clean || self.fatal_error().is_some() {
+                self.close(Some(ConnectionError::Lost), now);
+            }
+        }
+    }
+
+    pub(super) fn plan_closing(&mut self, now: Duration) -> Option<Plan> {
+        if self.has_released_input() {
+            self.has_events = true;
+            if self.takes_events() {
+                return None;
+            }
+        }
+        let is_finished = self.socket.is_shut_down || self.has_sent_all();
+        let limit = (!self.closing_timeout.is_zero())
+            .then(|| self.socket.wrote_at.saturating_add(self.closing_timeout));
+        let lingers = self
+            .socket
+            .is_shut_down
+            .then(|| self.socket.wrote_at.max(self.socket.read_at).saturating_add(LINGER));
+        let deadline = earlier(limit, lingers);
+        let error = if self.socket.has_failed {
+            // A client has all its results by now. A server whose session goes on has lost its client.
+            let is_orderly = self.session.has_ended() || self.socket.is_at_end;
+            let is_clean = self.is_client() || (is_finished && is_orderly);
+            (!is_clean).then_some(ConnectionError::Lost)
+        } else if deadline.is_some_and(|deadline| deadline <= now) {
+            (!self.socket.is_shut_down).then_some(ConnectionError::TimedOut)
+        } else if self.socket.is_shut_down && (self.socket.is_at_end || self.is_client()) {
+            None
+        } else {
+            // The input is discarded. A peer that cannot write may not read either.
+            let reads = !self.socket.is_at_end;
+            return Some(Plan { reads, shuts_down: is_finished && !self.socket.is_shut_down, deadline });
+        };
+        let is_truncated = !self.session.has_ended() && self.session.fill().buffered_bytes > 0;
+        self.close(error.or(is_truncated.then_some(ConnectionError::Lost)), now);
+        None
+    }
+
+    /// Returns true if a server has answered the login of a client that has closed its writing side since.
+    fn has_released_input(&self) -> bool {
+        !self.session.has_ended() && self.session.deadline().is_some_and(|due| due <= self.session_time)
+    }
+
+    /// Returns true if everything is written, and nothing more will be sent.
+    fn has_sent_all(&self) -> bool {
+        let fill = self.session.fill();
+        let can_answer = matches!(self.session.connection_role(), Role::Server { can_answer: true });
+        let owes_answers = can_answer && fill.pending > 0;
+        let has_unread_input =
+            !self.session.has_ended() && !self.session.wants_input() && fill.buffered_bytes > 0;
+        self.is_written() && fill.unsent_bytes == 0 && !owes_answers && !has_unread_input
+    }
+
+    fn fatal_error(&mut self) -> Option<S::Error> {
+        if self.session.has_ended() { self.session.next(&mut self.input).err() } else { None }
+    }
+
+    /// Gives the socket up. A fatal error of the session is a better reason than `error`.
+    fn close(&mut self, error: Option<ConnectionError<S::Error>>, now: Duration) {
+        self.error = self.fatal_error().map(ConnectionError::Session).or(error);
+        self.lose_socket(now);
+        self.phase = Phase::Closed;
+        self.has_events |= self.is_client() && !self.session.has_ended();
+    }
+
+    fn lose_socket(&mut self, now: Duration) {
+        let unwritten = if self.is_written() { &[][..] } else { &self.transmission };
+        self.session_time = self.session_time.max(now);
+        self.session.end_connection(&mut self.input, unwritten, self.session_time);
+        self.transmission = Vec::new();
+        self.socket = Socket { has_failed: true, ..Socket::default() };
+        self.reconnects = false;
+    }
+
+    fn may_reconnect(&self) -> bool {
+        matches!(self.session.connection_role(), Role::Client { has_disconnected: false, .. })
+    }
+
+    fn restart(&mut self, now: Duration) {
+        self.lose_socket(now);
+        self.session.start_connection(&mut self.input, self.session_time);
+        self.socket = Socket::default();
+        self.phase = Phase::Open;
+        self.has_events = true;
+        self.error = None;
+    }
+
+    /// Runs the timers of a client without a connection. Returns true if there may be events.
+    pub(super) fn has_offline_events(&mut self, now: Duration) -> bool {
+        let Role::Client { has_disconnected, .. } = self.session.connection_role() else { return false };
+        let is_due = self.session.deadline().is_some_and(|deadline| deadline <= now);
+        if is_due {
+            self.session_time = now;
+            self.session.timed_out(now);
+        }
+        self.has_events = is_due || (has_disconnected && !self.session.has_ended());
+        self.has_events
+    }
+
+    pub(super) fn result(&mut self) -> Result<(), ConnectionError<S::Error>> {
+        match mem::take(&mut self.error) {
+            Some(error) => Err(error),
+            None if self.may_reconnect() => Err(ConnectionError::Lost),
+            None => Ok(()),
+        }
+    }
+}

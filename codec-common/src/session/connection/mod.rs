@@ -1,0 +1,333 @@
+//! A session with its buffers, which keeps the rules of the loop.
+
+mod ending;
+mod timers;
+mod wait;
+
+pub use ending::{ConnectionError, Role};
+pub use wait::{Progress, Wait};
+
+use super::{LARGE, Session};
+use crate::invariant::certain;
+use alloc::vec::Vec;
+use core::fmt;
+use core::time::Duration;
+use wait::{Plan, Socket};
+
+/// The number of unsent bytes up to which a server has room. With fewer, a client that consumes long messages wakes
+/// for each one. With many more, the server would be congested, and read nothing.
+const ROOM_BYTES: usize = 256 * 1024;
+
+/// The default of [`Connection::set_closing_timeout`].
+const CLOSING_TIMEOUT: Duration = Duration::from_secs(30);
+
+/// A client or a server on one connection, without I/O and without a clock.
+///
+/// It owns a [`Session`] and the bytes in both directions. You own the socket and the clock:
+///
+/// | call | to |
+/// |---|---|
+/// | [`wait`](Self::wait) | learn what to read and write, and for how long to wait |
+/// | [`Wait::report`] | tell what the socket did |
+/// | [`next_event`](Self::next_event) | take an event, and answer it |
+/// | [`has_room`](Self::has_room) | learn whether a server can deliver |
+/// | [`reconnect`](Self::reconnect) | continue a client on a new socket |
+///
+/// You can make these calls in any order. The time is a [`Duration`] since any fixed moment; one that goes backwards
+/// is ignored. The guide `docs/embedding.md` in the repository builds a client and a server.
+///
+/// # The loop
+///
+/// This loop drives any session on a blocking socket. The [page of `Wait`](Wait) shows how tokio and mio differ.
+///
+/// ```
+/// use codec_common::session::{Connection, ConnectionError, Progress, Session, Wait};
+/// use std::io::{self, ErrorKind, Read, Write};
+/// use std::net::{Shutdown, TcpStream};
+/// use std::time::{Duration, Instant};
+///
+/// fn run<S: Session>(
+///     connection: &mut Connection<S>,
+///     mut socket: TcpStream,
+///     start: Instant,
+///     mut handle: impl FnMut(Result<S::Event<'_>, S::Error>, &mut S),
+/// ) -> Result<(), ConnectionError<S::Error>> {
+///     while let Some(mut wait) = connection.wait(start.elapsed())? {
+///         if transfer(&mut wait, &mut socket, start).is_err() {
+///             wait.report(Progress::Failed, start.elapsed());
+///         }
+///         while let Some((event, session)) = connection.next_event() {
+///             handle(event, session);
+///         }
+///     }
+///     Ok(())
+/// }
+///
+/// fn transfer(wait: &mut Wait<'_>, socket: &mut TcpStream, start: Instant) -> io::Result<()> {
+///     if wait.shut_down {
+///         socket.shutdown(Shutdown::Write)?;
+///         wait.report(Progress::ShutDown, start.elapsed());
+///         return Ok(());
+///     }
+///     let mut timeout = wait.timeout;
+///     if !wait.write.is_empty() {
+///         // The peer may read nothing until we have read, so neither call may block for long.
+///         timeout = Duration::from_millis(1);
+///         socket.set_write_timeout(Some(timeout))?;
+///         if let Some(len) = in_time(socket.write(wait.write))? {
+///             wait.report(Progress::Wrote(len), start.elapsed());
+///         }
+///     }
+///     if wait.read.is_empty() {
+///         std::thread::sleep(timeout);
+///         return Ok(());
+///     }
+///     socket.set_read_timeout(Some(timeout))?;
+///     if let Some(len) = in_time(socket.read(wait.read))? {
+///         wait.report(Progress::Read(len), start.elapsed());
+///     }
+///     Ok(())
+/// }
+///
+/// /// Returns `None` if a read or a write has timed out.
+/// fn in_time(result: io::Result<usize>) -> io::Result<Option<usize>> {
+///     match result {
+///         Ok(len) => Ok(Some(len)),
+///         Err(error) => match error.kind() {
+///             ErrorKind::WouldBlock | ErrorKind::TimedOut | ErrorKind::Interrupted => Ok(None),
+///             _ => Err(error),
+///         },
+///     }
+/// }
+/// ```
+///
+/// # The end
+///
+/// Continue the loop until [`wait`](Self::wait) returns `Ok(None)` or an error, and then close the socket. All events
+/// come before that.
+///
+/// - **A client** ends cleanly if you call the session's `disconnect`. Any other end is an error. Calls without a
+///   result then wait for [`reconnect`](Self::reconnect). To give up instead, call `disconnect`, and take their results
+///   from [`next_event`](Self::next_event).
+/// - **A server** ends if its client disconnects, closes its writing side, or causes a fatal error. It waits for the
+///   answers that you still owe, writes them, and shuts down writing. It then discards input until the client closes,
+///   because a socket with unread input resets the connection, which destroys the last answers.
+pub struct Connection<S: Session> {
+    input: S::Input,
+    session: S,
+    /// The last transmission. It is kept whole until it is written, because a client recalls parts of it.
+    transmission: Vec<u8>,
+    socket: Socket,
+    phase: Phase,
+    /// True from a read or a timer until the session has no more events.
+    has_events: bool,
+    /// The latest time that the session was given.
+    session_time: Duration,
+    /// The end of the last chance to read before a timer that is due.
+    last_chance: Option<Duration>,
+    closing_timeout: Duration,
+    /// True if `reconnect` waits for the events of the old connection.
+    reconnects: bool,
+    /// The reason for the end, until the application has it.
+    error: Option<ConnectionError<S::Error>>,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+enum Phase {
+    Open,
+    /// The session gets no more input and no time. The last bytes are written.
+    Closing,
+    Closed,
+}
+
+impl<S: Session> Connection<S> {
+    /// Creates a connection from the result of a codec's `connect` or `accept`.
+    #[must_use]
+    pub fn new((input, session): (S::Input, S)) -> Self {
+        Self {
+            input,
+            transmission: Vec::new(),
+            socket: Socket::default(),
+            phase: Phase::Open,
+            has_events: false,
+            session_time: session.shared_state().map_or(Duration::ZERO, super::Guard::now),
+            last_chance: None,
+            closing_timeout: CLOSING_TIMEOUT,
+            reconnects: false,
+            error: None,
+            session,
+        }
+    }
+
+    /// Returns what to wait for, or `None` if the connection has ended cleanly. Close the socket after `None` or an error.
+    ///
+    /// This also runs the timers. While events wait, it returns a timeout of 0 with nothing to read or write.
+    ///
+    /// # Errors
+    /// If the connection has [ended in another way](Self#the-end). A client repeats [`ConnectionError::Lost`] until it
+    /// reconnects or disconnects.
+    pub fn wait(&mut self, now: Duration) -> Result<Option<Wait<'_>>, ConnectionError<S::Error>> {
+        self.apply_reports();
+        let now = now.max(self.session_time);
+        let plan = loop {
+            self.transmit();
+            if self.has_events && self.takes_events() {
+                return Ok(Some(Wait::for_events(&mut self.socket)));
+            }
+            // `None` means that the state has changed.
+            let plan = match self.phase {
+                Phase::Open => self.plan_open(now),
+                Phase::Closing => self.plan_closing(now),
+                Phase::Closed => {
+                    if !self.has_offline_events(now) {
+                        return self.result().map(|()| None);
+                    }
+                    None
+                }
+            };
+            if let Some(plan) = plan {
+                break plan;
+            }
+        };
+        let space = if plan.reads { S::space(&mut self.input) } else { &mut [] };
+        Ok(Some(Wait::new(plan, now, space, &self.transmission, &mut self.socket)))
+    }
+
+    /// Returns the next event, and the session with which to answer it. `None` means that you should
+    /// [`wait`](Self::wait).
+    ///
+    /// An error in place of an event is not fatal: the session has skipped something, and continues. Fatal errors come
+    /// from `wait`.
+    ///
+    /// A server returns no events while its client does not read the answers. No session returns events while you have
+    /// [paused reading](Session::pause_reading), unless the connection is lost.
+    #[inline(always)]
+    #[expect(clippy::type_complexity, reason = "an alias would hide what the call returns")]
+    pub fn next_event(&mut self) -> Option<(Result<S::Event<'_>, S::Error>, &mut S)> {
+        if self.socket.has_news {
+            self.apply_reports();
+        }
+        if !self.takes_events() {
+            return None;
+        }
+        match self.session.next(&mut self.input) {
+            Ok(Some(event)) => Some((Ok(event), &mut self.session)),
+            Err(error) if !S::is_fatal(&error) => Some((Err(error), &mut self.session)),
+            // The session repeats a fatal error, so `wait` can fetch it at the end.
+            Ok(None) | Err(_) => {
+                self.has_events = false;
+                None
+            }
+        }
+    }
+
+    /// Returns true if a server can deliver another message. Ask before each one.
+    ///
+    /// There is room for about 256 KiB whenever the earlier bytes are written. A server that delivered more would hardly
+    /// read, and so starve the acknowledgements of its client. Answers need no room. A client has `is_full` instead.
+    #[inline]
+    #[must_use]
+    pub fn has_room(&self) -> bool {
+        self.is_written()
+            && self.session.fill().unsent_bytes < ROOM_BYTES
+            && !self.session.is_congested()
+            && self.phase == Phase::Open
+            && !self.is_over()
+    }
+
+    /// Returns the session.
+    #[inline]
+    #[must_use]
+    pub const fn session(&self) -> &S {
+        &self.session
+    }
+
+    /// Returns the session, to send, answer, pause or disconnect at any time.
+    ///
+    /// Leave its `transmit` methods and `timed_out` to the connection.
+    #[inline]
+    pub const fn session_mut(&mut self) -> &mut S {
+        &mut self.session
+    }
+
+    fn plan_open(&mut self, now: Duration) -> Option<Plan> {
+        if self.is_over() {
+            self.start_closing(now);
+            return None;
+        }
+        let deadline = self.run_timers(now);
+        if (self.has_events && self.takes_events()) || self.session.has_ended() {
+            return None;
+        }
+        // A timer may have sent a heartbeat.
+        self.transmit();
+        Some(Plan { reads: self.session.wants_input(), shuts_down: false, deadline })
+    }
+
+    #[inline]
+    fn takes_events(&self) -> bool {
+        let is_paused = self.session.shared_state().is_some_and(super::Guard::is_paused);
+        if is_paused || self.session.is_congested() {
+            // Neither state may keep a connection from ending.
+            return self.socket.has_failed || self.session.has_ended();
+        }
+        // A client runs its timers when it has no more events.
+        self.last_chance.is_none()
+    }
+
+    #[inline]
+    const fn is_written(&self) -> bool {
+        self.socket.written >= self.transmission.len()
+    }
+
+    /// Takes the next bytes if the last ones are written. Until then, the session counts them, and can be congested.
+    fn transmit(&mut self) {
+        // A client must not count bytes as sent that no socket can take.
+        if !self.is_written() || self.socket.has_failed {
+            return;
+        }
+        self.transmission.clear();
+        self.socket.written = 0;
+        match self.session.shared_state() {
+            Some(guard) => guard.release(&mut self.transmission),
+            None => self.transmission.shrink_to(LARGE),
+        }
+        self.session.transmit_into(&mut self.transmission);
+    }
+
+    /// Passes what the last [`Wait`] has recorded to the session.
+    fn apply_reports(&mut self) {
+        if !core::mem::take(&mut self.socket.has_news) {
+            return;
+        }
+        if core::mem::take(&mut self.socket.has_written) && !self.is_written() {
+            self.session.wrote_part();
+        }
+        let len = core::mem::take(&mut self.socket.received);
+        if len > 0 && self.phase == Phase::Open {
+            self.session_time = self.session_time.max(self.socket.read_at);
+            self.session.received(&mut self.input, len, self.session_time);
+            self.has_events = true;
+        }
+        // No server answers after it has closed its writing side.
+        self.socket.has_failed |= self.socket.is_at_end && self.is_client();
+        if len > 0 || self.socket.is_at_end || self.socket.has_failed {
+            self.last_chance = None;
+        }
+    }
+
+    fn is_client(&self) -> bool {
+        matches!(self.session.connection_role(), Role::Client { .. })
+    }
+}
+
+// Shows lengths only, because the bytes may contain credentials and payloads.
+impl<S: Session + fmt::Debug> fmt::Debug for Connection<S> {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_struct("Connection")
+            .field("phase", &self.phase)
+            .field("unwritten", &certain(self.transmission.get(self.socket.written..)).len())
+            .field("session", &self.session)
+            .finish_non_exhaustive()
+    }
+}

@@ -1,0 +1,162 @@
+//! What the loop waits for, and what it reports.
+
+use crate::invariant::certain;
+use core::fmt;
+use core::time::Duration;
+
+/// The longest timeout, so that no sum of times overflows in a runtime.
+const MAX_TIMEOUT: Duration = Duration::from_secs(3600);
+
+/// The shortest timeout of a read or a write. Blocking sockets refuse 0.
+const MIN_TIMEOUT: Duration = Duration::from_millis(1);
+
+/// What to wait for, from [`Connection::wait`](super::Connection::wait).
+///
+/// Wait until you can do one of the things that it offers, or until its timeout. Do that, [report](Self::report) it,
+/// and drop the value. You can also stop waiting at any time, for example because you have something to send.
+///
+/// **Wait for reading and writing together.** A peer may read nothing until you have read its answers.
+///
+/// | with | do this |
+/// |---|---|
+/// | a blocking socket | While there are bytes to write, give both calls a short timeout, as [this loop](super::Connection#the-loop) does. |
+/// | tokio | Give `select!` a branch for each of `read`, `write` and `timeout`. Use `read` and `write`, not `write_all`, which cannot be cancelled. |
+/// | mio | Try both calls. If neither makes progress, poll with `timeout`. |
+/// | TLS | Flush the stream when `write` is empty, while you wait for reading. For `shut_down`, send `close_notify` and flush it. |
+pub struct Wait<'c> {
+    /// The buffer to read into. If it is empty, do not read.
+    pub read: &'c mut [u8],
+    /// The bytes to write. If it is empty, do not write.
+    pub write: &'c [u8],
+    /// True if you should shut down the writing side of the socket. All bytes are written then.
+    pub shut_down: bool,
+    /// The longest time to wait. It is at most an hour, and 0 only if there is nothing to read or write.
+    ///
+    /// A timeout needs no report.
+    pub timeout: Duration,
+    /// What was offered, because the application can change the public fields.
+    space_len: usize,
+    transmission: &'c [u8],
+    may_shut_down: bool,
+    socket: &'c mut Socket,
+}
+
+/// What a socket did, for [`Wait::report`].
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub enum Progress {
+    /// It put this many bytes at the start of [`Wait::read`]. 0 is the end of the stream.
+    Read(usize),
+    /// It took this many bytes from the start of [`Wait::write`].
+    Wrote(usize),
+    /// Its writing side is shut down.
+    ShutDown,
+    /// It failed, or you give it up. The connection ends after its remaining events.
+    Failed,
+}
+
+/// The decisions for a [`Wait`].
+#[derive(Clone, Copy)]
+pub(super) struct Plan {
+    pub(super) reads: bool,
+    pub(super) shuts_down: bool,
+    pub(super) deadline: Option<Duration>,
+}
+
+/// The reports about one socket.
+#[derive(Default)]
+pub(super) struct Socket {
+    /// True until the connection has applied the last report.
+    pub(super) has_news: bool,
+    /// The length of a read that the session does not know yet.
+    pub(super) received: usize,
+    pub(super) read_at: Duration,
+    /// The written bytes of the transmission.
+    pub(super) written: usize,
+    /// True after a write that the session does not know yet.
+    pub(super) has_written: bool,
+    /// The time of the last write, or of the shutdown.
+    pub(super) wrote_at: Duration,
+    pub(super) is_at_end: bool,
+    pub(super) is_shut_down: bool,
+    pub(super) has_failed: bool,
+}
+
+impl<'c> Wait<'c> {
+    pub(super) fn new(
+        plan: Plan,
+        now: Duration,
+        space: &'c mut [u8],
+        transmission: &'c [u8],
+        socket: &'c mut Socket,
+    ) -> Self {
+        let timeout = plan.deadline.map_or(MAX_TIMEOUT, |deadline| deadline.saturating_sub(now));
+        Self {
+            space_len: space.len(),
+            read: space,
+            write: certain(transmission.get(socket.written..)),
+            shut_down: plan.shuts_down,
+            timeout: timeout.clamp(MIN_TIMEOUT, MAX_TIMEOUT),
+            transmission,
+            may_shut_down: plan.shuts_down,
+            socket,
+        }
+    }
+
+    /// Offers no write either: it would make room for deliveries, which could keep the events waiting forever.
+    pub(super) const fn for_events(socket: &'c mut Socket) -> Self {
+        Self {
+            read: &mut [],
+            write: &[],
+            shut_down: false,
+            timeout: Duration::ZERO,
+            space_len: 0,
+            transmission: &[],
+            may_shut_down: false,
+            socket,
+        }
+    }
+
+    /// Tells the connection what the socket did. The fields then show what remains: one read, and any number of writes.
+    ///
+    /// A report of something that was not offered is ignored.
+    #[inline]
+    pub fn report(&mut self, progress: Progress, now: Duration) {
+        let socket = &mut *self.socket;
+        socket.has_news = true;
+        match progress {
+            Progress::Read(len) if self.space_len > 0 => {
+                socket.received = len.min(self.space_len);
+                socket.read_at = now;
+                socket.is_at_end = len == 0;
+                self.space_len = 0;
+                self.read = &mut [];
+            }
+            Progress::Wrote(len @ 1..) if socket.written < self.transmission.len() => {
+                socket.written = socket.written.saturating_add(len).min(self.transmission.len());
+                socket.has_written = true;
+                socket.wrote_at = socket.wrote_at.max(now);
+                self.write = certain(self.transmission.get(socket.written..));
+            }
+            Progress::ShutDown if self.may_shut_down => {
+                socket.is_shut_down = true;
+                socket.wrote_at = socket.wrote_at.max(now);
+                self.shut_down = false;
+            }
+            Progress::Failed => socket.has_failed = true,
+            Progress::Read(_) | Progress::Wrote(_) | Progress::ShutDown => {}
+        }
+    }
+}
+
+// Shows lengths only, because the bytes may contain credentials and payloads.
+impl fmt::Debug for Wait<'_> {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_struct("Wait")
+            .field("read", &self.read.len())
+            .field("write", &self.write.len())
+            .field("shut_down", &self.shut_down)
+            .field("timeout", &self.timeout)
+            .finish_non_exhaustive()
+    }
+}
