@@ -10,11 +10,11 @@ use bmq_codec::schema::{QueueFlags, RoutingFlags, StatusCategory};
 use bmq_codec::session::broker::{
     self, AcceptOptions, BrokerEvent, Configure, DeliverOptions, Open, Output, Settings,
 };
-use bmq_codec::session::{self, Handle};
+use bmq_codec::session::{self, Connection, Handle};
 use bmq_codec::{AckStatus, MessageGuid, PutMessage, QueueUri};
 use tokio::sync::mpsc::{UnboundedReceiver, UnboundedSender, unbounded_channel};
 
-use crate::connection::{BATCH, Connection, Peer};
+use crate::connection::{Peer, Socket};
 use crate::message::{Content, Message};
 use crate::queues::{Capacity, ConsumerKey, Delivery, Queues, Refused, Subscription};
 use crate::{START, lock};
@@ -27,8 +27,8 @@ const MAX_OPEN: usize = 10_000;
 const MAX_SUBSCRIPTIONS: usize = 1024;
 
 /// Serves a client until one side closes the connection.
-pub async fn serve(connection: Connection, queues: &Mutex<Queues>) -> Result<()> {
-    let number = connection.number;
+pub async fn serve(socket: Socket, queues: &Mutex<Queues>) -> Result<()> {
+    let number = socket.number;
     let [a, b, c, d] = number.to_be_bytes();
     let [.., e, f] = process::id().to_be_bytes();
     let mut settings = Settings::new([a, b, c, d, e, f]);
@@ -43,7 +43,7 @@ pub async fn serve(connection: Connection, queues: &Mutex<Queues>) -> Result<()>
         receiver,
         unsent: VecDeque::new(),
     };
-    connection.serve(broker::accept(settings, START.elapsed()), client).await
+    socket.serve(broker::accept(settings, START.elapsed()), client).await
 }
 
 /// The state of a client.
@@ -153,7 +153,7 @@ impl Peer<Output> for Client<'_> {
         self.receiver.recv().await
     }
 
-    fn deliver_batch(&mut self, first: Option<Delivery>, output: &mut Output) {
+    fn deliver_batch(&mut self, first: Option<Delivery>, connection: &mut Connection<Output>) {
         self.unsent.extend(first);
         if self.unsent.is_empty() && self.receiver.is_empty() {
             return;
@@ -162,11 +162,10 @@ impl Peer<Output> for Client<'_> {
         let queues = lock(self.queues);
         self.unsent.extend(iter::from_fn(|| self.receiver.try_recv().ok()));
         drop(queues);
-        let end = output.fill().unsent_bytes + BATCH;
-        while output.fill().unsent_bytes < end
+        while connection.has_room()
             && let Some(delivery) = self.unsent.pop_front()
         {
-            self.push(&delivery, output);
+            self.push(&delivery, connection.session_mut());
         }
     }
 }

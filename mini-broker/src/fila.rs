@@ -6,11 +6,12 @@ use std::time::{Duration, UNIX_EPOCH};
 
 use anyhow::Result;
 use fila_codec::message::*;
+use fila_codec::session::Connection;
 use fila_codec::session::server::{self, Output, ServerEvent, Settings, Unanswered};
 use fila_codec::{ErrorCode, RequestId, Uuid};
 use tokio::sync::mpsc::{UnboundedReceiver, UnboundedSender, unbounded_channel};
 
-use crate::connection::{BATCH, Connection, Peer};
+use crate::connection::{Peer, Socket};
 use crate::message::{Content, Message};
 use crate::queues::{Capacity, ConsumerKey, Delivery, Queues, Refused};
 use crate::{DOMAIN, START, lock, uri};
@@ -21,10 +22,10 @@ const MAX_NAME: usize = 512;
 const MAX_CONSUMERS: usize = 1000;
 
 /// Serves a client until one side closes the connection.
-pub async fn serve(connection: Connection, queues: &Mutex<Queues>) -> Result<()> {
+pub async fn serve(socket: Socket, queues: &Mutex<Queues>) -> Result<()> {
     let (sender, deliveries) = unbounded_channel();
     let client = Client {
-        number: connection.number,
+        number: socket.number,
         queues,
         consumers: HashMap::new(),
         watched: HashSet::new(),
@@ -32,7 +33,7 @@ pub async fn serve(connection: Connection, queues: &Mutex<Queues>) -> Result<()>
         sender,
         deliveries,
     };
-    connection.serve(server::accept(Settings::default(), START.elapsed()), client).await
+    socket.serve(server::accept(Settings::default(), START.elapsed()), client).await
 }
 
 /// The state of a client.
@@ -132,12 +133,11 @@ impl Peer<Output> for Client<'_> {
         self.deliveries.recv().await
     }
 
-    fn deliver_batch(&mut self, mut first: Option<Delivery>, output: &mut Output) {
-        let end = output.fill().unsent_bytes + BATCH;
-        while output.fill().unsent_bytes < end
+    fn deliver_batch(&mut self, mut first: Option<Delivery>, connection: &mut Connection<Output>) {
+        while connection.has_room()
             && let Some(delivery) = first.take().or_else(|| self.deliveries.try_recv().ok())
         {
-            self.deliver(&delivery, output);
+            self.deliver(&delivery, connection.session_mut());
         }
     }
 

@@ -30,7 +30,6 @@ mod routing;
 use std::sync::{LazyLock, Mutex, MutexGuard, PoisonError};
 use std::time::Instant;
 
-use connection::Connection;
 pub use embedded::MiniBroker;
 pub use listen::{Protocol, serve};
 

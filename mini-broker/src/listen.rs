@@ -11,9 +11,10 @@ use tokio::net::{TcpListener, TcpStream};
 use tokio::sync::mpsc::{UnboundedReceiver, unbounded_channel};
 use tokio::task::JoinSet;
 
+use crate::connection::Socket;
 use crate::exchanges::Exchanges;
 use crate::queues::Queues;
-use crate::{Connection, bmq, fila, mx};
+use crate::{bmq, fila, mx};
 
 /// What all connections share.
 #[derive(Default)]
@@ -78,11 +79,11 @@ async fn accept(listeners: &[(Protocol, TcpListener)]) -> io::Result<(TcpStream,
 
 async fn serve_client(stream: TcpStream, protocol: Protocol, broker: Arc<Broker>) {
     let number = broker.connections.fetch_add(1, Ordering::Relaxed);
-    let connection = Connection::new(stream, number);
+    let socket = Socket::new(stream, number);
     let result = match protocol {
-        Protocol::Bmq => bmq::serve(connection, &broker.queues).await,
-        Protocol::Fila => fila::serve(connection, &broker.queues).await,
-        Protocol::Mx => mx::serve(connection, &broker.queues, &broker.exchanges).await,
+        Protocol::Bmq => bmq::serve(socket, &broker.queues).await,
+        Protocol::Fila => fila::serve(socket, &broker.queues).await,
+        Protocol::Mx => mx::serve(socket, &broker.queues, &broker.exchanges).await,
     };
     if let Err(error) = result {
         eprintln!("connection {number}: {error}");

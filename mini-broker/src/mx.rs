@@ -8,12 +8,13 @@ use anyhow::Result;
 use mx_codec::json::Text;
 use mx_codec::names::*;
 use mx_codec::payload::*;
+use mx_codec::session::Connection;
 use mx_codec::session::broker::{self, BrokerEvent, Output, Settings, Unanswered};
 use serde::Serialize;
 use tokio::sync::mpsc::{UnboundedReceiver, UnboundedSender, unbounded_channel};
 use uuid::Uuid;
 
-use crate::connection::{BATCH, Connection, Peer};
+use crate::connection::{Peer, Socket};
 use crate::exchanges::{Exchanges, QueueOptions};
 use crate::message::{Content, Message};
 use crate::queues::{Capacity, ConsumerKey, Delivery, Queues, Released};
@@ -35,17 +36,13 @@ type Refusal = (&'static str, &'static str);
 const NO_DELIVERY: Refusal = (ERR_INVALID_DELIVERY_TAG, "there is no such delivery");
 
 /// Serves a client until one side closes the connection.
-pub async fn serve(
-    connection: Connection,
-    queues: &Mutex<Queues>,
-    exchanges: &Mutex<Exchanges>,
-) -> Result<()> {
+pub async fn serve(socket: Socket, queues: &Mutex<Queues>, exchanges: &Mutex<Exchanges>) -> Result<()> {
     let id = Uuid::new_v4().to_string();
     let settings = Settings { connection_id: id.clone(), login_timeout: Some(LOGIN_TIMEOUT) };
-    let number = connection.number;
+    let number = socket.number;
     let (sender, deliveries) = unbounded_channel();
     let client = Client { number, id, queues, exchanges, consumers: HashMap::new(), sender, deliveries };
-    connection.serve(broker::accept(settings, START.elapsed()), client).await
+    socket.serve(broker::accept(settings, START.elapsed()), client).await
 }
 
 /// The state of a client.
@@ -226,12 +223,11 @@ impl Peer<Output> for Client<'_> {
         self.deliveries.recv().await
     }
 
-    fn deliver_batch(&mut self, mut first: Option<Delivery>, output: &mut Output) {
-        let end = output.fill().unsent_bytes + BATCH;
-        while output.fill().unsent_bytes < end
+    fn deliver_batch(&mut self, mut first: Option<Delivery>, connection: &mut Connection<Output>) {
+        while connection.has_room()
             && let Some(delivery) = first.take().or_else(|| self.deliveries.try_recv().ok())
         {
-            self.deliver(&delivery, output);
+            self.deliver(&delivery, connection.session_mut());
         }
     }
 
