@@ -60,6 +60,8 @@ pub struct Reassembler {
     aborted: u64,
     /// The body that the last frame completed.
     finished: Option<Vec<u8>>,
+    /// An empty buffer that a session has provided for the next operation.
+    pub(crate) spare: Vec<u8>,
 }
 
 /// The effect of a frame.
@@ -87,6 +89,7 @@ impl Reassembler {
             poisoned: 0,
             aborted: 0,
             finished: None,
+            spare: Vec::new(),
         }
     }
 
@@ -188,8 +191,10 @@ impl Reassembler {
 
     /// Starts a continued operation.
     fn begin(&mut self, header: Header, offset: u64) -> Result<(), ReassemblyError> {
+        // The limits count no spare memory, so at most one unfinished operation may have it.
+        let buffer = if self.open() == 0 { core::mem::take(&mut self.spare) } else { Vec::new() };
         let state =
-            if self.layout.info(header.opcode).is_some() { State::Open(Vec::new()) } else { State::Draining };
+            if self.layout.info(header.opcode).is_some() { State::Open(buffer) } else { State::Draining };
         self.begin_as(header, state, offset)?;
         match over(self.open(), self.limits.max_open_streams()) {
             Some(limit) => Err(self.poison(Reason::TooManyStreams { limit }, header)),

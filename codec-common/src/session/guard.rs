@@ -216,8 +216,8 @@ impl Guard {
     pub fn received<H: FrameHeader>(&mut self, len: usize, frames: &FrameDecoder<H>) -> Result<(), Overrun> {
         self.has_input |= len > 0;
         self.buffered = frames.buffered();
-        if len > 0 && self.is_logged_in {
-            self.input_burst.received(self.buffered, self.now);
+        if len > 0 {
+            self.receiving(self.buffered);
         }
         if let Some(unfinished) = &mut self.unfinished {
             unfinished.arrived = unfinished.arrived.saturating_add(len);
@@ -341,6 +341,14 @@ impl Guard {
     #[must_use]
     pub const fn expected_output(&self) -> usize {
         self.output_burst.expected()
+    }
+
+    /// Records that the session has had `len` received bytes in one buffer.
+    #[inline]
+    pub fn receiving(&mut self, len: usize) {
+        if self.is_logged_in {
+            self.input_burst.received(len, self.now);
+        }
     }
 
     /// Records that the session has had `len` bytes to send.

@@ -7,8 +7,8 @@ use codec_testkit::alloc_count;
 use crate::SECOND;
 use crate::sides::{End, Seen, Server, Side};
 
-/// The number of messages in a batch, and their length.
-const BATCHES: [(usize, usize); 2] = [(16, 64 << 10), (1, 1_000_000)];
+/// The lengths of the messages in a batch.
+const BATCHES: [&[usize]; 3] = [&[64 << 10; 16], &[1_000_000], &[700_000, 100, 150_000, 20_000, 150_000]];
 
 const ROUNDS: usize = 12;
 
@@ -29,16 +29,12 @@ impl<S: Side> Looped<S> {
 }
 
 /// Sends batches, and returns the bytes that the sender and the receiver have allocated for the last one.
-fn exchange<S: Side>(
-    sender: &mut Looped<S>,
-    receiver: &mut Looped<S::Peer>,
-    batch: (usize, usize),
-) -> [u64; 2] {
-    let (count, len) = batch;
+fn exchange<S: Side>(sender: &mut Looped<S>, receiver: &mut Looped<S::Peer>, batch: &[usize]) -> [u64; 2] {
     let mut allocated = [0; 2];
+    receiver.end.seen.clear();
     for _ in 0..ROUNDS {
         let (_, sent) = alloc_count::count(|| {
-            (0..count).for_each(|_| sender.end.output.send_message(len));
+            batch.iter().for_each(|len| sender.end.output.send_message(*len));
             sender.turn(&[]);
         });
         allocated = [sent.bytes, 0];
@@ -47,7 +43,7 @@ fn exchange<S: Side>(
             allocated[0] += alloc_count::count(|| sender.turn(&receiver.wire)).1.bytes;
         }
     }
-    assert_eq!(receiver.end.seen, vec![Seen::Message; ROUNDS * count]);
+    assert_eq!(receiver.end.seen, vec![Seen::Message; ROUNDS * batch.len()]);
     allocated
 }
 
@@ -95,4 +91,28 @@ pub fn a_stranger_gets_no_kept_buffers<S: Server>() {
     assert!(end.output.deadline().is_none_or(|deadline| deadline > end.now + SECOND));
     let kept = alloc_count::owned_by(end);
     assert!(kept < 100_000, "{kept}");
+}
+
+pub fn a_paused_sender_gives_its_buffers_back<S: Side>() {
+    let (mut sender, mut receiver) = pair::<S>();
+    exchange(&mut sender, &mut receiver, &[1_000_000; 2]);
+    sender.end.output.pause_reading();
+    sender.end.wait(SECOND, false);
+    sender.end.transmit();
+    let kept = alloc_count::owned_by(sender.end);
+    assert!(kept < 300_000, "{kept}");
+}
+
+#[test]
+fn filas_operations_in_several_frames_keep_their_buffers_too() {
+    let mut server = End::<fila_codec::session::server::Output>::new();
+    server.output.set_limits(server.output.limits().with_max_frame(64 << 10));
+    let mut client = End::new();
+    server.talk(&mut client);
+    let mut server = Looped { end: server, wire: Vec::new() };
+    let mut client = Looped { end: client, wire: Vec::new() };
+    assert!(exchange(&mut client, &mut server, &[1_000_000])[1] < 20_000);
+    assert!(exchange(&mut server, &mut client, &[1_000_000])[1] < 20_000);
+    assert_given_back(server.end);
+    assert_given_back(client.end);
 }

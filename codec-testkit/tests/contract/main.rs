@@ -334,6 +334,7 @@ contract! {
         a_timeout_that_was_set_stays_absolute
         a_limit_that_is_not_set_keeps_the_default_of_the_session
         a_busy_sender_keeps_its_buffers_for_a_second
+        a_paused_sender_gives_its_buffers_back
         a_busy_receiver_keeps_its_buffers_for_a_second;
     servers:
         a_silent_stranger_does_not_stay

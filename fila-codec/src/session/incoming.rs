@@ -127,13 +127,10 @@ impl Incoming {
 
     /// Receives the next message. Returns `None` if more bytes are needed. The inner error concerns only this
     /// message.
-    pub(super) fn next(&mut self, guard: &Guard) -> Result<Option<Result<(), Error>>, Error> {
+    pub(super) fn next(&mut self, guard: &mut Guard) -> Result<Option<Result<(), Error>>, Error> {
         self.frames.expect(guard.expected_input());
-        self.message.body.clear();
-        let capacity = self.message.body.capacity();
-        if capacity > KEPT && capacity / 4 > guard.expected_input() {
-            self.message.body = Vec::new();
-        }
+        recycle(&mut self.message.body, KEPT, guard);
+        recycle(&mut self.reassembler.spare, 0, guard);
         loop {
             let frame = match self.frames.next() {
                 Ok(Some(frame)) => frame,
@@ -166,7 +163,10 @@ impl Incoming {
                         .map_err(Error::from)
                         .and_then(|()| self.message.read(&operation, self.layout));
                     // The message has its own copy.
-                    self.reassembler.take_body();
+                    if let Some(body) = self.reassembler.take_body() {
+                        guard.receiving(body.len());
+                        self.reassembler.spare = body;
+                    }
                     return Ok(Some(result));
                 }
                 Err(error) => {
@@ -178,6 +178,15 @@ impl Incoming {
                 }
             }
         }
+    }
+}
+
+/// Empties a buffer. It keeps more than `kept` bytes of memory only if recent input has needed them.
+#[inline]
+fn recycle(buffer: &mut Vec<u8>, kept: usize, guard: &Guard) {
+    buffer.clear();
+    if buffer.capacity() > kept && buffer.capacity() / 4 > guard.expected_input() {
+        *buffer = Vec::new();
     }
 }
 

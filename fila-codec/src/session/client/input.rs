@@ -151,7 +151,7 @@ impl Input {
             Some(_) => self.incoming.set_ready(limits.max_message().saturating_add(OVERHEAD), limits),
             None => self.incoming.set_new(limits),
         }
-        let Some(result) = self.incoming.next(&output.guard)? else { return Ok(Step::NeedsBytes) };
+        let Some(result) = self.incoming.next(&mut output.guard)? else { return Ok(Step::NeedsBytes) };
         let message = &mut self.incoming.message;
         if output.peer.is_none() {
             result?;

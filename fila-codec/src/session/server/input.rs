@@ -104,7 +104,7 @@ impl Input {
             State::Ready => self.incoming.set_ready(output.max_frame(), &output.guard.limits),
             _ => self.incoming.set_new(&output.guard.limits),
         }
-        let Some(result) = self.incoming.next(&output.guard)? else {
+        let Some(result) = self.incoming.next(&mut output.guard)? else {
             output.guard.release(&mut output.outgoing.0);
             self.incoming.drained(&mut output.guard);
             return output.guard.check_unfinished().map(|()| None).map_err(Error::overrun);

@@ -115,6 +115,7 @@ impl Output {
             buffer.extend(mem::take(&mut self.stops));
         }
         self.guard.transmit_into(&mut self.outgoing.0, buffer);
+        self.spare.release(&self.guard);
     }
 
     /// Returns the time at which to call [`timed_out`](Self::timed_out) if no bytes arrive before.

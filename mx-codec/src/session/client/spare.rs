@@ -9,7 +9,7 @@ use codec_common::session::Guard;
 /// The length from which a frame costs page faults, so that its memory is worth keeping.
 pub(super) const LONG_BYTES: usize = 8 * 1024;
 
-/// Empty buffers of commands that have started.
+/// Empty buffers of commands that have started, sorted by capacity.
 #[derive(Debug, Default)]
 pub(super) struct Spare {
     buffers: Vec<Secret<Vec<u8>>>,
@@ -17,7 +17,7 @@ pub(super) struct Spare {
 }
 
 impl Spare {
-    /// Returns an empty buffer for the next frame.
+    /// Returns the largest buffer, because the length of the next frame is not known yet.
     #[inline]
     pub(super) fn take(&mut self) -> Vec<u8> {
         let Secret(buffer) = self.buffers.pop().unwrap_or_default();
@@ -29,9 +29,20 @@ impl Spare {
     #[inline]
     pub(super) fn fit(&mut self, frame: &mut Vec<u8>) {
         if frame.capacity() >= LONG_BYTES && frame.capacity() / 4 > frame.len() {
-            let short = frame.clone();
-            self.push(mem::replace(frame, short));
+            let mut fitting = self.take_fitting(frame.len()).unwrap_or_default();
+            fitting.extend_from_slice(frame);
+            self.push(mem::replace(frame, fitting));
         }
+    }
+
+    fn take_fitting(&mut self, len: usize) -> Option<Vec<u8>> {
+        let index = self.buffers.partition_point(|buffer| buffer.0.capacity() < len);
+        if self.buffers.get(index)?.0.capacity() / 4 > len {
+            return None;
+        }
+        let Secret(buffer) = self.buffers.remove(index);
+        self.capacity = self.capacity.saturating_sub(buffer.capacity());
+        Some(buffer)
     }
 
     /// Keeps the buffer of a long frame, unless recent commands needed less memory.
@@ -53,6 +64,7 @@ impl Spare {
     fn push(&mut self, mut buffer: Vec<u8>) {
         buffer.clear();
         self.capacity = self.capacity.saturating_add(buffer.capacity());
-        self.buffers.push(Secret(buffer));
+        let index = self.buffers.partition_point(|other| other.0.capacity() <= buffer.capacity());
+        self.buffers.insert(index, Secret(buffer));
     }
 }
