@@ -209,3 +209,40 @@ fn a_thousand_idle_connections_need_little_memory() {
         drop(streams);
     }
 }
+
+#[test]
+fn a_slow_client_gets_all_results_before_the_error() {
+    use fila_codec::message::{Enqueue, EnqueueMessage};
+    use fila_codec::{FrameDecoder, FrameEncoder, LIMITS, Opcode, RequestId};
+
+    const COUNT: u32 = 20_000;
+    let mut requests = hello("fila");
+    let messages = [EnqueueMessage { queue: "q".into(), payload: b"x"[..].into(), ..Default::default() }];
+    for id in 1..=COUNT {
+        let enqueue = Enqueue { messages: messages[..].into() };
+        FrameEncoder::default().encode(&enqueue, RequestId(id), &mut requests).unwrap();
+    }
+    // The broker does not need the body of a frame that is too long. Closing with it unread would reset the connection.
+    requests.extend([0x7F, 0, 0, 0]);
+    requests.resize(requests.len() + 1_000_000, 0);
+
+    let broker = Broker::start();
+    let mut stream = broker.connect("fila");
+    let mut writer = stream.try_clone().unwrap();
+    let writing = std::thread::spawn(move || writer.write_all(&requests));
+    let mut frames = FrameDecoder::new(LIMITS);
+    let mut opcodes = Vec::new();
+    loop {
+        std::thread::sleep(std::time::Duration::from_millis(5));
+        match stream.read(frames.space(4096)).unwrap() {
+            0 => break,
+            len => frames.advance(len),
+        }
+        while let Some(frame) = frames.next().unwrap() {
+            opcodes.push(frame.header().opcode);
+        }
+    }
+    assert_eq!(opcodes.iter().filter(|opcode| **opcode == Opcode::ENQUEUE_RESULT).count(), COUNT as usize);
+    assert_eq!(opcodes.last(), Some(&Opcode::ERROR));
+    writing.join().unwrap().unwrap();
+}

@@ -1,0 +1,304 @@
+//! `Connection` with all six sessions: one test for each rule of the loop, and a simulation.
+
+mod network;
+mod protocols;
+mod simulation;
+mod world;
+
+use std::time::Duration;
+
+use codec_common::session::{Progress, Session};
+use codec_testkit::alloc_count;
+use network::Side::{Client, Server};
+use protocols::{Bmq, Fila, Mx, Outcome, Protocol};
+use simulation::keeps_the_laws_in_any_order_of_calls;
+use world::{ALL, End, SECOND, World};
+
+codec_testkit::count_allocations!();
+
+const NOTHING: [usize; 2] = [0, 0];
+const MOMENT: Duration = Duration::from_millis(100);
+
+fn an_answer_in_the_socket_beats_its_timeout<P: Protocol>() {
+    for sends_again in [false, true] {
+        let mut world = World::<P>::ready();
+        world.produce(10);
+        world.turn(Client, ALL);
+        world.run_sides(&[Server], Duration::ZERO);
+        // After a stall, the loop learns the time before it finds the socket readable.
+        world.now += 1000 * SECOND;
+        if sends_again {
+            world.produce(10);
+        }
+        for _ in 0..3 {
+            assert!(!world.turn(Client, NOTHING).is_zero());
+        }
+        world.turn(Client, ALL);
+        assert_eq!(world.outcomes[&1], Outcome::Stored);
+    }
+}
+
+fn timers_run_although_every_read_finds_bytes<P: Protocol>() {
+    let mut world = World::<P>::ready();
+    world.answers_at_once = false;
+    world.produce(10);
+    for _ in 0..400 {
+        world.now += SECOND;
+        world.turn(Server, ALL);
+        while world.server.has_room() && world.deliver(1) && world.server.session().fill().unsent_bytes < 500
+        {
+        }
+        world.turn(Server, ALL);
+        world.turn(Client, ALL);
+    }
+    assert_eq!(world.outcomes.into_values().collect::<Vec<_>>(), [Outcome::Unknown]);
+    assert_eq!(world.client_end, None);
+}
+
+fn a_backlog_starves_no_acknowledgement<P: Protocol>() {
+    for (max_unsent, delivers_first) in [(256 << 20, true), (256 << 20, false), (100_000, true)] {
+        let mut world = World::<P>::ready();
+        let limits = world.server.session().limits().with_max_unsent(max_unsent);
+        world.server.session_mut().set_limits(limits);
+        for _ in 0..300 {
+            world.now += MOMENT;
+            world.wait(Server, [usize::MAX, 20_000]);
+            while delivers_first && world.deliver(1000) {}
+            while world.event(Server) {}
+            while world.deliver(1000) {}
+            world.run_sides(&[Client], Duration::ZERO);
+        }
+        let [received, settled] = [world.received.len(), world.settled.len()];
+        assert!(received > 2000 && received - settled < 200, "{settled} of {received}");
+    }
+}
+
+fn a_slow_reader_stays_connected<P: Protocol>() {
+    let mut world = World::<P>::ready();
+    // Answers need no room, so this is how a server gets congested.
+    let consumer = world.consumer.unwrap();
+    (1..=4).for_each(|number| assert!(P::deliver(world.server.session_mut(), consumer, number, 900_000)));
+    for _ in 0..250 {
+        world.now += SECOND;
+        for _ in 0..3 {
+            world.turn(Server, [usize::MAX, 0]);
+        }
+        world.turn(Server, [usize::MAX, 20_000]);
+        world.run_sides(&[Client], MOMENT);
+    }
+    assert_eq!((world.client_end, world.server_end, world.settled.len()), (None, None, 4));
+}
+
+fn a_pause_holds_the_events_back<P: Protocol>() {
+    let mut world = World::<P>::ready();
+    (0..3).for_each(|_| assert!(world.produce(10)));
+    world.turn(Client, ALL);
+    world.wait(Server, ALL);
+    assert!(world.event(Server));
+    world.server.session_mut().pause_reading();
+    world.run(5 * SECOND);
+    assert_eq!(world.stored.len(), 1);
+    world.server.session_mut().resume_reading();
+    world.run(Duration::ZERO);
+    assert!(world.has_stored_all());
+}
+
+/// Returns a world whose server owes three answers.
+fn owing<P: Protocol>() -> World<P> {
+    let mut world = World::<P>::ready();
+    world.answers_at_once = false;
+    (0..3).for_each(|_| assert!(world.produce(10)));
+    world.run(Duration::ZERO);
+    assert_eq!(world.puts.len(), 3);
+    world
+}
+
+fn late_answers_reach_a_client_that_leaves<P: Protocol>() {
+    for closes_writing in [false, true] {
+        let mut world = owing::<P>();
+        if closes_writing {
+            world.network.up.is_shut_down = true;
+        } else {
+            P::disconnect(world.client.session_mut());
+        }
+        for _ in 0..3 {
+            world.run(2 * SECOND);
+            assert_eq!(world.server_end, None);
+            world.answer();
+        }
+        world.run(MOMENT);
+        assert!(world.has_stored_all());
+        assert_eq!(world.server_end, Some(End::Clean));
+        assert_eq!(world.client_end, Some(if closes_writing { End::Lost } else { End::Clean }));
+    }
+}
+
+fn the_last_answers_and_the_last_write_have_a_time_limit<P: Protocol>() {
+    let owing = owing::<P>();
+    let mut unread = World::<P>::ready();
+    unread.deliver(200_000);
+    for (mut world, limit) in [(owing, 30 * SECOND), (unread, 3 * SECOND)] {
+        if limit < 30 * SECOND {
+            world.server.set_closing_timeout(limit);
+        }
+        world.network.up.is_shut_down = true;
+        world.run_sides(&[Server], limit - MOMENT);
+        assert!(world.server.is_closing() && world.server_end.is_none());
+        world.run_sides(&[Server], MOMENT);
+        assert_eq!(world.server_end, Some(End::TimedOut));
+    }
+}
+
+fn a_server_discards_input_after_an_error_until_its_client_closes<P: Protocol>() {
+    let mut world = World::<P>::ready();
+    world.produce(10);
+    world.turn(Client, ALL);
+    world.network.up.bytes.extend([0x7F; 50_000]);
+    world.run_sides(&[Server], SECOND);
+    assert!(world.network.down.is_shut_down && world.server_end.is_none());
+    world.run(Duration::ZERO);
+    assert!(world.has_stored_all() && !world.network.is_cut);
+    assert_eq!(world.server_end, Some(End::Session));
+}
+
+fn a_server_discards_input_only_for_a_while<P: Protocol>() {
+    for (garbage, seconds) in [(0, 5), (10, 30)] {
+        let mut world = World::<P>::ready();
+        world.network.up.bytes.extend([0x7F; 8]);
+        for _ in 0..seconds {
+            assert_eq!(world.server_end, None);
+            world.network.up.bytes.extend(vec![0; garbage]);
+            world.run_sides(&[Server], SECOND);
+        }
+        assert_eq!(world.server_end, Some(End::Session));
+    }
+}
+
+fn a_stream_that_ends_inside_a_frame_is_not_clean<P: Protocol>() {
+    let mut world = World::<P>::ready();
+    world.produce(1000);
+    world.turn(Client, [0, 500]);
+    world.network.up.is_shut_down = true;
+    world.run_sides(&[Server], Duration::ZERO);
+    assert_eq!(world.server_end, Some(End::Lost));
+}
+
+fn results_that_have_arrived_survive_an_early_reconnect<P: Protocol>() {
+    let mut world = World::<P>::ready();
+    (0..3).for_each(|_| assert!(world.produce(10)));
+    world.turn(Client, ALL);
+    world.run_sides(&[Server], Duration::ZERO);
+    world.wait(Client, ALL);
+    assert!(world.reconnect());
+    assert!(world.produce(10));
+    world.run(MOMENT);
+    assert!(world.has_stored_all() && world.outcomes.len() == 4 && world.consumer.is_some());
+}
+
+fn calls_outlast_attempts_that_fail<P: Protocol>() {
+    let mut world = World::<P>::new();
+    for _ in 0..3 {
+        assert!(world.reconnect() && world.produce(10));
+        world.network.is_cut = true;
+        world.run(100 * SECOND);
+        assert_eq!(world.client_end, Some(End::Lost));
+        assert!(world.client.wait(world.now).is_err(), "the error repeats");
+    }
+    assert!(world.reconnect());
+    world.run(MOMENT);
+    assert!(world.has_stored_all() && world.outcomes.len() == 3);
+}
+
+fn a_disconnect_that_is_cut_is_not_clean<P: Protocol>() {
+    let mut world = owing::<P>();
+    P::disconnect(world.client.session_mut());
+    world.network.is_cut = true;
+    world.run(MOMENT);
+    assert_eq!(world.client_end, Some(End::Lost));
+    assert!(world.open.is_empty() && !world.reconnect());
+}
+
+fn a_busy_connection_keeps_its_buffer_for_a_second<P: Protocol>() {
+    let mut world = World::<P>::ready();
+    let mut allocated = 0;
+    for _ in 0..5 {
+        let (_, allocations) = alloc_count::count(|| {
+            assert!(world.deliver(900_000));
+            world.run(MOMENT);
+        });
+        allocated = allocations.bytes;
+    }
+    assert!(allocated < 10_000, "{allocated}");
+    world.run(SECOND + MOMENT);
+    let kept = [alloc_count::owned_by(world.client), alloc_count::owned_by(world.server)];
+    assert!(kept.iter().all(|kept| *kept < 100_000), "{kept:?}");
+}
+
+fn debug_shows_no_payload<P: Protocol>() {
+    let mut world = World::<P>::ready();
+    world.produce(100);
+    let wait = format!("{:?}", world.client.wait(world.now).unwrap());
+    let shown = format!("{wait} {:?}", world.client);
+    assert!(!shown.contains("xxx") && !shown.contains("120, 120"), "{shown}");
+}
+
+#[test]
+fn blazingmq_repeats_the_confirmations_that_were_not_written() {
+    let mut world = World::<Bmq>::ready();
+    (0..3).for_each(|_| assert!(world.deliver(10)));
+    world.turn(Server, ALL);
+    world.turn(Client, ALL);
+    let mut wait = world.client.wait(world.now).unwrap().unwrap();
+    wait.report(Progress::Wrote(20), world.now);
+    wait.report(Progress::Failed, world.now);
+    world.run_sides(&[Client], MOMENT);
+    assert!(world.settled.is_empty() && world.reconnect());
+    world.run(MOMENT);
+    assert!(world.settled.iter().eq(&world.delivered));
+}
+
+#[test]
+fn blazingmq_does_not_end_cleanly_without_the_answer_to_its_disconnect() {
+    let mut world = World::<Bmq>::ready();
+    Bmq::disconnect(world.client.session_mut());
+    world.run_sides(&[Client], 400 * SECOND);
+    assert_eq!(world.client_end, Some(End::Lost));
+}
+
+/// Runs each test with each protocol.
+macro_rules! protocols {
+    ($($test:ident)*) => {
+        protocols!(@ bmq, Bmq, $($test)*);
+        protocols!(@ fila, Fila, $($test)*);
+        protocols!(@ mx, Mx, $($test)*);
+    };
+    (@ $module:ident, $protocol:ident, $($test:ident)*) => {
+        mod $module {
+            $(
+                #[test]
+                fn $test() {
+                    super::$test::<super::$protocol>();
+                }
+            )*
+        }
+    };
+}
+
+protocols! {
+    keeps_the_laws_in_any_order_of_calls
+    an_answer_in_the_socket_beats_its_timeout
+    timers_run_although_every_read_finds_bytes
+    a_backlog_starves_no_acknowledgement
+    a_slow_reader_stays_connected
+    a_pause_holds_the_events_back
+    late_answers_reach_a_client_that_leaves
+    the_last_answers_and_the_last_write_have_a_time_limit
+    a_server_discards_input_after_an_error_until_its_client_closes
+    a_server_discards_input_only_for_a_while
+    a_stream_that_ends_inside_a_frame_is_not_clean
+    results_that_have_arrived_survive_an_early_reconnect
+    calls_outlast_attempts_that_fail
+    a_disconnect_that_is_cut_is_not_clean
+    a_busy_connection_keeps_its_buffer_for_a_second
+    debug_shows_no_payload
+}

@@ -1,0 +1,237 @@
+//! A client and a server, each with its application, and what these have seen.
+
+use std::collections::{BTreeMap, BTreeSet, VecDeque};
+use std::time::Duration;
+
+use codec_common::session::{Connection, ConnectionError, Session};
+use codec_testkit::alloc_count::uncounted;
+
+use crate::network::{Network, Side};
+use crate::protocols::{Asked, Heard, Outcome, Protocol};
+
+pub const ALL: [usize; 2] = [usize::MAX; 2];
+pub const SECOND: Duration = Duration::from_secs(1);
+
+/// How a connection has ended.
+#[derive(Clone, Copy, Debug, PartialEq)]
+pub enum End {
+    Clean,
+    Session,
+    Lost,
+    TimedOut,
+}
+
+pub struct World<P: Protocol> {
+    pub now: Duration,
+    pub network: Network,
+
+    pub client: Connection<P::Client>,
+    pub client_end: Option<End>,
+    /// The numbers of the messages without a result.
+    pub open: BTreeMap<P::Key, u32>,
+    pub outcomes: BTreeMap<u32, Outcome>,
+    pub received: Vec<u32>,
+
+    pub server: Connection<P::Server>,
+    pub server_end: Option<End>,
+    /// False if the server's application answers only in `answer`.
+    pub answers_at_once: bool,
+    pub login: Option<P::Login>,
+    pub puts: VecDeque<P::Put>,
+    pub consumer: Option<P::Consumer>,
+    pub stored: BTreeSet<u32>,
+    pub delivered: Vec<u32>,
+    pub settled: BTreeSet<u32>,
+    numbers: u32,
+}
+
+/// Makes one call of `wait`. Returns its timeout, which is 0 if anything happened, or the end.
+fn wait<S: Session>(
+    connection: &mut Connection<S>,
+    side: Side,
+    network: &mut Network,
+    most: [usize; 2],
+    now: Duration,
+) -> Result<Duration, End> {
+    let end = match connection.wait(now) {
+        Ok(Some(mut wait)) => {
+            let has_moved = uncounted(|| network.transfer(side, &mut wait, most, now));
+            return Ok(if has_moved { Duration::ZERO } else { wait.timeout });
+        }
+        Ok(None) => End::Clean,
+        Err(ConnectionError::Session(_)) => End::Session,
+        Err(ConnectionError::TimedOut) => End::TimedOut,
+        Err(_) => End::Lost,
+    };
+    assert!(connection.is_closing() && !connection.has_room());
+    assert!(connection.next_event().is_none(), "an event follows the end");
+    network.close(side);
+    Err(end)
+}
+
+impl<P: Protocol> World<P> {
+    pub fn new() -> Self {
+        let now = 100 * SECOND;
+        Self {
+            now,
+            network: Network::default(),
+            client: Connection::new(P::connect(now)),
+            client_end: None,
+            open: BTreeMap::new(),
+            outcomes: BTreeMap::new(),
+            received: Vec::new(),
+            server: Connection::new(P::accept(now)),
+            server_end: None,
+            answers_at_once: true,
+            login: None,
+            puts: VecDeque::new(),
+            consumer: None,
+            stored: BTreeSet::new(),
+            delivered: Vec::new(),
+            settled: BTreeSet::new(),
+            numbers: 0,
+        }
+    }
+
+    /// Returns a world whose client is logged in and consumes.
+    pub fn ready() -> Self {
+        let mut world = Self::new();
+        world.run(Duration::ZERO);
+        assert!(world.consumer.is_some());
+        world
+    }
+
+    /// Returns how long the side would sleep.
+    pub fn wait(&mut self, side: Side, most: [usize; 2]) -> Duration {
+        let (end, result) = match side {
+            Side::Client => {
+                (&mut self.client_end, wait(&mut self.client, side, &mut self.network, most, self.now))
+            }
+            Side::Server => {
+                (&mut self.server_end, wait(&mut self.server, side, &mut self.network, most, self.now))
+            }
+        };
+        result.unwrap_or_else(|reason| {
+            // The peer has yet to notice a new end.
+            let timeout = if end.is_none() { Duration::ZERO } else { Duration::MAX };
+            end.get_or_insert(reason);
+            timeout
+        })
+    }
+
+    /// Handles one event. Returns false if there is none.
+    pub fn event(&mut self, side: Side) -> bool {
+        match side {
+            Side::Client => self.client_event(),
+            Side::Server => self.server_event(),
+        }
+    }
+
+    fn client_event(&mut self) -> bool {
+        let Some((event, session)) = self.client.next_event() else { return false };
+        let heard = P::hear(session, event.unwrap());
+        uncounted(|| match heard {
+            Heard::Result(key, outcome) => match self.open.remove(&key) {
+                Some(number) => _ = self.outcomes.insert(number, outcome),
+                // Subscribing and settling have results too, but BlazingMQ has only those of messages.
+                None => assert!(!P::DEDUPLICATES, "a second result"),
+            },
+            Heard::Delivered(number) => self.received.push(number),
+            Heard::Other => {}
+        });
+        true
+    }
+
+    fn server_event(&mut self) -> bool {
+        let Some((event, session)) = self.server.next_event() else { return false };
+        let asked = P::take(session, event.unwrap());
+        uncounted(|| match asked {
+            Asked::Login(login) => self.login = Some(login),
+            Asked::Store(number, put) => {
+                assert!(self.stored.insert(number) || P::DEDUPLICATES, "a message was repeated");
+                self.puts.push_back(put);
+            }
+            Asked::Subscribed(consumer) => self.consumer = Some(consumer),
+            Asked::Settled(numbers) => self.settled.extend(numbers),
+            Asked::Other => {}
+        });
+        while self.answers_at_once && self.answer() {}
+        true
+    }
+
+    /// Gives the oldest answer that the server owes. Returns false if there is none.
+    pub fn answer(&mut self) -> bool {
+        if let Some(login) = self.login.take() {
+            P::welcome(self.server.session_mut(), login);
+        } else if let Some(put) = self.puts.pop_front() {
+            P::store(self.server.session_mut(), put);
+        } else {
+            return false;
+        }
+        true
+    }
+
+    /// Returns false if the client refuses the message.
+    pub fn produce(&mut self, len: usize) -> bool {
+        self.numbers += 1;
+        let Some(key) = P::produce(self.client.session_mut(), self.numbers, len) else { return false };
+        assert!(uncounted(|| self.open.insert(key, self.numbers)).is_none());
+        true
+    }
+
+    /// Returns false if the server has no room or no consumer.
+    pub fn deliver(&mut self, len: usize) -> bool {
+        self.numbers += 1;
+        let Some(consumer) = self.consumer else { return false };
+        let is_sent =
+            self.server.has_room() && P::deliver(self.server.session_mut(), consumer, self.numbers, len);
+        uncounted(|| self.delivered.extend(is_sent.then_some(self.numbers)));
+        is_sent
+    }
+
+    /// Connects the client to a new server. Returns false if it refuses.
+    pub fn reconnect(&mut self) -> bool {
+        if !self.client.reconnect(self.now) {
+            return false;
+        }
+        self.network = Network::default();
+        self.server = Connection::new(P::accept(self.now));
+        self.client_end = None;
+        self.server_end = None;
+        self.login = None;
+        self.puts.clear();
+        self.consumer = None;
+        true
+    }
+
+    /// Does one turn of the documented loop. Returns how long the side would sleep.
+    pub fn turn(&mut self, side: Side, most: [usize; 2]) -> Duration {
+        let mut timeout = self.wait(side, most);
+        while self.event(side) {
+            timeout = Duration::ZERO;
+        }
+        timeout
+    }
+
+    /// Runs the loops of both sides for some time.
+    pub fn run(&mut self, time: Duration) {
+        self.run_sides(&[Side::Client, Side::Server], time);
+    }
+
+    /// Runs loops that sleep exactly as long as they are told.
+    pub fn run_sides(&mut self, sides: &[Side], time: Duration) {
+        let end = self.now + time;
+        for _ in 0..20_000 {
+            let timeout = sides.iter().map(|side| self.turn(*side, ALL)).min().unwrap();
+            if self.now == end && !timeout.is_zero() {
+                return;
+            }
+            self.now = self.now.saturating_add(timeout).min(end);
+        }
+        panic!("a loop spins: {:?}, {:?}", self.client, self.server);
+    }
+
+    pub fn has_stored_all(&self) -> bool {
+        self.open.is_empty() && self.outcomes.values().all(|outcome| *outcome == Outcome::Stored)
+    }
+}
