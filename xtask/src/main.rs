@@ -7,6 +7,7 @@ mod command;
 mod compare;
 mod core_rules;
 mod fuzz;
+mod guide;
 mod layers;
 mod needs;
 mod no_panic;

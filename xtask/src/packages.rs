@@ -78,7 +78,7 @@ fn use_crates(ws: &Workspace, folder: &Path, source: &str, inspector: &[&str]) -
 }
 
 /// Writes a file, and creates its folder.
-fn write(path: &Path, text: &str) -> Result<()> {
+pub(crate) fn write(path: &Path, text: &str) -> Result<()> {
     fs::create_dir_all(path.with_file_name(""))?;
     Ok(fs::write(path, text)?)
 }

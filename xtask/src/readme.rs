@@ -17,11 +17,11 @@ const ELSEWHERE: [&str; 5] = ["cargo test", "cargo xtask", "cargo install", "car
 
 /// A fenced block of a Markdown text.
 #[derive(Debug, Default, PartialEq)]
-struct Block {
+pub(crate) struct Block {
     /// The word after the opening fence: `sh`, `text`, `rust`.
-    language: String,
+    pub(crate) language: String,
     /// The lines between the fences.
-    text: String,
+    pub(crate) text: String,
 }
 
 /// Runs every `sh` block. The output must match the next block if it is a `text` block. Rust blocks are
@@ -57,7 +57,7 @@ fn shell(ws: &Workspace, programs: &Path, script: &str) -> Cmd {
 }
 
 /// Returns the fenced blocks of a Markdown text.
-fn blocks(markdown: &str) -> Vec<Block> {
+pub(crate) fn blocks(markdown: &str) -> Vec<Block> {
     let mut blocks = Vec::new();
     let mut open: Option<Block> = None;
     for line in markdown.lines() {

@@ -6,7 +6,9 @@ use crate::command::Cmd;
 use crate::outcome::Stop;
 use crate::toolchain::{self, BARE_METAL, NIGHTLY, WASM};
 use crate::workspace::{NO_PANIC, Workspace};
-use crate::{core_rules, fuzz, layers, no_panic, packages, peers, readme, scripts, semver, tools, web};
+use crate::{
+    core_rules, fuzz, guide, layers, no_panic, packages, peers, readme, scripts, semver, tools, web,
+};
 
 /// A check.
 pub(crate) struct Step {
@@ -61,6 +63,7 @@ pub(crate) const STEPS: &[Step] = &[
     Step::new("web", "the npm package and the page build, and the package's tests pass", web::check),
     Step::new("page", "the page works in a browser", web::check_page),
     Step::new("packages", "the crates work outside the repository", packages::check),
+    Step::new("guide", "the programs of the guide to embedding print the shown output", guide::check),
     Step::new("benches", "each benchmark runs, within its limits on allocations and growth", benches),
     Step::new("cost", "ten times the bytes of a peer take at most 15 times the instructions", |ws| {
         ws.cmd(&format!("{TESTS} --test cost -- --ignored --nocapture")).run()

@@ -1,0 +1,112 @@
+//! The step `guide`: builds the crate of `docs/embedding.md` outside the workspace, and runs its commands.
+
+use std::fs;
+use std::io::{BufRead, BufReader, Lines};
+use std::net::TcpListener;
+use std::path::Path;
+use std::process::{Child, ChildStdout, Command, Stdio};
+
+use anyhow::{Context, Result, ensure};
+
+use crate::command::Cmd;
+use crate::packages::write;
+use crate::readme::{Block, blocks};
+use crate::workspace::Workspace;
+
+const ADDRESS: &str = "127.0.0.1:30114";
+
+/// A program of the guide, which is stopped when this is dropped.
+struct Program {
+    child: Child,
+    lines: Lines<BufReader<ChildStdout>>,
+}
+
+impl Program {
+    fn start(path: &Path, address: &str) -> Result<Self> {
+        let mut child =
+            Command::new(path).arg(address).stdout(Stdio::piped()).stderr(Stdio::piped()).spawn()?;
+        let lines = BufReader::new(child.stdout.take().context("no output")?).lines();
+        Ok(Self { child, lines })
+    }
+
+    fn expect_output(&mut self, shown: &str) -> Result<()> {
+        for shown in shown.lines() {
+            let printed = self.lines.next().transpose()?;
+            ensure!(
+                printed.as_deref() == Some(shown),
+                "the guide shows {shown:?}, but the program printed {printed:?}"
+            );
+        }
+        Ok(())
+    }
+
+    fn expect_end(mut self) -> Result<()> {
+        ensure!(self.lines.next().is_none(), "the program printed more than the guide shows");
+        ensure!(self.child.wait()?.success(), "the program failed");
+        Ok(())
+    }
+}
+
+impl Drop for Program {
+    fn drop(&mut self) {
+        let _ = self.child.kill();
+        let _ = self.child.wait();
+    }
+}
+
+/// Checks that all code of the guide compiles without a warning, and that its programs print the shown output.
+pub(crate) fn check(ws: &Workspace) -> Result<()> {
+    // The guide's port may be in use.
+    let address = TcpListener::bind("127.0.0.1:0")?.local_addr()?.to_string();
+    let blocks = blocks(&fs::read_to_string(ws.root.join("docs/embedding.md"))?.replace(ADDRESS, &address));
+    let folder = tempfile::tempdir()?;
+    write_crate(ws, &blocks, folder.path())?;
+    // The step `packages` needs the same dependencies.
+    let target = ws.target.join("packages");
+    let build = Cmd::new("cargo build").dir(folder.path()).hidden_env("CARGO_TARGET_DIR", &target);
+    build.hidden_env("CARGO_PROFILE_DEV_DEBUG", "false").hidden_env("CARGO_INCREMENTAL", "0").run()?;
+
+    let start = |name: &str| Program::start(&target.join("debug").join(name), &address);
+    let shown = |name: &str| {
+        let command = format!("cargo run --quiet --bin {name} {address}\n");
+        let pair = blocks.windows(2).find(|pair| pair[0].text == command);
+        pair.map(|pair| &pair[1].text).with_context(|| format!("the guide does not run {name}"))
+    };
+
+    let mut server = start("server")?;
+    server.expect_output(shown("server")?)?;
+    let mut client = start("client")?;
+    client.expect_output(shown("client")?)?;
+    client.expect_end()?;
+    server.expect_output(&"confirmed\n".repeat(3))?;
+    drop(server);
+
+    // The first connection of the second client is lost at once.
+    let listener = TcpListener::bind(&address)?;
+    let mut patient = start("patient")?;
+    drop(listener.accept()?);
+    drop(listener);
+    let _server = start("server")?;
+    patient.expect_output(shown("patient")?)?;
+    patient.expect_end()
+}
+
+/// Writes each block of Rust to the file that its first line names. Other blocks become modules of the library.
+fn write_crate(ws: &Workspace, blocks: &[Block], folder: &Path) -> Result<()> {
+    let dependencies =
+        blocks.iter().find(|block| block.language == "toml").context("the guide has no manifest")?;
+    let path = format!("path = {:?}", ws.root.join("bmq-codec"));
+    let dependencies = dependencies.text.replace(r#"git = "file:///path/to/broker-codecs""#, &path);
+    let package = "[package]\nname = 'echo'\nedition = '2024'\n[lints.rust]\nwarnings = 'deny'\n";
+    write(&folder.join("Cargo.toml"), &format!("{package}{dependencies}"))?;
+
+    let mut modules = String::new();
+    for (number, block) in blocks.iter().filter(|block| block.language == "rust").enumerate() {
+        match block.text.lines().next().and_then(|line| line.strip_prefix("// ")) {
+            Some(file) => write(&folder.join(file), &block.text)?,
+            None => modules += &format!("pub mod block_{number} {{\n{}}}\n", block.text),
+        }
+    }
+    let library = folder.join("src/lib.rs");
+    write(&library, &(fs::read_to_string(&library)? + &modules))
+}
