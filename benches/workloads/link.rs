@@ -1,8 +1,8 @@
 //! A client and a server that talk in memory, with the stopwatch on one of them.
 
 use crate::Table;
+pub(crate) use crate::driver::{Driver, driven};
 use crate::meter::{Meter, Work};
-use codec_common::session::Session;
 use std::cell::{LazyCell, RefCell};
 use std::collections::VecDeque;
 use std::rc::Rc;
@@ -28,6 +28,8 @@ pub trait Side {
     fn transmit(&mut self, wire: &mut Vec<u8>);
     /// Lets a second pass, if the side keeps memory for that long.
     fn rest(&mut self) {}
+    /// See [`Driver::copy_writes`].
+    fn copy_writes(&mut self, _uses_connection: bool) {}
 }
 
 /// All protocols carry the same payload: a JSON object.
@@ -46,39 +48,6 @@ pub fn payload(len: usize) -> Payload {
 #[inline]
 pub fn fill(space: &mut [u8], bytes: &mut &[u8]) -> usize {
     std::io::Read::read(bytes, space).unwrap()
-}
-
-/// Does one read of the documented loop. Returns the sum of what `handle` counts for the events.
-#[inline]
-pub fn read_events<S: Session>(
-    input: &mut S::Input,
-    output: &mut S,
-    bytes: &mut &[u8],
-    mut handle: impl FnMut(S::Event<'_>, &mut S) -> usize,
-) -> usize {
-    let len = fill(S::space(input), bytes);
-    output.received(input, len, NOW);
-    let mut count = 0;
-    while let Some(event) = output.next(input).unwrap() {
-        count += handle(event, output);
-    }
-    count
-}
-
-/// Takes the bytes to send, and runs the timers that are due.
-#[inline]
-pub fn transmit(output: &mut impl Session, wire: &mut Vec<u8>) {
-    wire.clear();
-    output.transmit_into(wire);
-    if output.deadline().is_some_and(|deadline| deadline <= NOW) {
-        output.timed_out(NOW);
-    }
-}
-
-/// Lets a second pass, after which a session gives its buffers back.
-pub fn rest<S: Session>(input: &mut S::Input, output: &mut S) {
-    output.timed_out(NOW + Duration::from_secs(1));
-    assert!(output.next(input).unwrap().is_none());
 }
 
 macro_rules! bare_transmit {
@@ -191,6 +160,19 @@ pub fn sessions(table: &mut Table, name: &str, ours: fn() -> Pair, bare: fn() ->
                 format!("session {name} {} {}, {batch} × {size} : bare codec", SIDES[side], FLOWS[flow]);
             table.time(&name, ours, bare);
         }
+    }
+    for (flow, side) in CASES {
+        let [with, without] = [true, false].map(|uses_connection| {
+            let pair = move || {
+                let mut pair = ours();
+                pair[side].copy_writes(uses_connection);
+                pair
+            };
+            Link::new(1, pair).work(flow, side, 100, 100)
+        });
+        let name =
+            format!("session {name} {} {}, 100 × 100 B, Connection : without", SIDES[side], FLOWS[flow]);
+        table.time(&name, with, without);
     }
     crate::long::rows(table, name, ours, bare);
 }

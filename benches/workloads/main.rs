@@ -3,6 +3,7 @@
 mod bmq;
 mod bridge;
 mod counts;
+mod driver;
 mod fila;
 mod link;
 mod long;

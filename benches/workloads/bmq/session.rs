@@ -10,8 +10,7 @@ fn pick<T: Copy>(list: &[T], turn: &mut u32) -> T {
 }
 
 struct Client {
-    input: client::Input,
-    output: client::Output,
+    output: Driver<client::Output>,
     queues: Vec<Handle>,
     turn: u32,
 }
@@ -24,7 +23,7 @@ impl Side for Client {
     }
 
     fn read(&mut self, bytes: &mut &[u8]) -> usize {
-        read_events(&mut self.input, &mut self.output, bytes, |event, output| {
+        self.output.read(bytes, |event, output| {
             match event {
                 ClientEvent::Ack(ack) => assert!(ack.status == Some(AckStatus::SUCCESS)),
                 ClientEvent::Delivered(unconfirmed, message) => {
@@ -38,18 +37,11 @@ impl Side for Client {
         })
     }
 
-    fn transmit(&mut self, wire: &mut Vec<u8>) {
-        transmit(&mut self.output, wire);
-    }
-
-    fn rest(&mut self) {
-        rest(&mut self.input, &mut self.output);
-    }
+    driven!();
 }
 
 struct Broker {
-    input: broker::Input,
-    output: broker::Output,
+    output: Driver<broker::Output>,
     consumers: Vec<(Handle, u32)>,
     turn: u32,
     message: Option<PutMessage<'static>>,
@@ -58,15 +50,8 @@ struct Broker {
 
 impl Broker {
     fn new(backlog: usize) -> Self {
-        let (input, output) = broker::accept(broker::Settings::new([2; 6]), NOW);
-        Self {
-            input,
-            output,
-            consumers: Vec::new(),
-            turn: 0,
-            message: None,
-            backlog: Backlog(backlog, [].into()),
-        }
+        let output = Driver::new(broker::accept(broker::Settings::new([2; 6]), NOW));
+        Self { output, consumers: Vec::new(), turn: 0, message: None, backlog: Backlog(backlog, [].into()) }
     }
 }
 
@@ -81,7 +66,7 @@ impl Side for Broker {
     }
 
     fn read(&mut self, bytes: &mut &[u8]) -> usize {
-        read_events(&mut self.input, &mut self.output, bytes, |event, output| {
+        self.output.read(bytes, |event, output| {
             match event {
                 BrokerEvent::Put(put, message) => {
                     black_box(message.plain_payload().unwrap());
@@ -103,9 +88,7 @@ impl Side for Broker {
         })
     }
 
-    fn transmit(&mut self, wire: &mut Vec<u8>) {
-        transmit(&mut self.output, wire);
-    }
+    driven!();
 }
 
 /// Either side with the codec alone. A producer keeps a copy of what it sends, as the session must.
@@ -179,15 +162,14 @@ pub const ONE: Load = Load { queues: 1, subscriptions: 1, unacknowledged: 0, req
 
 impl Load {
     fn connect(self) -> (Client, Broker) {
-        let (input, mut output) = client::connect(client::Settings::new([1; 6]), NOW);
+        let mut output = Driver::new(client::connect(client::Settings::new([1; 6]), NOW));
         let all: Vec<_> =
             (0..self.subscriptions as u32).map(|id| Subscription { id, ..Default::default() }).collect();
         let flags = QueueFlags::READ | QueueFlags::WRITE;
         let mut open = |name, n| output.open(&format!("bmq://shop/{name}{n}"), flags, &all).unwrap();
         let queues = (0..self.queues).map(|n| open("q", n)).collect();
         (0..self.requests).for_each(|n| _ = open("unanswered", n));
-        let (mut client, mut broker) =
-            (Client { input, output, queues, turn: 0 }, Broker::new(self.unacknowledged));
+        let (mut client, mut broker) = (Client { output, queues, turn: 0 }, Broker::new(self.unacknowledged));
         client.send(self.unacknowledged, &payload(100));
         settle(&mut client, &mut broker, &mut Meter::default());
         (client, broker)
@@ -232,7 +214,8 @@ fn open_and_close(client: &mut Client, broker: &mut Broker, meter: &mut Meter) {
 
 fn reconnect(client: &mut Client, broker: &mut Broker, meter: &mut Meter) {
     *broker = Broker::new(broker.backlog.0);
-    meter.time(&mut || client.input.reconnect(NOW, &mut client.output));
+    let (input, output) = client.output.parts();
+    meter.time(&mut || input.reconnect(NOW, output));
     settle(client, broker, meter);
     assert_eq!((broker.consumers.len(), broker.backlog.1.len()), (client.queues.len(), broker.backlog.0));
     meter.units += client.queues.len();

@@ -3,8 +3,7 @@
 use super::*;
 
 struct Client {
-    input: client::Input,
-    output: client::Output,
+    output: Driver<client::Output>,
     batch: Vec<EnqueueMessage<'static>>,
 }
 
@@ -15,7 +14,7 @@ impl Side for Client {
     }
 
     fn read(&mut self, bytes: &mut &[u8]) -> usize {
-        read_events(&mut self.input, &mut self.output, bytes, |event, output| {
+        self.output.read(bytes, |event, output| {
             let mut events = 0;
             match event {
                 ClientEvent::Response(_, Ok(Message::EnqueueResult(answer))) => {
@@ -33,18 +32,11 @@ impl Side for Client {
         })
     }
 
-    fn transmit(&mut self, wire: &mut Vec<u8>) {
-        transmit(&mut self.output, wire);
-    }
-
-    fn rest(&mut self) {
-        rest(&mut self.input, &mut self.output);
-    }
+    driven!();
 }
 
 struct Server {
-    input: server::Input,
-    output: server::Output,
+    output: Driver<server::Output>,
     subscription: RequestId,
     backlog: Backlog<server::Unanswered<Enqueue<'static>>>,
 }
@@ -63,7 +55,7 @@ impl Side for Server {
     }
 
     fn read(&mut self, bytes: &mut &[u8]) -> usize {
-        read_events(&mut self.input, &mut self.output, bytes, |event, output| {
+        self.output.read(bytes, |event, output| {
             let mut events = 0;
             match event {
                 ServerEvent::Enqueue(request, enqueue) => {
@@ -89,9 +81,7 @@ impl Side for Server {
         })
     }
 
-    fn transmit(&mut self, wire: &mut Vec<u8>) {
-        transmit(&mut self.output, wire);
-    }
+    driven!();
 }
 
 /// Either side with the codec alone, for the layout in the module `$m`. Like the session, it delivers one
@@ -198,11 +188,11 @@ fn enqueued(is_specified: bool, count: usize, out: &mut Vec<u8>) {
 }
 
 pub fn pair(is_deployed: bool, subscriptions: usize, pending: usize) -> Pair {
-    let (input, output) =
-        client::connect(client::Settings { max_pending: 20_000, ..Default::default() }, NOW);
-    let mut client = Client { input, output, batch: Vec::new() };
-    let (input, output) = server::accept(server::Settings::default(), NOW);
-    let mut server = Server { input, output, subscription: ID, backlog: Backlog(pending, [].into()) };
+    let output =
+        Driver::new(client::connect(client::Settings { max_pending: 20_000, ..Default::default() }, NOW));
+    let mut client = Client { output, batch: Vec::new() };
+    let output = Driver::new(server::accept(server::Settings::default(), NOW));
+    let mut server = Server { output, subscription: ID, backlog: Backlog(pending, [].into()) };
     if is_deployed {
         // The server answers an old handshake in the old layout, and the client follows.
         let mut wire = Vec::new();

@@ -3,8 +3,7 @@
 use super::*;
 
 struct Client {
-    input: client::Input,
-    output: client::Output,
+    output: Driver<client::Output>,
 }
 
 impl Side for Client {
@@ -13,7 +12,7 @@ impl Side for Client {
     }
 
     fn read(&mut self, bytes: &mut &[u8]) -> usize {
-        read_events(&mut self.input, &mut self.output, bytes, |event, output| {
+        self.output.read(bytes, |event, output| {
             match event {
                 ClientEvent::Delivered(unsettled, message) => {
                     _ = black_box((message.body, output.ack(unsettled)))
@@ -25,18 +24,11 @@ impl Side for Client {
         })
     }
 
-    fn transmit(&mut self, wire: &mut Vec<u8>) {
-        transmit(&mut self.output, wire);
-    }
-
-    fn rest(&mut self) {
-        rest(&mut self.input, &mut self.output);
-    }
+    driven!();
 }
 
 struct Broker {
-    input: broker::Input,
-    output: broker::Output,
+    output: Driver<broker::Output>,
     backlog: Backlog<broker::Unanswered<Publish<'static>>>,
 }
 
@@ -46,7 +38,7 @@ impl Side for Broker {
     }
 
     fn read(&mut self, bytes: &mut &[u8]) -> usize {
-        read_events(&mut self.input, &mut self.output, bytes, |event, output| {
+        self.output.read(bytes, |event, output| {
             match event {
                 BrokerEvent::Publish(command, publish) => {
                     black_box(publish.message);
@@ -65,9 +57,7 @@ impl Side for Broker {
         })
     }
 
-    fn transmit(&mut self, wire: &mut Vec<u8>) {
-        transmit(&mut self.output, wire);
-    }
+    driven!();
 }
 
 /// Either side with the codec and its typed payloads alone.
@@ -123,11 +113,13 @@ impl Side for Bare {
 pub fn pair(pending: usize) -> Pair {
     let (username, password) = ("ada".into(), "test".into());
     let settings = client::Settings { username, password, max_concurrent: 20_000, ..Default::default() };
-    let (input, output) = client::connect(settings, NOW);
-    let mut client = Client { input, output };
-    let (input, output) =
-        broker::accept(broker::Settings { connection_id: UUID.into(), login_timeout: None }, NOW);
-    let mut broker = Broker { input, output, backlog: Backlog(pending, [].into()) };
+    let output = Driver::new(client::connect(settings, NOW));
+    let mut client = Client { output };
+    let output = Driver::new(broker::accept(
+        broker::Settings { connection_id: UUID.into(), login_timeout: None },
+        NOW,
+    ));
+    let mut broker = Broker { output, backlog: Backlog(pending, [].into()) };
     client.send(pending, &payload(100));
     settle(&mut client, &mut broker, &mut Meter::default());
     [Box::new(client), Box::new(broker)]
