@@ -1,106 +1,113 @@
 //! Creates a queue, sends messages to it, and receives as many, with a blocking socket.
 //!
 //! ```sh
+//! cargo run -p mini-broker -- --fila 127.0.0.1:5555 # in another terminal
 //! cargo run -p fila-codec --example client -- 127.0.0.1:5555 orders
 //! ```
 //!
-//! Start a server first, such as `cargo run -p mini-broker -- --fila 127.0.0.1:5555`.
+//! The arguments are `ADDRESS QUEUE [COUNT [TEXT]]`. In a cluster, give the address of the queue's leader. The example
+//! `fila_tokio` finds the leader itself.
+#![allow(clippy::arithmetic_side_effects, reason = "an example")]
 
 use std::error::Error;
 use std::io::{self, ErrorKind, Read, Write};
-use std::net::TcpStream;
-use std::sync::mpsc;
-use std::thread;
+use std::net::{Shutdown, TcpStream};
 use std::time::{Duration, Instant};
 
 use fila_codec::message::{Consume, CreateQueue, Enqueue, EnqueueMessage};
-use fila_codec::session::client::{ClientEvent, Input, Output, Settings, connect};
+use fila_codec::session::client::{ClientEvent, Settings, connect};
+use fila_codec::session::{Connection, Progress, Wait};
 use fila_codec::{ErrorCode, Message};
 
 fn main() -> Result<(), Box<dyn Error>> {
     let mut arguments = std::env::args().skip(1);
-    let (Some(address), Some(queue)) = (arguments.next(), arguments.next()) else {
-        return Err("usage: client ADDRESS QUEUE [COUNT [TEXT]]".into());
-    };
+    let usage = "usage: client ADDRESS QUEUE [COUNT [TEXT]]";
+    let address = arguments.next().ok_or(usage)?;
+    let queue = arguments.next().ok_or(usage)?;
     let count = arguments.next().map_or(Ok(1), |count| count.parse())?;
-    run(TcpStream::connect(address)?, &queue, count, arguments.next().as_deref().unwrap_or("hello"))
+    let text = arguments.next().unwrap_or_else(|| "hello".into());
+    run(TcpStream::connect(address)?, &queue, count, &text)
 }
 
-pub(crate) fn run(stream: TcpStream, queue: &str, count: usize, text: &str) -> Result<(), Box<dyn Error>> {
-    // A server reads nothing while it writes. A second thread writes, so that this one can always read.
-    let (unsent, chunks) = mpsc::channel::<Vec<u8>>();
-    let mut socket = stream.try_clone()?;
-    let writer = thread::spawn(move || chunks.iter().try_for_each(|bytes| socket.write_all(&bytes)));
-
+pub(crate) fn run(
+    mut socket: TcpStream,
+    queue: &str,
+    count: usize,
+    text: &str,
+) -> Result<(), Box<dyn Error>> {
+    socket.set_nodelay(true)?;
     let start = Instant::now();
     let settings = Settings { api_key: std::env::var("FILA_API_KEY").ok(), ..Settings::default() };
-    let (mut input, mut output) = connect(settings, start.elapsed());
+    let mut connection = Connection::new(connect(settings, start.elapsed()));
+    let session = connection.session_mut();
     // The official SDK cannot receive a longer message.
-    output.set_limits(output.limits().with_max_message(16 << 20));
-    // The session keeps requests until the server has accepted the connection.
-    let queue = queue.into();
-    let creation = output.send(&CreateQueue { name: queue, ..CreateQueue::default() })?;
-    // Servers of the deployed layout ignore the credit: they deliver as fast as this loop reads.
-    output.send(&Consume { queue, credit: 100, ..Consume::default() })?;
-    let message = EnqueueMessage { queue, payload: text.as_bytes().into(), ..EnqueueMessage::default() };
+    session.set_limits(session.limits().with_max_message(16 << 20));
 
-    let (mut to_send, mut to_receive) = (0..count, 0..count);
-    while !output.has_ended() {
-        while !output.is_full() && to_send.next().is_some() {
-            output.send(&Enqueue { messages: [message][..].into() })?;
+    let queue = queue.into();
+    let create = CreateQueue { name: queue, ..CreateQueue::default() };
+    // Servers of the deployed layout ignore the credit: they deliver as fast as this loop reads.
+    let consume = Consume { queue, credit: 100, ..Consume::default() };
+    let message = EnqueueMessage { queue, payload: text.as_bytes().into(), ..EnqueueMessage::default() };
+    let mut creation = None;
+    let mut is_subscribed = false;
+    let mut sent = 0;
+    let mut received = 0;
+
+    while let Some(mut wait) = connection.wait(start.elapsed())? {
+        if let Err(error) = transfer(&mut wait, &mut socket, start) {
+            eprintln!("the socket failed: {error}");
+            wait.report(Progress::Failed, start.elapsed());
         }
-        if to_send.is_empty() && to_receive.is_empty() {
-            output.disconnect();
-        }
-        unsent.send(output.transmit()).map_err(|_| "cannot write to the server")?;
-        let is_open = read(&stream, start, &mut input, &mut output)?;
-        while let Some(event) = input.next(&mut output)? {
-            match event {
-                ClientEvent::Delivered(unsettled, message) if to_receive.next().is_some() => {
-                    println!("received {:?}", String::from_utf8_lossy(message.payload.as_bytes()));
-                    output.ack(unsettled);
+        while let Some((event, session)) = connection.next_event() {
+            match event? {
+                // A single server accepts a `Consume` even if the queue does not exist.
+                ClientEvent::Connected(node) if node.node_id == 0 => creation = Some(session.send(&create)?),
+                // In a cluster, creating a queue that exists can leave it without a leader. So ask first.
+                ClientEvent::Connected(_) => _ = session.send(&consume)?,
+                ClientEvent::Response(_, Err(error))
+                    if error.error_code == ErrorCode::QueueNotFound
+                        && creation.is_none()
+                        && !is_subscribed =>
+                {
+                    creation = Some(session.send(&create)?);
                 }
-                // A key that may not create queues can still use an existing one.
-                ClientEvent::Response(id, Err(error)) if id == creation => {
-                    eprintln!("queue not created: {error}")
+                ClientEvent::Response(id, result) if creation == Some(id) => {
+                    match result {
+                        Ok(result) => check(&result)?,
+                        // A key that may not create queues can still use an existing one.
+                        Err(error) => eprintln!("queue not created: {error}"),
+                    }
+                    session.send(&consume)?;
                 }
+                ClientEvent::Response(_, Ok(Message::ConsumeOk(_))) => is_subscribed = true,
                 ClientEvent::Response(_, result) => check(&result?)?,
+                ClientEvent::Delivered(unsettled, message) if received < count => {
+                    println!("received {:?}", String::from_utf8_lossy(message.payload.as_bytes()));
+                    session.ack(unsettled);
+                    received += 1;
+                }
                 ClientEvent::Refused(error) => Err(error)?,
                 ClientEvent::Unanswered(id) => Err(format!("no answer to request {id}"))?,
                 // The leader in a cluster answers this even if it has deleted the message.
                 ClientEvent::NotSettled(_, Some(ErrorCode::MessageNotFound)) => {}
                 ClientEvent::NotSettled(id, _) => Err(format!("message {id} was not acknowledged"))?,
-                ClientEvent::Disconnected if !to_receive.is_empty() => Err("the server disconnected")?,
                 _ => {}
             }
         }
-        if !is_open && !output.has_ended() {
-            return Err("the server closed the connection".into());
+        if !is_subscribed {
+            continue;
+        }
+        let session = connection.session_mut();
+        while sent < count && !session.is_full() {
+            session.send(&Enqueue { messages: [message][..].into() })?;
+            sent += 1;
+        }
+        if sent == count && received == count {
+            // The loop continues until all requests have their results.
+            session.disconnect();
         }
     }
-    drop(unsent);
-    Ok(writer.join().map_err(|_| "the writer panicked")??)
-}
-
-/// Waits for bytes or for the deadline. Returns false at the end of the stream.
-fn read(mut stream: &TcpStream, start: Instant, input: &mut Input, output: &mut Output) -> io::Result<bool> {
-    let wait = output.deadline().map(|deadline| deadline.saturating_sub(start.elapsed()));
-    // A timeout of 0 is not allowed.
-    stream.set_read_timeout(wait.map(|wait| wait.max(Duration::from_millis(1))))?;
-    match stream.read(input.space()) {
-        Ok(0) => return Ok(false),
-        Ok(len) => input.received(len, start.elapsed(), output),
-        Err(error)
-            if matches!(
-                error.kind(),
-                ErrorKind::WouldBlock | ErrorKind::TimedOut | ErrorKind::Interrupted
-            ) =>
-        {
-            output.timed_out(start.elapsed());
-        }
-        Err(error) => return Err(error),
-    }
-    Ok(true)
+    Ok(())
 }
 
 /// Checks the error codes inside a result.
@@ -115,5 +122,43 @@ fn check(result: &Message<'_>) -> Result<(), String> {
     match code {
         None | Some(ErrorCode::Ok | ErrorCode::QueueAlreadyExists) => Ok(()),
         Some(code) => Err(format!("the server answered {code}")),
+    }
+}
+
+/// Does what `wait` offers.
+fn transfer(wait: &mut Wait<'_>, socket: &mut TcpStream, start: Instant) -> io::Result<()> {
+    if wait.shut_down {
+        socket.shutdown(Shutdown::Write)?;
+        wait.report(Progress::ShutDown, start.elapsed());
+        return Ok(());
+    }
+    let mut timeout = wait.timeout;
+    if !wait.write.is_empty() {
+        // A server reads nothing while it writes, so neither call may block for long.
+        timeout = Duration::from_millis(1);
+        socket.set_write_timeout(Some(timeout))?;
+        if let Some(len) = in_time(socket.write(wait.write))? {
+            wait.report(Progress::Wrote(len), start.elapsed());
+        }
+    }
+    if wait.read.is_empty() {
+        std::thread::sleep(timeout);
+        return Ok(());
+    }
+    socket.set_read_timeout(Some(timeout))?;
+    if let Some(len) = in_time(socket.read(wait.read))? {
+        wait.report(Progress::Read(len), start.elapsed());
+    }
+    Ok(())
+}
+
+/// Returns `None` if a read or a write has timed out.
+fn in_time(result: io::Result<usize>) -> io::Result<Option<usize>> {
+    match result {
+        Ok(len) => Ok(Some(len)),
+        Err(error) => match error.kind() {
+            ErrorKind::WouldBlock | ErrorKind::TimedOut | ErrorKind::Interrupted => Ok(None),
+            _ => Err(error),
+        },
     }
 }

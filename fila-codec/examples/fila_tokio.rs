@@ -1,6 +1,7 @@
 //! A worker with tokio: a task for each job, back pressure, reconnects, redirects, and a clean end on a signal.
 //!
 //! ```sh
+//! cargo run -p mini-broker -- --fila 127.0.0.1:5555 # in another terminal
 //! cargo run -p fila-codec --example fila_tokio -- 127.0.0.1:5555
 //! ```
 //!
@@ -9,33 +10,38 @@
 //! SIGTERM. Each job takes `MILLISECONDS` (0). After an error, it finishes its jobs before it exits.
 #![allow(clippy::arithmetic_side_effects, reason = "an example")]
 
-use std::collections::{BTreeMap, BTreeSet, VecDeque};
-use std::io::{self, Cursor};
-use std::sync::Arc;
-use std::time::Duration;
+mod greetings;
 
-use bytes::Buf;
-use fila_codec::message::{Consume, CreateQueue, Enqueue, EnqueueMessage};
+use std::collections::{HashMap, HashSet, VecDeque};
+use std::io;
+use std::sync::{Arc, LazyLock};
+use std::time::{Duration, Instant};
+
+use fila_codec::message::{self, Consume, CreateQueue, DeliveredMessage};
 use fila_codec::metadata::Advice;
-use fila_codec::session::Error;
-use fila_codec::session::client::{ClientEvent, Input, Output, Settings, Unsettled, connect};
-use fila_codec::{ErrorCode, Message, OwnedMessage, RequestId};
+use fila_codec::session::client::{ClientEvent, Output, Settings, Unsettled, connect};
+use fila_codec::session::{Connection, Progress, Wait};
+use fila_codec::{ErrorCode, Message, OwnedMessage, RequestId, Uuid};
+use greetings::Greetings;
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::net::TcpStream;
-use tokio::sync::{Semaphore, watch};
+use tokio::sync::{Notify, Semaphore};
 use tokio::task::JoinSet;
-use tokio::time::{Instant, sleep, sleep_until, timeout};
+use tokio::time::{sleep, timeout};
 
 type BoxError = Box<dyn std::error::Error>;
 type Result<T> = std::result::Result<T, BoxError>;
 
 const QUEUE: &str = "greetings";
-/// The number of jobs that run at a time.
-const RUNNING: usize = 32;
 /// The deliveries pause at this number of jobs, and resume at half of it. Leases run while jobs wait.
 const MAX_JOBS: usize = 128;
+/// The number of finished jobs whose copies are recognised. It must exceed the acknowledgements that can wait.
+const MAX_DONE: usize = 20_000;
+/// Limits the jobs that run at a time.
+static SLOTS: Semaphore = Semaphore::const_new(32);
+static START: LazyLock<Instant> = LazyLock::new(Instant::now);
 
-/// The work for one message. A message can arrive twice, so this must be repeatable.
+/// The work for one message. Another worker can get the same message, so this must be repeatable.
 async fn job(message: OwnedMessage, time: Duration) -> io::Result<()> {
     sleep(time).await;
     eprintln!("done: {}", message.message_id);
@@ -47,39 +53,25 @@ async fn main() -> Result<()> {
     let mut arguments = std::env::args().skip(1);
     let nodes = arguments.next().ok_or("usage: fila_tokio ADDRESS[,ADDRESS...] [COUNT [MILLISECONDS]]")?;
     let count = arguments.next().map_or(Ok(1000), |count| count.parse())?;
-    let job_time = Duration::from_millis(arguments.next().map_or(Ok(0), |time| time.parse())?);
+    let job_time = arguments.next().map_or(Ok(0), |time| time.parse())?;
 
-    let settings = Settings { api_key: std::env::var("FILA_API_KEY").ok(), ..Settings::default() };
-    let has_key = settings.api_key.is_some();
-    let (input, mut output) = connect(settings, Duration::ZERO);
-    // The official SDK cannot receive a longer message.
-    output.set_limits(output.limits().with_max_message(16 << 20));
-    // A node that loses the lead of the queue does not tell its consumers.
-    output.set_idle_interval(Duration::from_secs(5));
-    let (stop, is_stopped) = watch::channel(false);
     let mut worker = Worker {
-        input,
-        output,
-        start: Instant::now(),
         nodes: nodes.split(',').map(String::from).collect(),
-        has_key,
-        is_stopped,
-        consume: None,
-        must_move: false,
-        failure: None,
-        jobs: JoinSet::new(),
-        slots: Arc::new(Semaphore::new(RUNNING)),
-        job_time,
+        api_key: std::env::var("FILA_API_KEY").ok(),
+        job_time: Duration::from_millis(job_time),
         greetings: Greetings::new(count),
+        ..Worker::default()
     };
+    let stop = worker.stop.clone();
     let grace_period = async {
         signal().await?;
-        stop.send_replace(true);
-        timeout(Duration::from_secs(30), signal()).await.unwrap_or(Ok(()))
+        stop.notify_one();
+        timeout(Duration::from_secs(30), signal()).await.unwrap_or(Ok(()))?;
+        Err("stopped with unsettled jobs".into())
     };
     tokio::select! {
         result = worker.run() => result?,
-        result = grace_period => Err(result.err().unwrap_or(io::Error::other("stopped with unsettled jobs")))?,
+        result = grace_period => return result,
     }
     println!("received {} messages", worker.greetings.received);
     Ok(())
@@ -97,218 +89,214 @@ async fn signal() -> io::Result<()> {
 #[cfg(not(unix))]
 use tokio::signal::ctrl_c as signal;
 
+/// Does one of the things that `wait` offers, whichever is possible first. It is safe to cancel.
+async fn transfer(wait: &mut Wait<'_>, socket: &mut TcpStream) -> io::Result<()> {
+    let (mut reader, mut writer) = socket.split();
+    let progress = tokio::select! {
+        len = reader.read(wait.read), if !wait.read.is_empty() => Progress::Read(len?),
+        len = writer.write(wait.write), if !wait.write.is_empty() => Progress::Wrote(len?),
+        () = async {}, if wait.shut_down => writer.shutdown().await.map(|()| Progress::ShutDown)?,
+        () = sleep(wait.timeout) => return Ok(()),
+    };
+    wait.report(progress, START.elapsed());
+    Ok(())
+}
+
+#[derive(Default)]
 struct Worker {
-    input: Input,
-    output: Output,
-    start: Instant,
     /// The addresses, in the order in which to try them.
     nodes: VecDeque<String>,
-    has_key: bool,
-    is_stopped: watch::Receiver<bool>,
+    api_key: Option<String>,
     consume: Option<RequestId>,
-    /// The current node does not deliver the messages of the queue.
+    creation: Option<RequestId>,
+    /// True once a node has shown that the queue exists.
+    has_seen_queue: bool,
+    /// True if the current node does not deliver the messages of the queue.
     must_move: bool,
+    stop: Arc<Notify>,
+    is_stopped: bool,
     /// The first error that another connection would not cure.
     failure: Option<BoxError>,
     jobs: JoinSet<(Unsettled, io::Result<()>)>,
-    slots: Arc<Semaphore>,
     job_time: Duration,
+    in_hand: HashSet<Uuid>,
+    /// The last finished jobs, each with true if its acknowledgement has failed.
+    done: HashMap<Uuid, bool>,
+    done_order: VecDeque<Uuid>,
     greetings: Greetings,
 }
 
 impl Worker {
     async fn run(&mut self) -> Result<()> {
+        let settings = Settings { api_key: self.api_key.clone(), ..Settings::default() };
+        let mut connection = Connection::new(connect(settings, START.elapsed()));
+        let session = connection.session_mut();
+        // The official SDK cannot receive a longer message.
+        session.set_limits(session.limits().with_max_message(16 << 20));
+        // A node that loses the lead of the queue does not tell its consumers.
+        session.set_idle_interval(Duration::from_secs(5));
         loop {
             let address = self.nodes.pop_front().ok_or("no address")?;
             self.nodes.push_back(address.clone());
-            if let Err(error) = self.serve(&address).await {
+            if let Err(error) = self.serve(&mut connection, &address).await {
                 eprintln!("no connection to {address}: {error}");
             }
-            // Settlements that were not transmitted wait for the next connection.
-            self.input.connection_lost(self.start.elapsed(), &mut self.output);
-            self.handle_events()?;
-            if self.output.has_ended() {
+            // Settlements that were not sent wait for the next node. Other open requests get their results now.
+            connection.reconnect(START.elapsed());
+            self.handle_events(&mut connection);
+            if self.is_finished(connection.session()) {
                 return self.failure.take().map_or(Ok(()), Err);
             }
-            sleep(Duration::from_millis(500)).await;
-            self.input.reconnect(self.start.elapsed(), &mut self.output);
+            // A signal must also end a worker that reaches no node.
+            self.is_stopped |= timeout(Duration::from_millis(500), self.stop.notified()).await.is_ok();
         }
     }
 
-    /// Uses one connection.
-    async fn serve(&mut self, address: &str) -> Result<()> {
-        let stream =
-            timeout(Duration::from_secs(5), TcpStream::connect(address)).await.map_err(io::Error::from)??;
-        stream.set_nodelay(true)?;
-        let (mut reader, mut writer) = stream.into_split();
-        let mut unwritten = Cursor::new(Vec::new());
+    /// Uses one node, until the connection ends or the worker must move.
+    async fn serve(&mut self, connection: &mut Connection<Output>, address: &str) -> Result<()> {
+        let mut socket = timeout(Duration::from_secs(5), TcpStream::connect(address)).await??;
+        socket.set_nodelay(true)?;
         self.must_move = false;
-        while !self.must_move && (!self.output.has_ended() || unwritten.has_remaining()) {
-            if !unwritten.has_remaining() {
-                unwritten = Cursor::new(self.output.transmit());
-            }
-            let deadline = self.output.deadline();
-            // Read while writing: a server reads nothing while it writes. The timer comes last, because a
-            // read may bring the answer.
+        while !self.must_move {
+            let Some(mut wait) = connection.wait(START.elapsed())? else { break };
             tokio::select! {
-                biased;
-                Ok(()) = self.is_stopped.changed() => {}
-                len = writer.write_buf(&mut unwritten), if unwritten.has_remaining() => len.map(drop)?,
+                result = transfer(&mut wait, &mut socket) => result?,
                 Some(job) = self.jobs.join_next() => match job {
-                    Ok((message, Ok(()))) => self.output.ack(message),
-                    Ok((message, Err(error))) => self.output.nack(message, &error.to_string()),
+                    Ok((message, result)) => self.settle(message, result, connection.session_mut()),
                     Err(panic) => _ = self.failure.get_or_insert(panic.into()),
                 },
-                len = reader.read(self.input.space()), if self.output.wants_input() => match len? {
-                    0 => return Ok(()),
-                    len => self.input.received(len, self.start.elapsed(), &mut self.output),
-                },
-                () = sleep_until(self.start + deadline.unwrap_or_default()), if deadline.is_some() => {
-                    self.output.timed_out(self.start.elapsed());
-                }
+                () = self.stop.notified() => self.is_stopped = true,
             }
-            self.handle_events()?;
+            self.handle_events(connection);
         }
         Ok(())
     }
 
-    /// Returns only the errors of the connection. Any other one begins the clean end.
-    fn handle_events(&mut self) -> Result<()> {
-        while let Err(error) = self.take_events().and_then(|()| self.steer()) {
-            if error.downcast_ref().is_some_and(Error::is_fatal) {
-                return Err(error);
+    /// Takes the events, and applies back pressure. An error begins the clean end.
+    fn handle_events(&mut self, connection: &mut Connection<Output>) {
+        while let Some((event, session)) = connection.next_event() {
+            if let Err(error) = event.map_err(BoxError::from).and_then(|event| self.handle(event, session)) {
+                self.failure.get_or_insert(error);
             }
-            self.failure.get_or_insert(error);
         }
-        Ok(())
+        let session = connection.session_mut();
+        if !self.must_move && !self.is_ending() {
+            self.failure = self.greetings.send(session).err();
+        }
+        if self.is_ending() || self.jobs.len() >= MAX_JOBS {
+            session.pause();
+        } else if self.jobs.len() <= MAX_JOBS / 2 {
+            session.resume();
+        }
+        if self.is_finished(session) {
+            session.disconnect();
+        }
     }
 
     fn is_ending(&self) -> bool {
-        *self.is_stopped.borrow() || self.failure.is_some() || self.greetings.is_done()
+        self.is_stopped || self.failure.is_some() || self.greetings.is_done()
     }
 
-    fn take_events(&mut self) -> Result<()> {
-        let queue = QUEUE.into();
-        let is_ending = self.is_ending();
-        let output = &mut self.output;
-        while let Some(event) = self.input.next(output)? {
-            match event {
-                ClientEvent::Connected(_) if self.consume.is_none() && !is_ending => {
-                    // A single server accepts a `Consume` even if the queue does not exist.
-                    output.send(&CreateQueue { name: queue, ..CreateQueue::default() })?;
-                    self.consume =
-                        Some(output.send(&Consume { queue, credit: 100, ..Consume::default() })?);
-                }
-                ClientEvent::Delivered(unsettled, message) => {
-                    self.greetings.arrived(message.payload.as_bytes());
-                    let work = job(message.into(), self.job_time);
-                    let slots = self.slots.clone();
-                    self.jobs.spawn(async move {
-                        let _slot = slots.acquire().await;
-                        (unsettled, work.await)
-                    });
-                }
-                ClientEvent::Response(id, Err(error)) if self.consume == Some(id) => {
-                    eprintln!("not subscribed: {error}");
-                    match error.advice() {
-                        Advice::Redirect { leader_addr: Some(leader) } => {
-                            let known = self.nodes.iter().position(|node| leader == node.as_str());
-                            // The API key goes only to the given addresses.
-                            if known.and_then(|index| self.nodes.remove(index)).is_some() || !self.has_key {
-                                self.nodes.push_front(leader.as_str().into());
-                            }
-                        }
-                        // The nodes of a cluster learn of a new queue one after the other.
-                        Advice::GiveUp if error.error_code != ErrorCode::QueueNotFound => Err(error)?,
-                        _ => {}
-                    }
-                    (self.consume, self.must_move) = (None, true);
-                }
-                ClientEvent::Unanswered(id) if self.consume == Some(id) => {
-                    (self.consume, self.must_move) = (None, true);
-                }
-                ClientEvent::Refused(error) if error.advice() == Advice::GiveUp => Err(error)?,
-                // The leader in a cluster answers this even if it has deleted the message.
-                ClientEvent::NotSettled(_, Some(ErrorCode::MessageNotFound)) => {}
-                ClientEvent::NotSettled(id, _) => eprintln!("not settled, may arrive again: {id}"),
-                event => self.greetings.handle(event)?,
-            }
-        }
-        Ok(())
+    fn is_finished(&self, session: &Output) -> bool {
+        self.is_ending() && session.is_drained() && self.jobs.is_empty() && session.fill().pending == 0
     }
 
-    /// Applies back pressure, and ends the session once the last settlement has its answer.
-    fn steer(&mut self) -> Result<()> {
-        let is_ending = self.is_ending();
-        let output = &mut self.output;
-        if is_ending || self.jobs.len() >= MAX_JOBS {
-            output.pause();
-        } else if self.jobs.len() <= MAX_JOBS / 2 {
-            output.resume();
-        }
-        if is_ending && output.is_drained() && self.jobs.is_empty() && output.fill().pending == 0 {
-            output.disconnect();
-            // Without a connection, the event `Disconnected` is due at once.
-            while self.input.next(output)?.is_some() {}
-        } else if !is_ending && !output.has_ended() && output.layout().is_some() && !self.must_move {
-            self.greetings.send(output)?;
-        }
-        Ok(())
-    }
-}
-
-/// The producer that gives this example something to do.
-#[derive(Default)]
-struct Greetings {
-    count: usize,
-    has_queue: bool,
-    unsent: Vec<Vec<u8>>,
-    unanswered: BTreeMap<RequestId, Vec<u8>>,
-    missing: BTreeSet<Vec<u8>>,
-    received: usize,
-}
-
-impl Greetings {
-    fn new(count: usize) -> Self {
-        let unsent: Vec<_> = (0..count).map(|number| format!("hello {number}").into_bytes()).collect();
-        Self { count, missing: unsent.iter().cloned().collect(), unsent, ..Self::default() }
-    }
-
-    fn arrived(&mut self, payload: &[u8]) {
-        self.received += usize::from(self.missing.remove(payload) || self.count == 0);
-    }
-
-    fn is_done(&self) -> bool {
-        self.count > 0 && self.missing.is_empty()
-    }
-
-    fn send(&mut self, output: &mut Output) -> Result<()> {
-        while self.has_queue
-            && self.unanswered.len() < 100
-            && let Some(payload) = self.unsent.pop()
-        {
-            let message =
-                EnqueueMessage { queue: QUEUE.into(), payload: payload[..].into(), ..Default::default() };
-            // One message in each request, as a cluster needs it.
-            self.unanswered.insert(output.send(&Enqueue { messages: [message][..].into() })?, payload);
-        }
-        Ok(())
-    }
-
-    fn handle(&mut self, event: ClientEvent<'_>) -> Result<()> {
+    fn handle(&mut self, event: ClientEvent<'_>, session: &mut Output) -> Result<()> {
         match event {
-            ClientEvent::Response(_, Ok(Message::ConsumeOk(_))) => self.has_queue = true,
-            ClientEvent::Response(id, Ok(Message::EnqueueResult(answer))) => {
-                if let Some(item) = answer.results.iter().find(|item| !item.error_code.is_ok()) {
-                    Err(format!("the server answered {}", item.error_code))?;
+            ClientEvent::Connected(node) if self.consume.is_none() && !self.is_ending() => {
+                let queue = QUEUE.into();
+                // A single server accepts a `Consume` even if the queue does not exist. A cluster reports that.
+                if node.node_id == 0 {
+                    session.send(&CreateQueue { name: queue, ..CreateQueue::default() })?;
                 }
-                self.unanswered.remove(&id);
+                self.consume = Some(session.send(&Consume { queue, credit: 100, ..Consume::default() })?);
             }
-            ClientEvent::Response(id, Err(error)) if self.unanswered.contains_key(&id) => Err(error)?,
-            // Sending it again can cause a duplicate, unless `was_never_sent` is true.
-            ClientEvent::Unanswered(id) => self.unsent.extend(self.unanswered.remove(&id)),
-            _ => {}
+            ClientEvent::Response(_, Ok(Message::ConsumeOk(_))) => {
+                self.has_seen_queue = true;
+                self.greetings.has_queue = true;
+            }
+            ClientEvent::Delivered(unsettled, message) => self.start(unsettled, message, session),
+            ClientEvent::Response(id, Err(error)) if self.consume == Some(id) => {
+                self.not_subscribed(error, session)?;
+            }
+            ClientEvent::Unanswered(id) if self.consume == Some(id) => {
+                self.consume = None;
+                self.must_move = true;
+            }
+            ClientEvent::Response(id, _) | ClientEvent::Unanswered(id) if self.creation == Some(id) => {
+                eprintln!("asked for the queue: {event:?}");
+                self.must_move = true;
+            }
+            ClientEvent::Refused(error) if error.advice() == Advice::GiveUp => Err(error)?,
+            ClientEvent::NotSettled(id, code) => {
+                self.done.entry(id).and_modify(|has_failed| *has_failed = true);
+                // The leader in a cluster answers this even if it has deleted the message.
+                if code != Some(ErrorCode::MessageNotFound) {
+                    eprintln!("not settled, may arrive again: {id}");
+                }
+            }
+            event => self.greetings.handle(event)?,
         }
         Ok(())
+    }
+
+    fn not_subscribed(&mut self, error: message::Error<'_>, session: &mut Output) -> Result<()> {
+        eprintln!("not subscribed: {error}");
+        self.consume = None;
+        let is_missing = error.error_code == ErrorCode::QueueNotFound;
+        // Creating a queue that exists can leave it without a leader. Nodes learn of a queue one after the other.
+        if is_missing && self.creation.is_none() && !self.has_seen_queue {
+            self.creation =
+                Some(session.send(&CreateQueue { name: QUEUE.into(), ..CreateQueue::default() })?);
+            return Ok(());
+        }
+        if error.advice() == Advice::GiveUp && !is_missing {
+            return Err(error.into());
+        }
+        if let Advice::Redirect { leader_addr: Some(leader) } = error.advice() {
+            let is_known = self.nodes.iter().any(|node| leader == node.as_str());
+            // The API key goes only to the given addresses.
+            if is_known || self.api_key.is_none() {
+                self.nodes.retain(|node| leader != node.as_str());
+                self.nodes.push_front(leader.as_str().into());
+            }
+        }
+        self.has_seen_queue |= error.error_code == ErrorCode::NotLeader;
+        self.must_move = true;
+        Ok(())
+    }
+
+    /// Starts the job of a message, unless it is a copy. A new leader delivers all unacknowledged messages again.
+    fn start(&mut self, unsettled: Unsettled, message: DeliveredMessage<'_>, session: &mut Output) {
+        let id = unsettled.id();
+        if self.done.get(&id) == Some(&true) {
+            return session.ack(unsettled);
+        }
+        if self.done.contains_key(&id) || !self.in_hand.insert(id) {
+            // Settling the first delivery settles this one too, but does not return its credit.
+            return session.grant(unsettled.subscription(), 1);
+        }
+        self.greetings.arrived(message.payload.as_bytes());
+        let work = job(message.into(), self.job_time);
+        self.jobs.spawn(async move {
+            let _slot = SLOTS.acquire().await;
+            (unsettled, work.await)
+        });
+    }
+
+    fn settle(&mut self, message: Unsettled, result: io::Result<()>, session: &mut Output) {
+        self.in_hand.remove(&message.id());
+        if let Err(error) = result {
+            // A failed job is not remembered, because it must run again.
+            return session.nack(message, &error.to_string());
+        }
+        if self.done.len() == MAX_DONE
+            && let Some(oldest) = self.done_order.pop_front()
+        {
+            self.done.remove(&oldest);
+        }
+        self.done.insert(message.id(), false);
+        self.done_order.push_back(message.id());
+        session.ack(message);
     }
 }

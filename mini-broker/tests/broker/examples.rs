@@ -1,5 +1,7 @@
 //! The examples of the codecs, with the embedded broker.
 
+mod fila_cluster;
+
 use std::io::{Read, Write};
 use std::net::SocketAddr;
 use std::path::Path;
