@@ -11,6 +11,9 @@ use crate::wire::records;
 
 records! {
     /// Creates a queue, and its dead-letter queue `NAME.dlq`. For durations and counts, 0 means the server's default.
+    ///
+    /// **In a cluster of the deployed layout, send this only after `QueueNotFound`, and at most once.** Creating a queue that
+    /// exists can leave it without a leader.
     CreateQueue<'a> {
         /// Must not end in `.dlq`.
         name: Str<'a>,
