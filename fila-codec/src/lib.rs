@@ -2,8 +2,8 @@
 //!
 //! | to | use |
 //! |---|---|
-//! | connect to a server, produce and consume | [`session::client`], with the loop in [`session`] |
-//! | accept clients, as a server does | [`session::server`] |
+//! | connect to a server, produce and consume | [`session::client`], in a [`Connection`](session::Connection) |
+//! | accept clients, as a server does | [`session::server`], in a [`Connection`](session::Connection) |
 //! | find frames in a stream | [`FrameDecoder`], or [`split_frame`] without an allocator |
 //! | join an operation of several frames | [`Reassembler`] |
 //! | read a message | [`Operation::decode`], which returns a [`Message`] that borrows from the input |
@@ -18,7 +18,11 @@
 //! of Fila's development build. [`Layout`] tells the two apart, and sessions speak both.
 //! `docs/fila-wire-format.md` describes them.
 //!
+//! For a client or a server, start with the guide `docs/embedding.md`. The README has a complete client.
+//!
 //! # Example
+//!
+//! Encode a message and read it again, without a connection:
 //!
 //! ```
 //! use fila_codec::message::{Message, Nack, NackItem};

@@ -93,6 +93,8 @@ pub trait Session {
     /// The peer's silence then does not count, and heartbeats still go out. The time limits of the login and of a
     /// client's requests still apply, on both sides: MessageX has no heartbeats, so its client gives up after three
     /// timeouts. The receive buffer keeps its memory until you take events again.
+    ///
+    /// To stop only the deliveries, and still read answers, call `Output::pause` of a Fila or MessageX client.
     fn pause_reading(&mut self);
 
     /// Ends a [pause](Self::pause_reading).

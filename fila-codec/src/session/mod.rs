@@ -1,20 +1,19 @@
 //! Sessions: the protocol from connecting to disconnecting, without I/O and without a clock.
 //!
-//! [`client`] connects, [`server`] accepts connections. Both have the same two parts, as in the other codecs
-//! of this workspace:
+//! Pass the result of [`client::connect`] or [`server::accept`] to [`Connection::new`]. You provide the socket and the time, in
+//! [one loop](Connection#the-loop) for both sides. The guide `docs/embedding.md` builds a client and a server.
 //!
-//! - `Input` owns the receive buffer. It returns one event at a time, which may borrow from the buffer.
-//! - `Output` has the state of the session and the bytes to send. Its methods send requests and answers. You
-//!   can call them at any time, even while you hold an event.
+//! The connection returns one event at a time, together with the session: [`client::Output`] or [`server::Output`]. The
+//! session's methods send requests and answers, even while you hold an event. [`SessionLimits`] limits what a peer can make
+//! a session store.
 //!
-//! # The loop
+//! **Wait for reading and writing together**, as that loop does. A Fila server reads nothing while it writes. If the client
+//! does the same and both socket buffers are full, both wait forever.
 //!
-//! You provide the connection and the time. [`Session`] describes the loop, and [`SessionLimits`] limits what a peer can make a
-//! session store.
+//! # The layer below
 //!
-//! **Keep reading while bytes are unsent**, or publish and consume over separate connections. A Fila server reads nothing
-//! while it writes. If the client does the same and both socket buffers are full, both wait forever. `examples/client.rs`
-//! writes in a second thread.
+//! A loop that must own its buffers uses `Input`, the receive buffer, and `Output` without a `Connection`. [`Session`]
+//! describes those calls and their rules.
 //!
 //! # Layouts
 //!

@@ -46,9 +46,9 @@ impl Output {
     /// Ends the session after all earlier calls. Subscriptions end at once, and later calls fail, so settle your messages first.
     /// Messages on their way stay leased until their leases expire, unless you [pause](Self::pause) first.
     ///
-    /// Continue the loop until [`Disconnected`](super::ClientEvent::Disconnected): then everything was transmitted and has its
-    /// result. The server may close the connection first, so handle the events once more at the end of the stream.
-    /// [Without a connection](super::Input::connection_lost), the session ends at once and reports the waiting requests.
+    /// Continue the loop until the connection [ends](crate::session::Connection#the-end). By the event
+    /// [`Disconnected`](super::ClientEvent::Disconnected), everything was transmitted and has its result. After a lost connection,
+    /// the session ends at once and reports the waiting requests.
     pub fn disconnect(&mut self) {
         for id in self.subscriptions.clear() {
             if self.pending.get(id).is_some_and(|open| open.purpose == Purpose::Restore) {
@@ -65,7 +65,7 @@ impl Output {
         }
     }
 
-    /// Returns true if nothing more happens on this connection, and all events were taken. Close the connection.
+    /// Returns true if nothing more happens on this connection, and all events were taken. A `Connection` asks this for you.
     #[must_use]
     pub fn has_ended(&self) -> bool {
         matches!(self.state, State::Ended | State::Failed(_)) && self.notices.is_empty()

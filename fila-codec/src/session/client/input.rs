@@ -14,7 +14,7 @@ use codec_common::Reader;
 use codec_common::invariant::certain;
 use core::time::Duration;
 
-/// The receive buffer of a connection.
+/// The receive buffer, a part of [the layer below](crate::session::Session) a `Connection`.
 #[derive(Debug)]
 pub struct Input {
     incoming: Incoming,
@@ -32,7 +32,9 @@ enum Step {
     NeedsBytes,
 }
 
-/// # The loop
+/// # The layer below
+///
+/// A [`Connection`](crate::session::Connection) makes these calls for you. [`Session`](crate::session::Session) has their rules.
 impl Input {
     pub(super) fn new() -> Self {
         Self { incoming: Incoming::new(Role::Client), undelivered: 0, position: 0 }

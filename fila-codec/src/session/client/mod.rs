@@ -1,41 +1,65 @@
 //! Sessions of clients: producers, consumers and tools.
 //!
-//! [`Session`](super::Session) describes the loop.
+//! These two functions are a consumer. Call `handle` for each event in [the loop](super::Connection#the-loop). The guide
+//! `docs/embedding.md` explains that loop, and `examples/fila_tokio.rs` is a complete worker.
 //!
 //! ```
-//! use fila_codec::message::{Consume, CreateQueue, Enqueue, EnqueueMessage};
-//! use fila_codec::session::client::{ClientEvent, Settings, connect};
-//! # enum Read { Bytes(usize), TimedOut, Closed }
-//! # fn read_until(space: &mut [u8], deadline: Option<core::time::Duration>) -> Read { Read::Closed }
-//! # fn write(bytes: &[u8]) {}
-//! # fn now() -> core::time::Duration { core::time::Duration::ZERO }
+//! use fila_codec::message::{Consume, CreateQueue};
+//! use fila_codec::session::Connection;
+//! use fila_codec::session::client::{ClientEvent, Output, Settings, connect};
+//! use std::error::Error;
+//! use std::time::Duration;
 //!
-//! let (mut input, mut output) = connect(Settings::default(), now());
-//! // Requests wait until the server has accepted the connection.
-//! output.send(&CreateQueue { name: "orders".into(), ..CreateQueue::default() })?;
-//! let message = EnqueueMessage { queue: "orders".into(), payload: b"hello"[..].into(), ..EnqueueMessage::default() };
-//! output.send(&Enqueue { messages: [message][..].into() })?;
-//! output.send(&Consume { queue: "orders".into(), credit: 100, throttles: [][..].into() })?;
-//! while !output.has_ended() {
-//!     // This must not keep the loop from reading: write in another thread or task.
-//!     write(&output.transmit());
-//!     match read_until(input.space(), output.deadline()) {
-//!         Read::Bytes(len) => input.received(len, now(), &mut output),
-//!         Read::TimedOut => output.timed_out(now()),
-//!         Read::Closed => break,
-//!     }
-//!     while let Some(event) = input.next(&mut output)? {
-//!         match event {
-//!             ClientEvent::Delivered(unsettled, message) => {
-//!                 println!("{:?}", message.payload.as_bytes());
-//!                 output.ack(unsettled);
-//!             }
-//!             other => println!("{other:?}"),
-//!         }
-//!     }
+//! fn start(now: Duration) -> Connection<Output> {
+//!     Connection::new(connect(Settings::default(), now))
 //! }
-//! # Ok::<(), fila_codec::session::Error>(())
+//!
+//! fn handle(event: ClientEvent<'_>, session: &mut Output, is_subscribed: &mut bool) -> Result<(), Box<dyn Error>> {
+//!     match event {
+//!         // After a reconnect, the session restores the subscription itself.
+//!         ClientEvent::Connected(node) if !*is_subscribed => {
+//!             let queue = "orders".into();
+//!             // Only on a single server is it safe to create a queue that may exist.
+//!             if node.node_id == 0 {
+//!                 session.send(&CreateQueue { name: queue, ..CreateQueue::default() })?;
+//!             }
+//!             session.send(&Consume { queue, credit: 100, ..Consume::default() })?;
+//!             *is_subscribed = true;
+//!         }
+//!         ClientEvent::Delivered(unsettled, message) => {
+//!             println!("{}", message.payload.as_bytes().escape_ascii());
+//!             session.ack(unsettled);
+//!         }
+//!         ClientEvent::Refused(error) | ClientEvent::Response(_, Err(error)) => Err(error)?,
+//!         ClientEvent::Unanswered(id) => Err(format!("no answer to request {id}"))?,
+//!         other => println!("{other:?}"),
+//!     }
+//!     Ok(())
+//! }
 //! ```
+//!
+//! # Rules and limits
+//!
+//! - Requests leave in the order of the calls. Settling does not count towards [`Settings::max_pending`].
+//! - [`grant`](Output::grant) adds credit, and [`extend_lease`](Output::extend_lease) keeps a message longer. With the specified
+//!   layout, dropping an [`Unsettled`] costs one credit.
+//! - The deployed layout has one subscription for each connection, and no credit, retry delay or lease extension.
+//! - A message has at most 64 MiB, unless you change [`max_message`](super::SessionLimits::max_message).
+//! - No answer confirms a [`pause`](Output::pause). Until [`is_drained`](Output::is_drained), a server of the deployed layout
+//!   delivers what fits into its buffers and those of the sockets.
+//!
+//! # Clusters
+//!
+//! A server is a node of a cluster if the `node_id` of [`Connected`](ClientEvent::Connected) is not 0. Clusters of the deployed
+//! layout have these traps:
+//!
+//! | trap | what to do |
+//! |---|---|
+//! | **The `CreateQueue` of a queue that exists succeeds, and can leave the queue without a leader.** | Send it only after `Consume` got `QueueNotFound`, and at most once. A single server accepts the `Consume` of a missing queue, so there you send `CreateQueue` before it. |
+//! | Only the first item of a batch is kept. | Send one message in each `Enqueue`. The session refuses more, and settles one at a time. |
+//! | A former leader drops its consumers without a sign. | Call [`set_idle_interval`](Output::set_idle_interval), and follow the [advice](crate::message::Error::advice) of `NotLeader`. |
+//! | The leader answers a successful `ack` with `MessageNotFound`. | Do not treat [`NotSettled`](ClientEvent::NotSettled) with this code as an error. |
+//! | `ack`s are answered slowly, and a new leader delivers all unacknowledged messages again. | Remember the ids of recent jobs. Do not run a copy, and acknowledge it if the first `ack` failed. |
 
 mod answers;
 mod held;
@@ -96,7 +120,7 @@ impl fmt::Debug for Settings {
     }
 }
 
-/// Starts the session of a new connection.
+/// Starts the session of a new connection. Pass the result to [`Connection::new`](super::Connection::new).
 #[must_use]
 pub fn connect(settings: Settings, now: Duration) -> (Input, Output) {
     let mut output = Output::new(settings, now);
@@ -109,7 +133,7 @@ pub fn connect(settings: Settings, now: Duration) -> (Input, Output) {
 pub enum ClientEvent<'i> {
     /// The server accepted the connection.
     Connected(HandshakeOk),
-    /// The server refused or ended the connection. Close it. The following events report the open requests.
+    /// The server refused or ended the connection. The following events report the open requests.
     Refused(crate::message::Error<'i>),
     /// The answer to a request: its result, or why it failed. `InvalidFrame` can also mean that the request cannot be sent to this server,
     /// or that its answer cannot be read.
@@ -118,7 +142,7 @@ pub enum ClientEvent<'i> {
     ///
     /// [`Error::advice`](crate::message::Error::advice) says what to do about an error, for example to connect to the leader of a queue.
     /// An error for a `Consume` that was accepted ends the subscription, except for `CreditExhausted`: see [`Output::grant`].
-    /// If the advice is to try again, the next [`reconnect`](Input::reconnect) restores it.
+    /// If the advice is to try again, the next [`reconnect`](super::Connection::reconnect) restores it.
     Response(RequestId, Result<Message<'i>, crate::message::Error<'i>>),
     /// There was no answer in time, or before the connection ended. The request may still succeed, unless it
     /// [was never sent](Output::was_never_sent). A `Consume` is cancelled.
@@ -130,6 +154,6 @@ pub enum ClientEvent<'i> {
     ///
     /// The leader in a cluster of the deployed layout answers every `ack` with `MessageNotFound`, even if it deletes the message.
     NotSettled(Uuid, Option<ErrorCode>),
-    /// [`Output::disconnect`] is complete, or the server leaves. All requests have had their results. Close the connection.
+    /// [`Output::disconnect`] is complete, or the server leaves. All requests have had their results.
     Disconnected,
 }

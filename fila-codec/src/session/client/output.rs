@@ -21,7 +21,7 @@ use core::time::Duration;
 /// Room for the fields that a server adds when it delivers a message.
 const DELIVERY_FIELDS: usize = 256;
 
-/// The state of a connection, and the bytes to send.
+/// The session of a client, which sends requests and settles messages.
 #[derive(Debug)]
 pub struct Output {
     pub(super) settings: Settings,
@@ -90,7 +90,9 @@ pub(super) enum Notice {
     Unsendable(RequestId, Error),
 }
 
-/// # The loop
+/// # The layer below
+///
+/// A [`Connection`](crate::session::Connection) makes these calls for you. [`Session`](crate::session::Session) has their rules.
 impl Output {
     pub(super) fn new(settings: Settings, now: Duration) -> Self {
         let mut guard = new_guard(now);

@@ -30,6 +30,8 @@ impl Output {
     /// This is the back pressure of a slow worker: servers of the deployed layout ignore credit, and read no acknowledgements
     /// if you stop reading. For a clean end, pause, wait for [`is_drained`](Self::is_drained) and your jobs, then
     /// [`disconnect`](Self::disconnect).
+    ///
+    /// [`pause_reading`](Self::pause_reading) is different: it tells the server nothing, and also stops the answers.
     pub fn pause(&mut self) {
         if self.is_paused {
             return;
@@ -49,7 +51,7 @@ impl Output {
     }
 
     /// Ends a [pause](Self::pause). Subscriptions start again with their ids and their initial credit, as after a
-    /// [reconnect](super::Input::reconnect).
+    /// [reconnect](crate::session::Connection::reconnect).
     pub fn resume(&mut self) {
         if self.is_paused {
             self.is_paused = false;

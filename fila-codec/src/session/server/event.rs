@@ -32,8 +32,8 @@ macro_rules! events {
             Credit(RequestId),
             /// A subscription has ended. The client can still settle the messages that it received.
             Cancel(RequestId),
-            /// The client disconnects, which ends its subscriptions. Answer its open requests, transmit the pending bytes, then
-            /// close the connection.
+            /// The client disconnects, which ends its subscriptions. Answer its open requests: the connection ends
+            /// after the last answer.
             Disconnect,
         }
 

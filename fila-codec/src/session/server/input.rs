@@ -12,13 +12,15 @@ use core::time::Duration;
 /// The maximum number of bytes that wait for the answer to the handshake.
 const MAX_EARLY: usize = 1 << 20;
 
-/// The receive buffer of a connection.
+/// The receive buffer, a part of [the layer below](crate::session::Session) a `Connection`.
 #[derive(Debug)]
 pub struct Input {
     incoming: Incoming,
 }
 
-/// # The loop
+/// # The layer below
+///
+/// A [`Connection`](crate::session::Connection) makes these calls for you. [`Session`](crate::session::Session) has their rules.
 impl Input {
     pub(super) fn new() -> Self {
         Self { incoming: Incoming::new(Role::Server) }

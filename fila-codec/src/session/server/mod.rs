@@ -1,46 +1,40 @@
 //! Sessions of servers, proxies and test tools.
 //!
-//! This loop runs the timers, but it does not read while it writes, like the real server. Give `write` a timeout, or use
-//! the loop of [`Session`](super::Session).
+//! These two functions are a server that stores messages in a list. Call `start` for each client, and `handle` for each event
+//! in [the loop](super::Connection#the-loop). The guide `docs/embedding.md` explains that loop, and `mini-broker` in the
+//! repository is a complete server.
 //!
 //! ```
-//! use fila_codec::ErrorCode;
 //! use fila_codec::message::{EnqueueItemResult, EnqueueResult};
-//! use fila_codec::session::server::{ServerEvent, Settings, accept};
-//! # enum Read { Bytes(usize), TimedOut, Closed }
-//! # fn read_until(space: &mut [u8], deadline: Option<core::time::Duration>) -> Read { Read::Closed }
-//! # fn write(bytes: &[u8]) {}
-//! # fn now() -> core::time::Duration { core::time::Duration::ZERO }
-//! # fn new_id() -> fila_codec::Uuid { fila_codec::Uuid::from_u128(7) }
+//! use fila_codec::session::Connection;
+//! use fila_codec::session::server::{Output, ServerEvent, Settings, accept};
+//! use fila_codec::{ErrorCode, Uuid};
+//! use std::time::Duration;
 //!
-//! let (mut input, mut output) = accept(Settings::default(), now());
-//! while !output.has_ended() {
-//!     if output.wants_input() {
-//!         match read_until(input.space(), output.deadline()) {
-//!             Read::Bytes(len) => input.received(len, now(), &mut output),
-//!             Read::TimedOut => output.timed_out(now()),
-//!             Read::Closed => break,
-//!         }
-//!     }
-//!     // After an error, the last bytes tell the client the reason.
-//!     while !output.is_congested()
-//!         && let Some(event) = input.next(&mut output).inspect_err(|_| write(&output.transmit()))?
-//!     {
-//!         match event {
-//!             ServerEvent::Connect(request, _) => output.welcome(request),
-//!             ServerEvent::Enqueue(request, enqueue) => {
-//!                 let store = |_| EnqueueItemResult { message_id: new_id(), ..EnqueueItemResult::default() };
-//!                 let results: Vec<_> = enqueue.messages.iter().map(store).collect();
-//!                 output.accept(request, &EnqueueResult { results: results[..].into(), ..EnqueueResult::default() });
-//!             }
-//!             // All requests need an answer.
-//!             other => other.refuse(&mut output, ErrorCode::InvalidFrame, "not supported"),
-//!         }
-//!     }
-//!     write(&output.transmit());
+//! fn start(now: Duration) -> Connection<Output> {
+//!     Connection::new(accept(Settings::default(), now))
 //! }
-//! # Ok::<(), fila_codec::session::Error>(())
+//!
+//! fn handle(event: ServerEvent<'_>, session: &mut Output, stored: &mut Vec<Vec<u8>>) {
+//!     match event {
+//!         ServerEvent::Connect(request, _) => session.welcome(request),
+//!         ServerEvent::Enqueue(request, enqueue) => {
+//!             let mut results = Vec::new();
+//!             for message in enqueue.messages {
+//!                 stored.push(message.payload.as_bytes().to_vec());
+//!                 let message_id = Uuid::from_u128(stored.len() as u128);
+//!                 results.push(EnqueueItemResult { message_id, ..EnqueueItemResult::default() });
+//!             }
+//!             session.accept(request, &EnqueueResult { results: results[..].into(), ..EnqueueResult::default() });
+//!         }
+//!         // All requests need an answer.
+//!         other => other.refuse(session, ErrorCode::InvalidFrame, "not supported"),
+//!     }
+//! }
 //! ```
+//!
+//! Requests wait until you have answered [`Connect`](ServerEvent::Connect). [Deliver](Output::deliver) messages only while the
+//! connection [has room](super::Connection::has_room), so that it still reads the acknowledgements.
 //!
 //! # Limits
 //!
@@ -93,7 +87,7 @@ impl Default for Settings {
     }
 }
 
-/// Starts the session of an accepted connection.
+/// Starts the session of an accepted connection. Pass the result to [`Connection::new`](super::Connection::new).
 #[must_use]
 pub fn accept(settings: Settings, now: Duration) -> (Input, Output) {
     (Input::new(), Output::new(settings, now))

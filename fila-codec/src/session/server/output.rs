@@ -22,7 +22,7 @@ use core::time::Duration;
 
 pub(super) const ID_IN_USE: &str = "the request id belongs to a subscription";
 
-/// The state of a connection, and the bytes to send.
+/// The session of a server, which answers requests and delivers messages.
 #[derive(Debug)]
 pub struct Output {
     pub(super) guard: Guard,
@@ -64,7 +64,9 @@ impl State {
     }
 }
 
-/// # The loop
+/// # The layer below
+///
+/// A [`Connection`](crate::session::Connection) makes these calls for you. [`Session`](crate::session::Session) has their rules.
 impl Output {
     pub(super) fn new(settings: Settings, now: Duration) -> Self {
         Self {
@@ -165,7 +167,7 @@ impl Output {
         }
     }
 
-    /// Answers a request with an error. Close the connection after the refusal of a [`Connect`](ServerEvent::Connect).
+    /// Answers a request with an error. Refusing a [`Connect`](ServerEvent::Connect) ends the session.
     pub fn refuse<R>(&mut self, request: Unanswered<R>, code: ErrorCode, description: &str) {
         self.refuse_with(request, &refusal(code, description));
     }
@@ -206,7 +208,7 @@ impl Output {
 
 /// # Delivering
 impl Output {
-    /// Delivers a message to a subscription.
+    /// Delivers a message to a subscription. Ask [`has_room`](crate::session::Connection::has_room) before each one.
     ///
     /// Returns false, and sends nothing, if the subscription has ended or has no credit left.
     /// [`ServerEvent::Credit`] reports new credit.
@@ -248,7 +250,7 @@ impl Output {
 
 /// # The end
 impl Output {
-    /// Tells the client that the server closes the connection. Transmit the pending bytes, then close it. Later answers are not sent.
+    /// Tells the client that the server closes the connection. Continue the loop until it ends. Later answers are not sent.
     pub fn disconnect(&mut self) {
         if self.state.is_open() || self.state == State::ClientLeft {
             self.emit(Disconnect {}, RequestId::HANDSHAKE);
@@ -256,8 +258,8 @@ impl Output {
         }
     }
 
-    /// Returns true if no further request arrives, and all events were taken. Answer the
-    /// [open requests](Self::fill), transmit, and close.
+    /// Returns true if no further request arrives, and all events were taken. You may still owe
+    /// [answers](Self::fill). A `Connection` asks this for you.
     #[must_use]
     pub fn has_ended(&self) -> bool {
         !self.state.is_open() && !self.has_event()
