@@ -13,15 +13,19 @@ use crate::packages::write;
 use crate::readme::{Block, blocks};
 use crate::workspace::Workspace;
 
+/// The address in the commands of the guide.
 const ADDRESS: &str = "127.0.0.1:30114";
 
 /// A program of the guide, which is stopped when this is dropped.
 struct Program {
+    /// The process.
     child: Child,
+    /// Its standard output.
     lines: Lines<BufReader<ChildStdout>>,
 }
 
 impl Program {
+    /// Starts a program with the address as its argument.
     fn start(path: &Path, address: &str) -> Result<Self> {
         let mut child =
             Command::new(path).arg(address).stdout(Stdio::piped()).stderr(Stdio::piped()).spawn()?;
@@ -29,6 +33,7 @@ impl Program {
         Ok(Self { child, lines })
     }
 
+    /// Checks the next lines of the output.
     fn expect_output(&mut self, shown: &str) -> Result<()> {
         for shown in shown.lines() {
             let printed = self.lines.next().transpose()?;
@@ -40,6 +45,7 @@ impl Program {
         Ok(())
     }
 
+    /// Checks that the program prints nothing more, and succeeds.
     fn expect_end(mut self) -> Result<()> {
         ensure!(self.lines.next().is_none(), "the program printed more than the guide shows");
         ensure!(self.child.wait()?.success(), "the program failed");

@@ -209,6 +209,23 @@ fn calls_outlast_attempts_that_fail<P: Protocol>() {
     assert!(world.has_stored_all() && world.outcomes.len() == 3);
 }
 
+fn a_client_that_never_connects_gets_its_results<P: Protocol>() {
+    let mut world = World::<P>::new();
+    assert!(world.produce(10));
+    world.client.lost(world.now);
+    P::disconnect(world.client.session_mut());
+    while world.event(Client) {}
+    assert_eq!(world.outcomes[&1], Outcome::NeverSent);
+}
+
+fn a_disconnect_during_a_login_that_fails_reports_the_calls_of_an_outage<P: Protocol>() {
+    let mut world = World::<P>::new();
+    assert!(world.produce(10) && world.reconnect());
+    P::disconnect(world.client.session_mut());
+    world.run_sides(&[Client], 400 * SECOND);
+    assert_eq!(world.outcomes[&1], Outcome::NeverSent);
+}
+
 fn a_disconnect_that_is_cut_is_not_clean<P: Protocol>() {
     let mut world = owing::<P>();
     P::disconnect(world.client.session_mut());
@@ -298,6 +315,8 @@ protocols! {
     a_stream_that_ends_inside_a_frame_is_not_clean
     results_that_have_arrived_survive_an_early_reconnect
     calls_outlast_attempts_that_fail
+    a_client_that_never_connects_gets_its_results
+    a_disconnect_during_a_login_that_fails_reports_the_calls_of_an_outage
     a_disconnect_that_is_cut_is_not_clean
     a_busy_connection_keeps_its_buffer_for_a_second
     debug_shows_no_payload

@@ -129,7 +129,8 @@ fn outage<P: Protocol>(world: &mut World<P>, random: &mut Random) {
         2 => world.network.down.is_shut_down = true,
         3 => world.now += SECOND * random.pick(&[5, 20, 70, 400]),
         4 => assert!(world.reconnect()),
-        5..50 if world.client_end.is_some() => assert!(world.reconnect()),
+        5 => world.client.lost(world.now),
+        6..50 if world.client_end.is_some() => assert!(world.reconnect()),
         _ => {}
     }
 }

@@ -48,7 +48,7 @@ pub enum Role {
 /// # The end
 impl<S: Session> Connection<S> {
     /// Continues a client on a new socket. It logs in again, restores its subscriptions, and sends the calls that have
-    /// waited.
+    /// waited. The codec's module `session::client` says what is restored and what is repeated.
     ///
     /// You can call this at any time: before the first socket, after an error, or to leave a working connection. The
     /// remaining events of the old connection come first.
@@ -58,15 +58,30 @@ impl<S: Session> Connection<S> {
         if !self.may_reconnect() {
             return false;
         }
+        self.lost(now);
+        if self.phase == Phase::Closed {
+            self.restart(now);
+        } else {
+            self.reconnects = true;
+        }
+        true
+    }
+
+    /// Gives up the socket, or an attempt to get one. This does the same as [`Progress::Failed`](super::Progress::Failed),
+    /// but needs no `Wait`.
+    ///
+    /// Call it if a client cannot connect. Its calls then wait for [`reconnect`](Self::reconnect) without a handshake, and
+    /// `disconnect` gives them their results at once.
+    pub fn lost(&mut self, now: Duration) {
         self.apply_reports();
         self.socket.has_failed = true;
         self.last_chance = None;
-        if self.has_events && self.phase != Phase::Closed {
-            self.reconnects = true;
-        } else {
-            self.restart(now);
+        self.reconnects = false;
+        // Received results must become events before the session forgets its input.
+        let has_input = self.has_events && !self.session.wants_input();
+        if self.phase == Phase::Open && !has_input {
+            self.start_closing(now);
         }
-        true
     }
 
     /// Returns true if the connection is closing or closed, and you have taken its events.

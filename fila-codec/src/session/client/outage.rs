@@ -13,7 +13,8 @@ impl Output {
     /// Gives up the connection and reports its open requests.
     pub(super) fn end(&mut self, state: State) {
         // After a failure the application can try again, so a request that waits out an outage goes on waiting.
-        self.close(state, |open| open.outlasts && matches!(state, State::Failing(_)));
+        let may_retry = matches!(state, State::Failing(_)) && !self.has_disconnected;
+        self.close(state, |open| open.outlasts && may_retry);
     }
 
     /// Enters the state without a connection.
