@@ -17,7 +17,11 @@ struct Client {
 
 impl Client {
     fn logged_in() -> Self {
-        let settings = Settings { max_concurrent: 8, ..Settings::default() };
+        Self::with_max_concurrent(8)
+    }
+
+    fn with_max_concurrent(max_concurrent: usize) -> Self {
+        let settings = Settings { max_concurrent, ..Settings::default() };
         let (input, output) = connect(settings, Duration::ZERO);
         let mut client = Self { input, output, now: Duration::ZERO };
         client.accept("CONNECT");
@@ -65,6 +69,11 @@ impl Client {
     fn consume(&mut self) -> String {
         self.output.send(&Consume { queue_name: "q".into() }).unwrap();
         self.expect("CONSUME")
+    }
+
+    fn delete(&mut self) -> String {
+        self.output.send(&QueueDelete { queue_name: "q".into() }).unwrap();
+        self.expect("QUEUE_DELETE")
     }
 
     fn respond(&mut self, id: &str, tag: &str) {
@@ -124,8 +133,7 @@ fn a_late_response_with_an_unknown_tag_is_still_applied() {
 #[test]
 fn a_late_deletion_does_not_remove_a_newer_consumer() {
     let mut client = Client::logged_in();
-    client.output.send(&QueueDelete { queue_name: "q".into() }).unwrap();
-    let delete = client.expect("QUEUE_DELETE");
+    let delete = client.delete();
     client.time_out();
     // Another client has declared the queue again.
     let consume = client.consume();
@@ -137,4 +145,57 @@ fn a_late_deletion_does_not_remove_a_newer_consumer() {
     client.output.resume();
     client.respond(&consume, "new");
     client.expect("CONSUME");
+}
+
+#[test]
+fn a_deletion_keeps_the_paused_consumer_of_a_later_consume() {
+    for max_concurrent in [1, 8] {
+        for (is_cancel_answered_first, is_consume_late) in [(true, false), (false, false), (true, true)] {
+            let mut client = Client::with_max_concurrent(max_concurrent);
+            let has_timeouts = max_concurrent == 1 || is_consume_late;
+            if has_timeouts {
+                // The delivery could also belong to this one.
+                client.consume();
+                client.time_out();
+            }
+            let delete = client.delete();
+            if has_timeouts {
+                client.time_out();
+            }
+            let consume = client.consume();
+            if is_consume_late {
+                client.time_out();
+            }
+            client.deliver("new");
+            client.output.pause();
+            let cancel = client.expect("CANCEL");
+
+            let ids = if is_cancel_answered_first { [cancel, delete] } else { [delete, cancel] };
+            for id in ids {
+                client.receive(Response::success(&id, Object::EMPTY));
+            }
+            client.output.resume();
+            client.respond(&consume, "new");
+            client.expect("CONSUME");
+        }
+    }
+}
+
+#[test]
+fn a_deletion_ends_a_paused_consumer_if_the_later_consume_fails() {
+    let mut client = Client::logged_in();
+    client.output.set_limits(client.output.limits().with_max_subscriptions(1));
+    let first = client.consume();
+    client.respond(&first, "old");
+    client.output.pause();
+    client.accept("CANCEL");
+    let delete = client.delete();
+    let second = client.consume();
+
+    client.receive(Response::success(&delete, Object::EMPTY));
+    client.receive(Response::failure(&second, names::ERR_QUEUE_NOT_FOUND, "no"));
+    client.output.resume();
+    assert!(client.output.transmit().is_empty());
+    // The consumer no longer counts towards the limit.
+    client.output.send(&Consume { queue_name: "other".into() }).unwrap();
 }

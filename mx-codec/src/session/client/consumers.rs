@@ -24,6 +24,8 @@ pub(super) struct Consumers {
     late: BTreeMap<CommandId, Purpose>,
     /// The number of running `CONSUME` commands for each queue, with those that restore.
     consuming: BTreeMap<String, usize>,
+    /// Those of these queues for which the application sent `CONSUME` after its last `QUEUE_DELETE`.
+    renewing: BTreeSet<String>,
     /// The number of running `CANCEL` commands of the application.
     cancelling: usize,
     /// True during a pause or a disconnect.
@@ -50,7 +52,7 @@ struct Consumer {
     /// The tags before `wire_tag`, which the response to an earlier `CONSUME` can still contain.
     replaced_tags: Vec<String>,
     state: State,
-    /// False after a `CANCEL` of the application without a response.
+    /// False after a `CANCEL` of the application without a response, or after the deletion of the queue.
     is_wanted: bool,
     /// True while such a `CANCEL` has no result. The broker would refuse it if the session sent one first.
     is_ending: bool,
@@ -123,6 +125,7 @@ impl Consumers {
     pub(super) fn reconnect(&mut self) {
         self.late.clear();
         self.consuming.clear();
+        self.renewing.clear();
         self.cancelling = 0;
         self.to_stop = Vec::new();
         self.by_queue.retain(|_, consumer| consumer.is_wanted);
@@ -153,15 +156,41 @@ impl Consumers {
     }
 
     fn stopped(&mut self, queue: &str, tag: &str) {
-        match self.by_queue.get_mut(queue) {
-            Some(consumer)
-                if consumer.state != State::Stopping || consumer.wire_tag.as_deref() != Some(tag) => {}
-            Some(consumer) if consumer.is_wanted => {
-                consumer.state = State::Stopped;
-                self.stopped.insert(queue.into());
-            }
-            _ => self.remove(queue),
+        let Some(consumer) = self.by_queue.get_mut(queue) else { return };
+        if consumer.state != State::Stopping || consumer.wire_tag.as_deref() != Some(tag) {
+            return;
         }
+        consumer.state = State::Stopped;
+        if consumer.is_wanted {
+            self.stopped.insert(queue.into());
+        }
+        self.remove_if_ended(queue);
+    }
+
+    /// Ends the consumer of a queue that this command has deleted.
+    fn deleted(&mut self, queue: &str, id: CommandId) {
+        self.forget_late(queue, id);
+        self.stopped.remove(queue);
+        let awaits_tag = self.awaits_tag(queue);
+        match self.by_queue.get_mut(queue) {
+            // The cancelled consumer may be that of the later `CONSUME`. Only its response can tell.
+            Some(consumer) if awaits_tag && consumer.state != State::Live => consumer.is_wanted = false,
+            _ => _ = self.by_queue.remove(queue),
+        }
+    }
+
+    /// Removes a stopped consumer that is not wanted, unless a response can still contain its tag. Without the
+    /// consumer, the session would take that tag for a live one.
+    fn remove_if_ended(&mut self, queue: &str) {
+        let has_ended = |consumer: &Consumer| !consumer.is_wanted && consumer.state == State::Stopped;
+        if self.by_queue.get(queue).is_some_and(has_ended) && !self.awaits_tag(queue) {
+            self.remove(queue);
+        }
+    }
+
+    /// Returns true if a `CONSUME` is late, or runs and no deletion has followed it.
+    fn awaits_tag(&self, queue: &str) -> bool {
+        self.renewing.contains(queue) || self.first_late_consume(queue).is_some()
     }
 }
 
@@ -188,6 +217,11 @@ impl Consumers {
             self.count(purpose, 1);
         }
         self.cancelling = self.cancelling.saturating_add(matches!(purpose, Purpose::Cancel(_)).into());
+        match purpose {
+            Purpose::Consume(queue) => _ = self.renewing.insert(queue.clone()),
+            Purpose::Delete(queue) => _ = self.renewing.remove(queue),
+            _ => {}
+        }
         if let Purpose::Consume(queue) | Purpose::Restore(queue) = purpose {
             let count = self.consuming.entry(queue.clone()).or_default();
             *count = count.saturating_add(1);
@@ -214,7 +248,10 @@ impl Consumers {
         if let Purpose::Consume(queue) | Purpose::Restore(queue) = purpose {
             match self.consuming.get_mut(queue) {
                 Some(count @ 2..) => *count = count.saturating_sub(1),
-                _ => _ = self.consuming.remove(queue),
+                _ => {
+                    self.consuming.remove(queue);
+                    self.renewing.remove(queue);
+                }
             }
         }
     }
@@ -231,7 +268,7 @@ impl Consumers {
     }
 
     /// Applies a response. It has a payload if the command succeeded.
-    pub(super) fn answered(&mut self, purpose: &Purpose, payload: Option<Raw<'_>>) {
+    pub(super) fn answered(&mut self, id: CommandId, purpose: &Purpose, payload: Option<Raw<'_>>) {
         self.count(purpose, -1);
         match (purpose, payload) {
             (Purpose::Consume(queue), Some(payload)) => {
@@ -250,7 +287,9 @@ impl Consumers {
                     self.remove(&queue);
                 }
             }
-            (Purpose::Restore(queue), None) | (Purpose::Delete(queue), Some(_)) => self.remove(queue),
+            (Purpose::Consume(queue), None) => self.remove_if_ended(queue),
+            (Purpose::Restore(queue), None) => self.remove(queue),
+            (Purpose::Delete(queue), Some(_)) => self.deleted(queue, id),
             _ => {}
         }
     }
@@ -280,16 +319,13 @@ impl Consumers {
 
     /// Applies a response that came after its timeout. It does not replace the result of a later command.
     pub(super) fn answered_late(&mut self, id: CommandId, payload: Option<Raw<'_>>) {
-        match self.late.remove(&id).zip(payload) {
-            Some((Purpose::Consume(queue), payload)) => {
+        match (self.late.remove(&id), payload) {
+            (Some(Purpose::Consume(queue)), Some(payload)) => {
                 self.forget_late(&queue, id);
                 self.consumed(&queue, tag_in(payload));
             }
-            Some((Purpose::Delete(queue), _)) => {
-                self.forget_late(&queue, id);
-                self.by_queue.remove(&queue);
-                self.stopped.remove(&queue);
-            }
+            (Some(Purpose::Consume(queue)), None) => self.remove_if_ended(&queue),
+            (Some(Purpose::Delete(queue)), Some(_)) => self.deleted(&queue, id),
             _ => {}
         }
     }
@@ -334,6 +370,9 @@ impl Consumers {
                 *consumer = Consumer::new(&tag);
             }
             consumer.replaced_tags = replaced_tags;
+        } else if !consumer.is_wanted && consumer.state == State::Stopped {
+            // The deletion did not end this consumer, but a pause has cancelled it.
+            self.stopped.insert(queue.into());
         }
         consumer.is_wanted = true;
         self.live(queue, tag);

@@ -118,7 +118,7 @@ impl Output {
             return Ok(None);
         };
         self.finished(id, &command);
-        self.consumers.answered(&command.purpose, result.ok());
+        self.consumers.answered(id, &command.purpose, result.ok());
         let event = match (command.purpose, result) {
             (Purpose::Connect, Ok(_)) => {
                 self.log_in(Purpose::Auth);
