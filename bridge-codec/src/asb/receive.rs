@@ -12,6 +12,8 @@ use crate::{AmqpValue, Envelope, HeaderValue, Headers, Identity, Mapped, Report,
 const ORIGINAL_ID: &str = "x-bridge.original-message-id";
 /// The property that counts the deliveries before gobridge scheduled the message again.
 const EARLIER_DELIVERIES: &str = "x-bridge.retry-attempt";
+/// The `TimeToLive` of a message that never expires: `TimeSpan.MaxValue` of .NET.
+const NEVER_MILLIS: i64 = 922_337_203_685_477;
 
 /// The settings of an Azure Service Bus receiver.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -30,7 +32,7 @@ pub struct AsbReceiver {
 /// | body | payload |
 /// | `Subject` | subject, and header `asb.subject`. The queue or topic is never the subject |
 /// | receive time | creation time |
-/// | `ExpiresAt`, else `TimeToLive` after `EnqueuedTime` or the receive time | expiry |
+/// | `ExpiresAt`, else `TimeToLive` after `EnqueuedTime` or the receive time, unless it is 0 or means "never" | expiry |
 /// | `MessageId`, `CorrelationId`, `SessionId`, `PartitionKey`, `ContentType`, `To`, `ReplyTo` | headers `asb.message-id`, `.correlation-id`, `.session-id`, `.partition-key`, `.content-type`, `.to`, `.reply-to` |
 /// | `TimeToLive`, `EnqueuedTime`, `SequenceNumber` | headers `asb.ttl` (nanoseconds), `asb.enqueued-time`, `asb.sequence-number` |
 /// | `DeliveryCount` plus application property `x-bridge.retry-attempt` | header `asb.delivery-count`, used to count retries |
@@ -96,7 +98,10 @@ pub fn asb_to_envelope(
     envelope.set_subject(subject);
     envelope.headers = headers;
     envelope.expires_at = message.expires_at.or_else(|| {
-        let millis = i64::try_from(message.time_to_live?).unwrap_or(i64::MAX);
+        let millis = i64::try_from(message.time_to_live?).ok()?;
+        if millis == 0 || millis >= NEVER_MILLIS {
+            return None;
+        }
         Some(message.enqueued_time.unwrap_or(now).plus_millis(millis))
     });
     Mapped { value: envelope, report }

@@ -133,6 +133,15 @@ fn a_time_to_live_of_service_bus_applies_without_an_expiry() {
 }
 
 #[test]
+fn a_time_to_live_of_zero_or_never_gives_no_expiry() {
+    for millis in [0, 922_337_203_685_477, u64::MAX] {
+        let message = AsbMessage { time_to_live: Some(millis), ..AsbMessage::default() };
+        let got = asb_to_envelope(message, &AsbReceiver::default(), NOW, new_id).value;
+        assert_eq!(got.expires_at, None, "{millis}");
+    }
+}
+
+#[test]
 fn an_id_keeps_its_type_until_its_header_changes() {
     let properties = AmqpProperties { correlation_id: Some(AmqpId::Ulong(7)), ..AmqpProperties::default() };
     let mut got = from_amqp(AmqpMessage { properties: Some(properties), ..AmqpMessage::default() });
