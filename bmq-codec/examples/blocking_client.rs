@@ -1,65 +1,113 @@
-//! Sends a message to a queue and receives it again, with a blocking socket.
+//! Sends a message to a queue, receives it again and ends, with a blocking socket.
 //!
-//! Start a broker first: `cargo run -p mini-broker -- --bmq 127.0.0.1:30114`. An argument gives another address.
+//! ```sh
+//! cargo run -p mini-broker -- --bmq 127.0.0.1:30114    # in another terminal
+//! cargo run -p bmq-codec --example blocking_client -- [ADDRESS]
+//! ```
 
 use std::error::Error;
-use std::io::{ErrorKind, Read, Write};
-use std::net::TcpStream;
+use std::io::{self, ErrorKind, Read, Write};
+use std::net::{Shutdown, TcpStream};
 use std::time::{Duration, Instant, UNIX_EPOCH};
 
 use bmq_codec::compression::Inflater;
 use bmq_codec::schema::QueueFlags;
-use bmq_codec::session::Subscription;
-use bmq_codec::session::client::{ClientEvent, Settings, connect};
+use bmq_codec::session::client::{ClientEvent, Output, Settings, connect};
+use bmq_codec::session::{Connection, Progress, Subscription, Wait};
 use bmq_codec::{NewProperty, PropertyValue};
 
 const ADDRESS: &str = "127.0.0.1:30114";
 const QUEUE: &str = "bmq://bmq.test.mem.priority/example";
 
+/// The limit for a payload after inflating it.
+const MAX_PAYLOAD_BYTES: usize = 64 << 20;
+
 fn main() -> Result<(), Box<dyn Error>> {
-    let start = Instant::now();
-    let mut stream = TcpStream::connect(std::env::args().nth(1).as_deref().unwrap_or(ADDRESS))?;
+    let address = std::env::args().nth(1).unwrap_or_else(|| ADDRESS.into());
+    let mut socket = TcpStream::connect(address)?;
+    socket.set_nodelay(true)?;
+
     // Six bytes that no other client has: the broker drops a message if it knows its GUID.
     let [.., a, b, c, d, e, f] = UNIX_EPOCH.elapsed()?.as_nanos().to_be_bytes();
-    let mut settings = Settings::new([a, b, c, d, e, f]);
-    // This loop does not read while it writes, so its messages must fit into the socket's buffer.
-    settings.max_unacknowledged_bytes = 32 * 1024;
-    stream.set_write_timeout(Some(Duration::from_secs(30)))?;
-    let (mut input, mut output) = connect(settings, start.elapsed());
+    let settings = Settings::new([a, b, c, d, e, f]);
+    let start = Instant::now();
+    let mut connection = Connection::new(connect(settings, start.elapsed()));
+
+    // The session keeps both calls until the broker has accepted the connection and opened the queue.
+    let session = connection.session_mut();
+    let queue = session.open(QUEUE, QueueFlags::READ | QueueFlags::WRITE, &[Subscription::default()])?;
+    session.put(queue, &[NewProperty::new("number", PropertyValue::Int32(1))], b"hello")?;
+
     let mut inflater = Inflater::new();
-
-    // The session keeps both until the broker has accepted the connection and opened the queue.
-    let queue = output.open(QUEUE, QueueFlags::READ | QueueFlags::WRITE, &[Subscription::default()])?;
-    output.put(queue, &[NewProperty::new("number", PropertyValue::Int32(1))], b"hello")?;
-
-    loop {
-        stream.write_all(&output.transmit())?;
-        let wait = output.deadline().map(|deadline| deadline.saturating_sub(start.elapsed()));
-        // A timeout of 0 is not allowed.
-        stream.set_read_timeout(wait.map(|wait| wait.max(Duration::from_millis(1))))?;
-        match stream.read(input.space()) {
-            Ok(0) => return Err("the broker closed the connection".into()),
-            Ok(len) => input.received(len, start.elapsed(), &mut output),
-            Err(error) if matches!(error.kind(), ErrorKind::WouldBlock | ErrorKind::TimedOut) => {
-                output.timed_out(start.elapsed());
-            }
-            Err(error) => return Err(error.into()),
+    while let Some(mut wait) = connection.wait(start.elapsed())? {
+        if let Err(error) = transfer(&mut wait, &mut socket, start) {
+            eprintln!("the socket failed: {error}");
+            wait.report(Progress::Failed, start.elapsed());
         }
-        while let Some(event) = input.next(&mut output).transpose() {
+        while let Some((event, session)) = connection.next_event() {
             match event {
-                Ok(ClientEvent::Ack(ack)) => println!("stored as {}", output.outcome(&ack)?),
-                Ok(ClientEvent::Delivered(unconfirmed, message)) => {
-                    let payload = message.contents(&mut inflater, 64 << 20)?.payload;
-                    println!("received {:?}", String::from_utf8_lossy(payload));
-                    output.confirm(unconfirmed);
-                    output.disconnect();
-                }
-                Ok(ClientEvent::Refused(refusal) | ClientEvent::Opened(_, Err(refusal))) => Err(refusal)?,
-                Ok(ClientEvent::Disconnected) => return Ok(()),
-                Ok(_) => {}
-                Err(error) if error.is_fatal() => Err(error)?,
+                Ok(event) => handle(event, session, &mut inflater)?,
                 Err(error) => eprintln!("skipped an event: {error}"),
             }
         }
+    }
+    Ok(())
+}
+
+fn handle(
+    event: ClientEvent<'_>,
+    session: &mut Output,
+    inflater: &mut Inflater,
+) -> Result<(), Box<dyn Error>> {
+    match event {
+        ClientEvent::Ack(ack) => println!("stored as {}", session.outcome(&ack)?),
+        ClientEvent::Delivered(unconfirmed, message) => {
+            let contents = message.contents(inflater, MAX_PAYLOAD_BYTES)?;
+            println!("received {:?}", String::from_utf8_lossy(contents.payload));
+            session.confirm(unconfirmed);
+            // The loop continues until the broker has answered, so the confirmation is not lost.
+            session.disconnect();
+        }
+        ClientEvent::Refused(refusal) | ClientEvent::Opened(_, Err(refusal)) => return Err(refusal.into()),
+        _ => {}
+    }
+    Ok(())
+}
+
+/// Does what `wait` offers, and reports it.
+fn transfer(wait: &mut Wait<'_>, socket: &mut TcpStream, start: Instant) -> io::Result<()> {
+    if wait.shut_down {
+        socket.shutdown(Shutdown::Write)?;
+        wait.report(Progress::ShutDown, start.elapsed());
+        return Ok(());
+    }
+    let mut timeout = wait.timeout;
+    if !wait.write.is_empty() {
+        // The broker may read nothing until we have read, so neither call may block for long.
+        timeout = Duration::from_millis(1);
+        socket.set_write_timeout(Some(timeout))?;
+        if let Some(len) = in_time(socket.write(wait.write))? {
+            wait.report(Progress::Wrote(len), start.elapsed());
+        }
+    }
+    if wait.read.is_empty() {
+        std::thread::sleep(timeout);
+        return Ok(());
+    }
+    socket.set_read_timeout(Some(timeout))?;
+    if let Some(len) = in_time(socket.read(wait.read))? {
+        wait.report(Progress::Read(len), start.elapsed());
+    }
+    Ok(())
+}
+
+/// Returns `None` if a read or a write has timed out.
+fn in_time(result: io::Result<usize>) -> io::Result<Option<usize>> {
+    match result {
+        Ok(len) => Ok(Some(len)),
+        Err(error) => match error.kind() {
+            ErrorKind::WouldBlock | ErrorKind::TimedOut | ErrorKind::Interrupted => Ok(None),
+            _ => Err(error),
+        },
     }
 }

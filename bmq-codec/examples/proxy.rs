@@ -1,7 +1,11 @@
-//! A proxy that sets the property `via` in each message of a producer.
+//! A proxy that sets the property `via` in each message of a producer. It runs until you press Ctrl-C.
+//!
+//! Run each command in its own terminal:
 //!
 //! ```sh
+//! cargo run -p mini-broker -- --bmq 127.0.0.1:30114
 //! cargo run -p bmq-codec --example proxy -- 127.0.0.1:30115 127.0.0.1:30114
+//! cargo run -p bmq-codec --example blocking_client -- 127.0.0.1:30115
 //! ```
 
 use std::error::Error;

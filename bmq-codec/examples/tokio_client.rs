@@ -1,83 +1,139 @@
 //! Sends a message every second with tokio, and connects again when the connection is lost.
 //!
-//! Start a broker first: `cargo run -p mini-broker -- --bmq 127.0.0.1:30114`. An argument gives another address.
-//! Stop and restart the broker while this runs: each message still gets its result.
+//! ```sh
+//! cargo run -p mini-broker -- --bmq 127.0.0.1:30114    # in another terminal
+//! cargo run -p bmq-codec --example tokio_client -- [ADDRESS [COUNT]]
+//! ```
+//!
+//! It ends after `COUNT` messages, 20 by default. Stop and restart the broker while it runs: each message still gets
+//! its result.
 #![allow(clippy::arithmetic_side_effects, reason = "an example")]
 
-use std::convert::Infallible;
 use std::error::Error;
-use std::io::Cursor;
-use std::time::{Duration, UNIX_EPOCH};
+use std::time::{Duration, Instant, UNIX_EPOCH};
 
 use bmq_codec::schema::QueueFlags;
-use bmq_codec::session::client::{ClientEvent, Input, Output, Refusal, Settings, connect};
-use bytes::Buf;
+use bmq_codec::session::client::{ClientEvent, Output, Refusal, Settings, connect};
+use bmq_codec::session::{Connection, Handle, Progress, Wait};
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::net::TcpStream;
-use tokio::time::{Instant, interval, sleep, sleep_until};
+use tokio::time::{interval, sleep, timeout};
 
 const ADDRESS: &str = "127.0.0.1:30114";
+const QUEUE: &str = "bmq://bmq.test.mem.priority/ticks";
+
+/// The number of failed attempts in a row after which the client gives up.
+const MAX_ATTEMPTS: usize = 30;
 
 #[tokio::main(flavor = "current_thread")]
 async fn main() -> Result<(), Box<dyn Error>> {
-    let start = Instant::now();
+    let address = std::env::args().nth(1).unwrap_or_else(|| ADDRESS.into());
+    let count = match std::env::args().nth(2) {
+        Some(count) => count.parse()?,
+        None => 20,
+    };
+
     // Six bytes that no other client has: the broker drops a message if it knows its GUID.
     let [.., a, b, c, d, e, f] = UNIX_EPOCH.elapsed()?.as_nanos().to_be_bytes();
-    let (mut input, mut output) = connect(Settings::new([a, b, c, d, e, f]), start.elapsed());
-    let queue = output.open("bmq://bmq.test.mem.priority/ticks", QueueFlags::WRITE, &[])?;
-    let address = std::env::args().nth(1).unwrap_or_else(|| ADDRESS.into());
-    loop {
-        let Err(error) = run(&address, &mut input, &mut output, queue, start).await;
-        if error.is::<Refusal>() {
-            return Err(error);
+    let settings = Settings::new([a, b, c, d, e, f]);
+    let start = Instant::now();
+    let mut connection = Connection::new(connect(settings, start.elapsed()));
+    let queue = connection.session_mut().open(QUEUE, QueueFlags::WRITE, &[])?;
+    let mut producer = Producer { connection, start, queue, unsent: count };
+
+    while let Some(socket) = open(&address).await {
+        match producer.run(socket).await {
+            Ok(()) => return Ok(()),
+            // Another connection would get the same answer.
+            Err(error) if error.is::<Refusal>() => return Err(error),
+            Err(error) => eprintln!("no connection: {error}"),
         }
-        println!("no connection: {error}");
         sleep(Duration::from_secs(1)).await;
-        input.reconnect(start.elapsed(), &mut output);
     }
+    // This gives a result to each message that waits for another connection.
+    producer.connection.session_mut().disconnect();
+    producer.take_events()?;
+    Err("cannot reach the broker".into())
 }
 
-/// Uses a connection until it ends.
-async fn run(
-    address: &str,
-    input: &mut Input,
-    output: &mut Output,
-    queue: bmq_codec::session::Handle,
+struct Producer {
+    connection: Connection<Output>,
     start: Instant,
-) -> Result<Infallible, Box<dyn Error>> {
-    let (mut reader, mut writer) = TcpStream::connect(address).await?.into_split();
-    let mut unwritten = Cursor::new(Vec::new());
-    let mut ticks = interval(Duration::from_secs(1));
-    loop {
-        if !unwritten.has_remaining() {
-            unwritten = Cursor::new(output.transmit());
-        }
-        let deadline = output.deadline().unwrap_or(start.elapsed() + Duration::from_secs(60));
-        // Read while writing: a broker may stop reading until its answers were read.
-        tokio::select! {
-            len = writer.write_buf(&mut unwritten), if unwritten.has_remaining() => {
-                len?;
+    queue: Handle,
+    /// The number of messages that remain to be sent.
+    unsent: usize,
+}
+
+impl Producer {
+    /// Uses a socket until the connection ends.
+    async fn run(&mut self, mut socket: TcpStream) -> Result<(), Box<dyn Error>> {
+        // The session opens the queue again, and repeats the messages that the broker will recognise.
+        self.connection.reconnect(self.start.elapsed());
+        let mut ticks = interval(Duration::from_secs(1));
+        while let Some(wait) = self.connection.wait(self.start.elapsed())? {
+            tokio::select! {
+                () = transfer(wait, &mut socket, self.start) => {}
+                _ = ticks.tick(), if self.unsent > 0 => self.send(),
             }
-            len = reader.read(input.space()) => match len? {
-                0 => Err("the broker closed the connection")?,
-                len => input.received(len, start.elapsed(), output),
-            },
-            () = sleep_until(start + deadline) => output.timed_out(start.elapsed()),
-            _ = ticks.tick() => if let Err(error) = output.put(queue, &[], b"tick") {
-                println!("not sent: {error}");
-            },
+            self.take_events()?;
+            // A session cannot reconnect after `disconnect`, so wait for the last result first.
+            let session = self.connection.session_mut();
+            if self.unsent == 0 && session.fill().pending == 0 {
+                session.disconnect();
+            }
         }
-        while let Some(event) = input.next(output).transpose() {
+        Ok(())
+    }
+
+    fn send(&mut self) {
+        self.unsent -= 1;
+        if let Err(error) = self.connection.session_mut().put(self.queue, &[], b"tick") {
+            println!("not sent: {error}");
+        }
+    }
+
+    fn take_events(&mut self) -> Result<(), Refusal> {
+        while let Some((event, session)) = self.connection.next_event() {
             match event {
-                Ok(ClientEvent::Ack(ack)) => match output.outcome(&ack) {
+                Ok(ClientEvent::Ack(ack)) => match session.outcome(&ack) {
                     Ok(guid) => println!("{} is stored as {guid}", ack.number),
                     Err(error) => println!("{} failed: {error}", ack.number),
                 },
-                Ok(ClientEvent::Refused(refusal) | ClientEvent::Opened(_, Err(refusal))) => Err(refusal)?,
+                Ok(ClientEvent::Refused(refusal) | ClientEvent::Opened(_, Err(refusal))) => {
+                    return Err(refusal);
+                }
                 Ok(_) => {}
-                Err(error) if error.is_fatal() => Err(error)?,
                 Err(error) => eprintln!("skipped an event: {error}"),
             }
         }
+        Ok(())
     }
+}
+
+/// Connects to the broker. Returns `None` if all attempts have failed.
+async fn open(address: &str) -> Option<TcpStream> {
+    for _ in 0..MAX_ATTEMPTS {
+        match timeout(Duration::from_secs(10), TcpStream::connect(address)).await {
+            Ok(Ok(socket)) => return Some(socket),
+            Ok(Err(error)) => eprintln!("cannot connect: {error}"),
+            Err(_) => eprintln!("cannot connect: no answer"),
+        }
+        sleep(Duration::from_secs(1)).await;
+    }
+    None
+}
+
+/// Does one of the things that `wait` offers, whichever is possible first, and reports it.
+async fn transfer(mut wait: Wait<'_>, socket: &mut TcpStream, start: Instant) {
+    let (mut reader, mut writer) = socket.split();
+    let result = if wait.shut_down {
+        writer.shutdown().await.map(|()| Progress::ShutDown)
+    } else {
+        tokio::select! {
+            len = reader.read(wait.read), if !wait.read.is_empty() => len.map(Progress::Read),
+            len = writer.write(wait.write), if !wait.write.is_empty() => len.map(Progress::Wrote),
+            () = sleep(wait.timeout) => return,
+        }
+    };
+    wait.report(result.unwrap_or(Progress::Failed), start.elapsed());
 }

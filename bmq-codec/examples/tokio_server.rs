@@ -1,122 +1,238 @@
-//! Serves broadcast queues on 127.0.0.1:30114, or on the address in the argument.
+//! Serves broadcast queues with tokio, until you press Ctrl-C.
 //!
-//! A storage task writes each message to standard output. Only then is it acknowledged and delivered. Pipe the
+//! ```sh
+//! cargo run -p bmq-codec --example tokio_server -- [ADDRESS]
+//! cargo run -p bmq-codec --example blocking_client -- [ADDRESS]    # in another terminal
+//! ```
+//!
+//! A storage thread writes each message to standard output. Only then is it acknowledged and delivered. Pipe the
 //! output into `less` to stall the storage: the server stops reading, and its clients stay connected.
 
-use bmq_codec::schema::{RoutingFlags, StatusCategory};
-use bmq_codec::session::SessionLimits;
-use bmq_codec::session::broker::{self, AcceptOptions, BrokerEvent, Delivery, StoredMessage, Unacknowledged};
-use bmq_codec::{AckStatus, MessageGuid};
 use std::collections::HashMap;
+use std::error::Error;
 use std::io::{Write, stdout};
+use std::time::{Duration, Instant};
+
+use bmq_codec::schema::{RoutingFlags, StatusCategory};
+use bmq_codec::session::broker::{
+    AcceptOptions, BrokerEvent, Configure, Delivery, Output, Settings, StoredMessage, Unacknowledged,
+    Unanswered, accept,
+};
+use bmq_codec::session::{Connection, Handle, Progress, Wait};
+use bmq_codec::{AckStatus, MessageGuid};
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::net::{TcpListener, TcpStream};
-use tokio::sync::{broadcast, mpsc, mpsc::UnboundedSender};
-use tokio::time::{Duration, Instant, sleep};
+use tokio::sync::{broadcast, mpsc};
+use tokio::time::sleep;
 
-type Result<T> = std::result::Result<T, Box<dyn std::error::Error>>;
+const ADDRESS: &str = "127.0.0.1:30114";
+
+/// The number of a client's messages in the storage's queue at which the server stops reading.
+const MAX_PENDING: usize = 100;
+
+/// The size of those messages at which it stops.
+const MAX_PENDING_BYTES: usize = 4 << 20;
+
+/// The number of messages that a client can fall behind before it is disconnected.
+const MAX_LAG: usize = 1024;
+
 /// A message with its queue.
-type Record = (String, MessageGuid, StoredMessage);
-type Records = broadcast::Receiver<Record>;
-type Storage = UnboundedSender<(Record, Unacknowledged, UnboundedSender<(Unacknowledged, AckStatus)>)>;
+#[derive(Clone)]
+struct Record {
+    queue: String,
+    guid: MessageGuid,
+    message: StoredMessage,
+}
+
+/// A message to store, and the way back to its connection.
+struct Job {
+    record: Record,
+    put: Unacknowledged,
+    results: mpsc::UnboundedSender<(Unacknowledged, AckStatus)>,
+}
 
 #[tokio::main(flavor = "current_thread")]
-async fn main() -> Result<()> {
-    let listener = TcpListener::bind(std::env::args().nth(1).as_deref().unwrap_or("127.0.0.1:30114")).await?;
+async fn main() -> Result<(), Box<dyn Error>> {
+    let address = std::env::args().nth(1).unwrap_or_else(|| ADDRESS.into());
+    let listener = TcpListener::bind(address).await?;
     eprintln!("listening on {}", listener.local_addr()?);
+
     // The channel needs no bound, because each connection limits its own jobs.
-    let (storage, mut jobs): (Storage, _) = mpsc::unbounded_channel();
-    let (stored, records) = broadcast::channel::<Record>(1024);
-    tokio::task::spawn_blocking(move || {
-        while let Some((record, put, acks)) = jobs.blocking_recv() {
-            let (queue, guid, message) = &record;
-            let written = writeln!(stdout(), "{queue} {guid} {}", message.message().bytes().escape_ascii());
-            let is_stored = written.is_ok() && stored.send(record).is_ok();
-            let _ = acks.send((put, if is_stored { AckStatus::SUCCESS } else { AckStatus::STORAGE_FAILURE }));
-        }
-    });
-    for [_, _, id @ ..] in (0u64..).map(u64::to_be_bytes) {
-        let Ok((socket, _)) = listener.accept().await.inspect_err(|error| eprintln!("{error}")) else {
-            sleep(Duration::from_secs(1)).await;
-            continue;
+    let (storage, jobs) = mpsc::unbounded_channel();
+    let (stored, records) = broadcast::channel(MAX_LAG);
+    std::thread::spawn(move || store(jobs, stored));
+
+    for number in 0_u64.. {
+        let socket = match listener.accept().await {
+            Ok((socket, _)) => socket,
+            Err(error) => {
+                // The process may be out of file descriptors until a client leaves.
+                eprintln!("cannot accept a client: {error}");
+                sleep(Duration::from_secs(1)).await;
+                continue;
+            }
         };
-        let connection = serve(socket, id, storage.clone(), records.resubscribe());
-        tokio::spawn(async { connection.await.unwrap_or_else(|error| eprintln!("closed: {error}")) });
+        let storage = storage.clone();
+        let records = records.resubscribe();
+        tokio::spawn(async move {
+            if let Err(error) = serve(socket, number, storage, records).await {
+                eprintln!("connection {number}: {error}");
+            }
+        });
     }
     Ok(())
 }
 
-async fn serve(mut socket: TcpStream, id: [u8; 6], storage: Storage, mut records: Records) -> Result<()> {
-    let start = Instant::now();
-    let heartbeat = Duration::from_secs(1);
-    let settings = broker::Settings { heartbeat, max_missed_heartbeats: 4, ..broker::Settings::new(id) };
-    let (mut input, mut output) = broker::accept(settings, Duration::ZERO);
-    output.set_limits(SessionLimits::new().with_max_message(1 << 20).with_max_subscriptions(100));
-    let options = AcceptOptions::new().routing(RoutingFlags::AT_MOST_ONCE | RoutingFlags::DELIVER_ALL);
-    let (ack_sender, mut acks) = mpsc::unbounded_channel();
-    let mut consumers = HashMap::new();
-    let mut unsent = Vec::new();
-    let (mut reader, mut writer) = socket.split();
-    while !output.has_ended() {
-        let is_busy = output.fill().pending >= 100 || output.fill().stored_bytes >= 4 << 20;
-        if is_busy {
-            output.pause_reading()
-        } else {
-            output.resume_reading()
+/// Writes each message to standard output, and then passes it to all connections.
+fn store(mut jobs: mpsc::UnboundedReceiver<Job>, stored: broadcast::Sender<Record>) {
+    while let Some(Job { record, put, results }) = jobs.blocking_recv() {
+        let bytes = record.message.message().bytes().escape_ascii().to_string();
+        let status = match writeln!(stdout(), "{} {} {bytes}", record.queue, record.guid) {
+            Ok(()) => {
+                // This cannot fail, because `main` keeps a receiver.
+                let _ = stored.send(record);
+                AckStatus::SUCCESS
+            }
+            Err(_) => AckStatus::STORAGE_FAILURE,
         };
-        let event = if is_busy || output.is_congested() { None } else { input.next(&mut output)? };
-        if let Some(event) = event {
+        // This fails only if the producer has gone.
+        let _ = results.send((put, status));
+    }
+}
+
+fn new_connection(number: u64, now: Duration) -> Connection<Output> {
+    // Six bytes that no other connection has, for the GUIDs that the server assigns.
+    let [_, _, id @ ..] = number.to_be_bytes();
+    let mut settings = Settings::new(id);
+    settings.heartbeat = Duration::from_secs(1);
+    settings.max_missed_heartbeats = 4;
+
+    let mut connection = Connection::new(accept(settings, now));
+    let session = connection.session_mut();
+    session.set_limits(session.limits().with_max_message(1 << 20).with_max_subscriptions(100));
+    connection
+}
+
+/// Serves a client until its connection has ended.
+async fn serve(
+    mut socket: TcpStream,
+    number: u64,
+    storage: mpsc::UnboundedSender<Job>,
+    mut records: broadcast::Receiver<Record>,
+) -> Result<(), Box<dyn Error>> {
+    socket.set_nodelay(true)?;
+    let start = Instant::now();
+    let mut connection = new_connection(number, start.elapsed());
+    let (result_sender, mut results) = mpsc::unbounded_channel();
+    let mut client = Client { storage, results: result_sender, subscriptions: HashMap::new() };
+    let mut next_record = None;
+    loop {
+        while let Some((event, session)) = connection.next_event() {
             match event {
-                BrokerEvent::Connect(request, _)
-                | BrokerEvent::Authenticate(request, _)
-                | BrokerEvent::Open(request, _) => output.accept_with(request, &options),
-                BrokerEvent::Configure(request, new) => {
-                    if new.subscriptions.iter().any(|subscription| !subscription.expression.is_empty()) {
-                        output.refuse(request, StatusCategory::E_REFUSED, "expressions are not supported");
-                    } else {
-                        consumers.insert(new.handle, new.subscriptions.first().map(|first| first.id));
-                        output.accept(request);
-                    }
-                }
-                BrokerEvent::Put(put, message) => {
-                    let queue = output.queue_uri(put.handle()).unwrap_or_default().to_owned();
-                    let record = (queue, put.guid(), StoredMessage::new(&message));
-                    storage.send((record, put, ack_sender.clone()))?;
-                }
-                BrokerEvent::Close(handle) => _ = consumers.remove(&handle),
-                BrokerEvent::Confirm(..) | BrokerEvent::Disconnect => {}
+                Ok(event) => client.handle(event, session)?,
+                Err(error) => eprintln!("connection {number}: skipped an event: {error}"),
             }
-            continue;
+            apply_back_pressure(session);
         }
-        if unsent.is_empty() {
-            output.transmit_into(&mut unsent);
+        // A server that delivered without room would hardly read, and so starve the client's requests.
+        while connection.has_room() {
+            let Some(record) = next_record.take() else { break };
+            client.deliver(&record, connection.session_mut())?;
+            if !records.is_empty() {
+                next_record = Some(records.try_recv()?);
+            }
         }
-        let wait = output.deadline().unwrap_or(Duration::MAX).saturating_sub(start.elapsed());
+        let Some(wait) = connection.wait(start.elapsed())? else { return Ok(()) };
         tokio::select! {
-            len = reader.read(input.space()), if output.wants_input() => match len? {
-                0 => break,
-                len => input.received(len, start.elapsed(), &mut output),
-            },
-            len = writer.write(&unsent), if !unsent.is_empty() => {
-                unsent.drain(..len?);
-                if !unsent.is_empty() {
-                    output.wrote_part();
-                }
+            () = transfer(wait, &mut socket, start) => {}
+            Some((put, status)) = results.recv() => {
+                let session = connection.session_mut();
+                session.ack(put, status);
+                apply_back_pressure(session);
             }
-            Some((put, status)) = acks.recv() => output.ack(put, status),
-            // A client that falls 1,024 messages behind is disconnected.
-            record = records.recv(), if !output.is_congested() => {
-                let (queue, guid, stored) = record?;
-                for (&handle, &subscription) in &consumers {
-                    if let Some(subscription) = subscription && output.queue_uri(handle) == Some(&queue) {
-                        let to = Delivery { handle, subscription, guid, is_redelivery: false };
-                        output.deliver(&to, &stored.message())?;
-                    }
-                }
-            }
-            () = sleep(wait) => output.timed_out(start.elapsed()),
+            record = records.recv(), if next_record.is_none() => next_record = Some(record?),
         }
     }
-    output.transmit_into(&mut unsent);
-    Ok(tokio::time::timeout(Duration::from_secs(5), writer.write_all(&unsent)).await??)
+}
+
+/// Stops reading while the storage is busy. Heartbeats still go out, so the client stays connected.
+fn apply_back_pressure(session: &mut Output) {
+    let fill = session.fill();
+    if fill.pending >= MAX_PENDING || fill.stored_bytes >= MAX_PENDING_BYTES {
+        session.pause_reading();
+    } else {
+        session.resume_reading();
+    }
+}
+
+/// The server's state for one client.
+struct Client {
+    storage: mpsc::UnboundedSender<Job>,
+    results: mpsc::UnboundedSender<(Unacknowledged, AckStatus)>,
+    /// The id of the subscription for each queue that the client consumes.
+    subscriptions: HashMap<Handle, u32>,
+}
+
+impl Client {
+    fn handle(&mut self, event: BrokerEvent<'_>, session: &mut Output) -> Result<(), Box<dyn Error>> {
+        match event {
+            BrokerEvent::Connect(request, _) | BrokerEvent::Authenticate(request, _) => {
+                session.accept(request)
+            }
+            BrokerEvent::Open(request, _) => {
+                // These flags tell the client that it is a broadcast queue, which needs no confirmations.
+                let routing = RoutingFlags::AT_MOST_ONCE | RoutingFlags::DELIVER_ALL;
+                session.accept_with(request, &AcceptOptions::new().routing(routing));
+            }
+            BrokerEvent::Configure(request, configure) => self.configure(request, &configure, session),
+            BrokerEvent::Put(put, message) => {
+                let queue = session.queue_uri(put.handle()).unwrap_or_default().to_owned();
+                let record = Record { queue, guid: put.guid(), message: StoredMessage::new(&message) };
+                self.storage.send(Job { record, put, results: self.results.clone() })?;
+            }
+            BrokerEvent::Close(handle) => {
+                self.subscriptions.remove(&handle);
+            }
+            BrokerEvent::Confirm(..) | BrokerEvent::Disconnect => {}
+        }
+        Ok(())
+    }
+
+    fn configure(&mut self, request: Unanswered, configure: &Configure, session: &mut Output) {
+        // Ignoring an expression would deliver messages that the consumer has excluded.
+        if configure.subscriptions.iter().any(|subscription| !subscription.expression.is_empty()) {
+            session.refuse(request, StatusCategory::E_REFUSED, "expressions are not supported");
+            return;
+        }
+        match configure.subscriptions.first() {
+            Some(subscription) => self.subscriptions.insert(configure.handle, subscription.id),
+            None => self.subscriptions.remove(&configure.handle),
+        };
+        session.accept(request);
+    }
+
+    fn deliver(&self, record: &Record, session: &mut Output) -> Result<(), Box<dyn Error>> {
+        for (&handle, &subscription) in &self.subscriptions {
+            if session.queue_uri(handle) == Some(&record.queue) {
+                let to = Delivery { handle, subscription, guid: record.guid, is_redelivery: false };
+                session.deliver(&to, &record.message.message())?;
+            }
+        }
+        Ok(())
+    }
+}
+
+/// Does one of the things that `wait` offers, whichever is possible first, and reports it.
+async fn transfer(mut wait: Wait<'_>, socket: &mut TcpStream, start: Instant) {
+    let (mut reader, mut writer) = socket.split();
+    let result = if wait.shut_down {
+        writer.shutdown().await.map(|()| Progress::ShutDown)
+    } else {
+        tokio::select! {
+            len = reader.read(wait.read), if !wait.read.is_empty() => len.map(Progress::Read),
+            len = writer.write(wait.write), if !wait.write.is_empty() => len.map(Progress::Wrote),
+            () = sleep(wait.timeout) => return,
+        }
+    };
+    wait.report(result.unwrap_or(Progress::Failed), start.elapsed());
 }

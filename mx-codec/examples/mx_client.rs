@@ -1,112 +1,29 @@
-//! A blocking client that publishes a message and consumes it.
+//! A blocking client that publishes a message, consumes it and ends.
 //!
 //! ```sh
+//! cargo run -p mini-broker -- --mx 127.0.0.1:5678    # in another terminal
 //! cargo run -p mx-codec --features serde --example mx_client -- 127.0.0.1:5678 USER PASSWORD
 //! ```
 
 use std::collections::VecDeque;
 use std::error::Error;
-use std::io::{ErrorKind, Read, Write};
-use std::net::TcpStream;
+use std::io::{self, ErrorKind, Read, Write};
+use std::net::{Shutdown, TcpStream};
 use std::time::{Duration, Instant};
 
 use mx_codec::json::{Object, RawBuf};
 use mx_codec::payload::{Bind, Consume, ExchangeDeclare, Publish, PublishOk, QueueDeclare, Request};
-use mx_codec::session;
-use mx_codec::session::client::{ClientEvent, CommandId, Input, Output, Settings, Unsettled, connect};
-
-/// A connection to a broker.
-pub(crate) struct Client<S> {
-    stream: S,
-    input: Input,
-    output: Output,
-    start: Instant,
-    /// Messages that arrived while a command was waiting for its response.
-    messages: VecDeque<(Unsettled, RawBuf)>,
-}
-
-impl<S: Read + Write> Client<S> {
-    /// Starts the session. The first command waits for the login.
-    pub(crate) fn new(stream: S, settings: Settings) -> Self {
-        let (input, output) = connect(settings, Duration::ZERO);
-        Self { stream, input, output, start: Instant::now(), messages: VecDeque::new() }
-    }
-
-    /// Sends a command, and returns the payload of its response.
-    pub(crate) fn call(&mut self, request: &impl Request) -> Result<RawBuf, Box<dyn Error>> {
-        let command = self.output.send(request)?;
-        self.response(command)
-    }
-
-    /// Waits for a message from any of the queues that this client consumes.
-    pub(crate) fn message(&mut self) -> Result<(Unsettled, RawBuf), Box<dyn Error>> {
-        loop {
-            if let Some(message) = self.messages.pop_front() {
-                return Ok(message);
-            }
-            self.receive(None)?;
-        }
-    }
-
-    /// Confirms a message.
-    pub(crate) fn ack(&mut self, message: Unsettled) -> Result<(), Box<dyn Error>> {
-        let command = self.output.ack(message);
-        self.response(command).map(drop)
-    }
-
-    fn response(&mut self, command: CommandId) -> Result<RawBuf, Box<dyn Error>> {
-        loop {
-            if let Some(payload) = self.receive(Some(command))? {
-                return Ok(payload);
-            }
-        }
-    }
-
-    /// Sends the pending bytes and waits for an answer. Returns the payload if it is the response to
-    /// `command`.
-    fn receive(&mut self, command: Option<CommandId>) -> Result<Option<RawBuf>, Box<dyn Error>> {
-        // This is at most one command, and the broker reads it without waiting for us.
-        self.stream.write_all(&self.output.transmit())?;
-        match self.stream.read(self.input.space()) {
-            Ok(0) => return Err("the broker closed the connection".into()),
-            Ok(len) => self.input.received(len, self.start.elapsed(), &mut self.output),
-            Err(error) if [ErrorKind::WouldBlock, ErrorKind::TimedOut].contains(&error.kind()) => {
-                self.output.timed_out(self.start.elapsed());
-            }
-            Err(error) => return Err(error.into()),
-        }
-        let mut payload = None;
-        while let Some(event) = self.input.next(&mut self.output)? {
-            match event {
-                ClientEvent::Response(id, result) if Some(id) == command => {
-                    payload = Some(Ok(result.map_err(session::Error::from)?.into()));
-                }
-                ClientEvent::Unanswered(id) if Some(id) == command => {
-                    // If an error follows, it has the better explanation.
-                    payload = Some(Err("the broker does not respond".into()));
-                }
-                ClientEvent::Refused(failure) => return Err(session::Error::from(failure).into()),
-                ClientEvent::Delivered(unsettled, message) => {
-                    self.messages.push_back((unsettled, message.body.into()));
-                }
-                ClientEvent::Connected | ClientEvent::Response(..) | ClientEvent::Unanswered(_) => {}
-            }
-        }
-        payload.transpose()
-    }
-}
+use mx_codec::session::client::{ClientEvent, CommandId, Output, Settings, Unsettled, connect};
+use mx_codec::session::{self, Connection, Progress, Wait};
 
 fn main() -> Result<(), Box<dyn Error>> {
-    let mut arguments = std::env::args().skip(1);
-    let (Some(address), Some(username), Some(password)) =
-        (arguments.next(), arguments.next(), arguments.next())
-    else {
-        return Err("usage: client ADDRESS USER PASSWORD".into());
+    let arguments: Vec<String> = std::env::args().skip(1).collect();
+    let Ok([address, username, password]) = <[String; 3]>::try_from(arguments) else {
+        return Err("usage: mx_client ADDRESS USER PASSWORD".into());
     };
-    let stream = TcpStream::connect(address)?;
-    stream.set_read_timeout(Some(Duration::from_secs(1)))?;
-    stream.set_write_timeout(Some(Duration::from_secs(15)))?;
-    let mut client = Client::new(stream, Settings { username, password, ..Settings::default() });
+    let socket = TcpStream::connect(address)?;
+    socket.set_nodelay(true)?;
+    let mut client = Client::new(socket, Settings { username, password, ..Settings::default() });
 
     client.call(&ExchangeDeclare { name: "sales".into(), r#type: "topic".into(), durable: None })?;
     client.call(&QueueDeclare { name: "invoices".into(), ..QueueDeclare::default() })?;
@@ -130,5 +47,137 @@ fn main() -> Result<(), Box<dyn Error>> {
     client.call(&Consume { queue_name: "invoices".into() })?;
     let (unsettled, body) = client.message()?;
     println!("received {}", body.as_raw());
-    client.ack(unsettled)
+    // Otherwise the `ACK` would bring the next message, and the broker would count that delivery.
+    client.connection.session_mut().pause();
+    client.ack(unsettled)?;
+    client.close()
+}
+
+/// A client whose calls wait for their results.
+pub(crate) struct Client {
+    connection: Connection<Output>,
+    socket: TcpStream,
+    start: Instant,
+    /// Messages that arrived while a command was waiting for its response.
+    messages: VecDeque<(Unsettled, RawBuf)>,
+}
+
+impl Client {
+    /// Starts the session. The first command waits for the login.
+    pub(crate) fn new(socket: TcpStream, settings: Settings) -> Self {
+        let start = Instant::now();
+        let connection = Connection::new(connect(settings, start.elapsed()));
+        Self { connection, socket, start, messages: VecDeque::new() }
+    }
+
+    /// Sends a command, and returns the payload of its response.
+    pub(crate) fn call(&mut self, request: &impl Request) -> Result<RawBuf, Box<dyn Error>> {
+        let command = self.connection.session_mut().send(request)?;
+        self.response(command)
+    }
+
+    /// Waits for a message from any of the queues that this client consumes.
+    pub(crate) fn message(&mut self) -> Result<(Unsettled, RawBuf), Box<dyn Error>> {
+        loop {
+            if let Some(message) = self.messages.pop_front() {
+                return Ok(message);
+            }
+            self.wait()?;
+            self.take_events(None)?;
+        }
+    }
+
+    /// Confirms a message.
+    pub(crate) fn ack(&mut self, message: Unsettled) -> Result<(), Box<dyn Error>> {
+        let command = self.connection.session_mut().ack(message);
+        self.response(command)?;
+        Ok(())
+    }
+
+    /// Cancels the consumers, and ends the connection.
+    fn close(mut self) -> Result<(), Box<dyn Error>> {
+        self.connection.session_mut().disconnect();
+        while self.wait()? {
+            self.take_events(None)?;
+        }
+        Ok(())
+    }
+
+    fn response(&mut self, command: CommandId) -> Result<RawBuf, Box<dyn Error>> {
+        loop {
+            self.wait()?;
+            if let Some(payload) = self.take_events(Some(command))? {
+                return Ok(payload);
+            }
+        }
+    }
+
+    /// Reads and writes once. Returns false at the clean end, which only `close` causes.
+    fn wait(&mut self) -> Result<bool, Box<dyn Error>> {
+        let Some(mut wait) = self.connection.wait(self.start.elapsed())? else { return Ok(false) };
+        if let Err(error) = transfer(&mut wait, &mut self.socket, self.start) {
+            eprintln!("the socket failed: {error}");
+            wait.report(Progress::Failed, self.start.elapsed());
+        }
+        Ok(true)
+    }
+
+    /// Handles all events. Returns the payload of the response to `command` if that is among them.
+    fn take_events(&mut self, command: Option<CommandId>) -> Result<Option<RawBuf>, Box<dyn Error>> {
+        let mut payload = None;
+        while let Some((event, _)) = self.connection.next_event() {
+            match event? {
+                ClientEvent::Response(id, result) if Some(id) == command => {
+                    payload = Some(result.map_err(session::Error::from)?.into());
+                }
+                ClientEvent::Unanswered(id) if Some(id) == command => {
+                    return Err("the broker did not respond to a command".into());
+                }
+                ClientEvent::Refused(failure) => return Err(session::Error::from(failure).into()),
+                ClientEvent::Delivered(unsettled, message) => {
+                    self.messages.push_back((unsettled, message.body.into()));
+                }
+                ClientEvent::Connected | ClientEvent::Response(..) | ClientEvent::Unanswered(_) => {}
+            }
+        }
+        Ok(payload)
+    }
+}
+
+/// Does what `wait` offers, and reports it.
+fn transfer(wait: &mut Wait<'_>, socket: &mut TcpStream, start: Instant) -> io::Result<()> {
+    if wait.shut_down {
+        socket.shutdown(Shutdown::Write)?;
+        wait.report(Progress::ShutDown, start.elapsed());
+        return Ok(());
+    }
+    let mut timeout = wait.timeout;
+    if !wait.write.is_empty() {
+        // The broker may read nothing until we have read, so neither call may block for long.
+        timeout = Duration::from_millis(1);
+        socket.set_write_timeout(Some(timeout))?;
+        if let Some(len) = in_time(socket.write(wait.write))? {
+            wait.report(Progress::Wrote(len), start.elapsed());
+        }
+    }
+    if wait.read.is_empty() {
+        std::thread::sleep(timeout);
+        return Ok(());
+    }
+    socket.set_read_timeout(Some(timeout))?;
+    if let Some(len) = in_time(socket.read(wait.read))? {
+        wait.report(Progress::Read(len), start.elapsed());
+    }
+    Ok(())
+}
+
+/// Returns `None` if a read or a write has timed out.
+fn in_time(result: io::Result<usize>) -> io::Result<Option<usize>> {
+    match result {
+        Ok(len) => Ok(Some(len)),
+        Err(error) => match error.kind() {
+            ErrorKind::WouldBlock | ErrorKind::TimedOut | ErrorKind::Interrupted => Ok(None),
+            _ => Err(error),
+        },
+    }
 }

@@ -2,29 +2,28 @@
 //! jobs after an error, Ctrl-C or SIGTERM. A second signal ends it at once.
 //!
 //! ```sh
+//! cargo run -p mini-broker -- --mx 127.0.0.1:5678    # in another terminal
 //! cargo run -p mx-codec --features serde --example mx_tokio -- 127.0.0.1:5678 USER PASSWORD [COUNT]
 //! ```
 //!
 //! It publishes `COUNT` jobs for itself, 1,000 by default, and ends after as many. With 0, it works until a signal.
 #![allow(clippy::arithmetic_side_effects, reason = "an example")]
 
-use std::io::{self, Cursor};
+use std::io;
 use std::pin::pin;
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
-use bytes::Buf;
 use mx_codec::json::{Object, Raw};
 use mx_codec::payload::{Bind, Consume, ExchangeDeclare, Publish, QueueDeclare};
-use mx_codec::session::Error;
-use mx_codec::session::client::{ClientEvent, CommandId, Input, Output, Settings, Unsettled, connect};
+use mx_codec::session::client::{ClientEvent, CommandId, Output, Settings, Unsettled, connect};
+use mx_codec::session::{Connection, Error, Progress, Wait};
 use mx_codec::{OwnedMessage, names};
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::net::TcpStream;
 use tokio::task::JoinSet;
-use tokio::time::{Instant, sleep, sleep_until, timeout};
+use tokio::time::sleep;
 
 type BoxError = Box<dyn std::error::Error>;
-type Result<T> = std::result::Result<T, BoxError>;
 
 const QUEUE: &str = "greetings";
 
@@ -40,7 +39,7 @@ async fn work(message: OwnedMessage) -> io::Result<String> {
 }
 
 #[tokio::main(flavor = "current_thread")]
-async fn main() -> Result<()> {
+async fn main() -> Result<(), BoxError> {
     let arguments: Vec<String> = std::env::args().skip(1).collect();
     let [address, username, password, rest @ ..] = arguments.as_slice() else {
         return Err("usage: mx_tokio ADDRESS USERNAME PASSWORD [COUNT]".into());
@@ -50,20 +49,29 @@ async fn main() -> Result<()> {
     let settings = Settings { username: username.clone(), password: password.clone(), ..Settings::default() };
 
     let start = Instant::now();
-    let (mut input, mut output) = connect(settings, start.elapsed());
-    output.set_idle_interval(Duration::from_secs(30));
-    input.connection_lost(start.elapsed(), &mut output);
-    let mut socket: Option<Socket> = None;
+    let mut connection = Connection::new(connect(settings, start.elapsed()));
+    connection.session_mut().set_idle_interval(Duration::from_secs(30));
+    let mut socket = None;
     let mut attempt = pin!(open(address, Duration::ZERO));
     let mut next_signal = pin!(signal());
     let mut has_signal = false;
-    // A refused login ends the session before the jobs.
-    while !output.has_ended() || !worker.jobs.is_empty() {
-        let deadline = output.deadline().map(|deadline| start + deadline);
-        let is_connected = socket.is_some();
-        let mut result = Ok(());
+    loop {
+        worker.proceed(connection.session_mut());
+        let mut wait = match connection.wait(start.elapsed()) {
+            Ok(Some(wait)) => wait,
+            Ok(None) => break,
+            Err(error) => {
+                eprintln!("no connection: {error}");
+                // A worker that is ending disconnects here, and `reconnect` then does nothing.
+                worker.proceed(connection.session_mut());
+                connection.reconnect(start.elapsed());
+                socket = None;
+                attempt.set(open(address, Duration::from_millis(500)));
+                continue;
+            }
+        };
         tokio::select! {
-            // The timer comes last, because received bytes may contain the response that it waits for.
+            // This installs the signal handlers before the first connection.
             biased;
             received = &mut next_signal => {
                 received?;
@@ -75,58 +83,52 @@ async fn main() -> Result<()> {
                 next_signal.set(signal());
             }
             Some(job) = worker.jobs.join_next() => match job {
-                Ok(job) => worker.settle(job, &mut output),
+                Ok((message, result)) => worker.settle(message, result, connection.session_mut()),
                 Err(panic) => worker.fail(panic),
             },
-            stream = &mut attempt, if !is_connected => result = stream.map(|stream| {
-                socket = Some(Socket { stream, unwritten: Cursor::default() });
-                input.reconnect(start.elapsed(), &mut output);
-            }),
-            len = transfer(&mut socket, &mut input, &mut output) => {
-                result = len.map(|len| input.received(len, start.elapsed(), &mut output));
+            // The time limit of the login also limits this attempt.
+            opened = &mut attempt, if socket.is_none() => match opened {
+                Ok(opened) => socket = Some(opened),
+                Err(_) => wait.report(Progress::Failed, start.elapsed()),
+            },
+            () = transfer(&mut wait, &mut socket, start) => {}
+        }
+        while let Some((event, _)) = connection.next_event() {
+            match event {
+                Ok(event) => worker.handle(event),
+                Err(error) => worker.fail(error),
             }
-            () = sleep_until(deadline.unwrap_or(start)), if deadline.is_some() => output.timed_out(start.elapsed()),
         }
-        if let Err(error) = result.and(worker.take_events(&mut input, &mut output)) {
-            eprintln!("no connection: {error}");
-            input.connection_lost(start.elapsed(), &mut output);
-            socket = None;
-            attempt.set(open(address, Duration::from_millis(500)));
-        }
-        worker.proceed(&mut output);
     }
-    worker.failure.map_or(Ok(()), Err)?;
+    if let Some(failure) = worker.failure {
+        return Err(failure);
+    }
     println!("received {} messages", worker.finished);
     Ok(())
 }
 
-struct Socket {
-    stream: TcpStream,
-    unwritten: Cursor<Vec<u8>>,
-}
-
 async fn open(address: &str, delay: Duration) -> io::Result<TcpStream> {
     sleep(delay).await;
-    let stream = timeout(Duration::from_secs(10), TcpStream::connect(address)).await??;
-    stream.set_nodelay(true)?;
-    Ok(stream)
+    let socket =
+        TcpStream::connect(address).await.inspect_err(|error| eprintln!("cannot connect: {error}"))?;
+    socket.set_nodelay(true)?;
+    Ok(socket)
 }
 
-/// Reads or writes once, and returns the number of bytes read. Without a socket, it waits forever.
-async fn transfer(socket: &mut Option<Socket>, input: &mut Input, output: &mut Output) -> io::Result<usize> {
-    let Some(Socket { stream, unwritten }) = socket else { return std::future::pending().await };
-    if !unwritten.has_remaining() {
-        *unwritten = Cursor::new(output.transmit());
-    }
-    let (mut reader, mut writer) = stream.split();
-    // Read while writing: the peer may read nothing until its own bytes were read.
-    tokio::select! {
-        len = writer.write_buf(unwritten), if unwritten.has_remaining() => len.map(|_| 0),
-        len = reader.read(input.space()) => match len? {
-            0 => Err(io::ErrorKind::UnexpectedEof.into()),
-            len => Ok(len),
-        },
-    }
+/// Does one of the things that `wait` offers, whichever is possible first, and reports it.
+async fn transfer(wait: &mut Wait<'_>, socket: &mut Option<TcpStream>, start: Instant) {
+    let Some(socket) = socket else { return sleep(wait.timeout).await };
+    let (mut reader, mut writer) = socket.split();
+    let result = if wait.shut_down {
+        writer.shutdown().await.map(|()| Progress::ShutDown)
+    } else {
+        tokio::select! {
+            len = reader.read(wait.read), if !wait.read.is_empty() => len.map(Progress::Read),
+            len = writer.write(wait.write), if !wait.write.is_empty() => len.map(Progress::Wrote),
+            () = sleep(wait.timeout) => return,
+        }
+    };
+    wait.report(result.unwrap_or(Progress::Failed), start.elapsed());
 }
 
 async fn signal() -> io::Result<()> {
@@ -164,83 +166,76 @@ impl Worker {
         self.is_ending = true;
     }
 
-    /// Handles all events. An error ends only the connection.
-    fn take_events(&mut self, input: &mut Input, output: &mut Output) -> io::Result<()> {
-        loop {
-            match input.next(output) {
-                Ok(Some(ClientEvent::Delivered(unsettled, message))) => {
-                    let message = OwnedMessage::from(message);
-                    self.jobs.spawn(async { (unsettled, work(message).await) });
-                }
-                Ok(Some(ClientEvent::Response(id, result))) if self.command == Some(id) => {
-                    match result {
-                        Ok(_) => self.succeeded += 1,
-                        Err(failure) => self.fail(Error::from(failure)),
-                    }
-                    self.command = None;
-                }
-                Ok(Some(ClientEvent::Response(_, Err(failure)))) => {
-                    eprintln!("not settled: {}", Error::from(failure))
-                }
-                // Repeating a `PUBLISH` can cause a duplicate, unless `was_never_sent` is true.
-                Ok(Some(ClientEvent::Unanswered(id))) if self.command == Some(id) => self.command = None,
-                Ok(Some(ClientEvent::Unanswered(_))) => eprintln!("not settled, a message may arrive again"),
-                // The password may be right: the broker's database is away.
-                Ok(Some(ClientEvent::Refused(failure))) if failure.code == names::ERR_AUTH_INTERNAL => {
-                    return Err(io::Error::other(Error::from(failure)));
-                }
-                Ok(Some(ClientEvent::Refused(failure))) => self.fail(Error::from(failure)),
-                Ok(Some(_)) => {}
-                Ok(None) => return Ok(()),
-                Err(error) if error.is_fatal() => return Err(io::Error::other(error)),
-                Err(error) => self.fail(error),
+    fn handle(&mut self, event: ClientEvent<'_>) {
+        match event {
+            ClientEvent::Delivered(unsettled, message) => {
+                let message = OwnedMessage::from(message);
+                self.jobs.spawn(async { (unsettled, work(message).await) });
             }
+            ClientEvent::Response(id, result) if self.command == Some(id) => {
+                self.command = None;
+                match result {
+                    Ok(_) => self.succeeded += 1,
+                    Err(failure) => self.fail(Error::from(failure)),
+                }
+            }
+            ClientEvent::Response(_, Err(failure)) => eprintln!("not settled: {}", Error::from(failure)),
+            // Repeating a `PUBLISH` can cause a duplicate, unless `was_never_sent` is true.
+            ClientEvent::Unanswered(id) if self.command == Some(id) => self.command = None,
+            ClientEvent::Unanswered(_) => eprintln!("not settled, a message may arrive again"),
+            // With this code the password may be right: the broker's database is away.
+            ClientEvent::Refused(failure) if failure.code == names::ERR_AUTH_INTERNAL => {
+                eprintln!("not logged in: {}", Error::from(failure));
+            }
+            ClientEvent::Refused(failure) => self.fail(Error::from(failure)),
+            ClientEvent::Connected | ClientEvent::Response(..) => {}
         }
     }
 
-    fn settle(&mut self, (message, result): (Unsettled, io::Result<String>), output: &mut Output) {
+    fn settle(&mut self, message: Unsettled, result: io::Result<String>, session: &mut Output) {
         self.finished += 1;
         match result {
-            Ok(_) => output.ack(message),
+            Ok(_) => session.ack(message),
             Err(error) => {
                 eprintln!("job {:?} failed: {error}", message.id());
-                output.nack(message, true)
+                session.nack(message, true)
             }
         };
     }
 
     /// Sends the next command, applies back pressure, or ends the session.
-    fn proceed(&mut self, output: &mut Output) {
+    fn proceed(&mut self, session: &mut Output) {
         let is_published = self.succeeded == SETUP + self.count;
         self.is_ending |= is_published && self.count > 0 && self.finished >= self.count;
-        if !self.is_ending && self.command.is_none() && !is_published {
-            match self.send(output) {
+        // A session that has ended refuses commands until it reconnects.
+        if !self.is_ending && !is_published && self.command.is_none() && !session.has_ended() {
+            match self.send(session) {
                 Ok(command) => self.command = Some(command),
                 Err(error) => self.fail(error),
             }
         }
         if self.is_ending || self.jobs.len() >= MAX_JOBS {
-            output.pause()
+            session.pause();
         } else {
-            output.resume()
+            session.resume();
         }
-        if self.is_ending && output.is_drained() && self.jobs.is_empty() {
-            output.disconnect();
+        if self.is_ending && session.is_drained() && self.jobs.is_empty() {
+            session.disconnect();
         }
     }
 
-    fn send(&self, output: &mut Output) -> Result<CommandId> {
+    fn send(&self, session: &mut Output) -> Result<CommandId, BoxError> {
         let name = QUEUE.into();
         let routing_key = "".into();
         let empty = Object::EMPTY;
         let message = Raw::new(r#""hello""#)?;
         Ok(match self.succeeded {
-            0 => output.send(&ExchangeDeclare { name, r#type: "fanout".into(), durable: None }),
-            1 => output.send(&QueueDeclare { name, ..QueueDeclare::default() }),
-            2 => output.send(&Bind { exchange_name: name, queue_name: name, routing_key, arguments: empty }),
+            0 => session.send(&ExchangeDeclare { name, r#type: "fanout".into(), durable: None }),
+            1 => session.send(&QueueDeclare { name, ..QueueDeclare::default() }),
+            2 => session.send(&Bind { exchange_name: name, queue_name: name, routing_key, arguments: empty }),
             // After this, the session itself restores the consumer on each connection.
-            3 => output.send(&Consume { queue_name: name }),
-            _ => output.send(&Publish { exchange_name: name, routing_key, message, headers: empty }),
+            3 => session.send(&Consume { queue_name: name }),
+            _ => session.send(&Publish { exchange_name: name, routing_key, message, headers: empty }),
         }?)
     }
 }

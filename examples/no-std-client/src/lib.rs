@@ -1,65 +1,110 @@
 //! Sends measurements from a device without an operating system. It needs an allocator, a clock and a connection.
+//!
+//! Connect the device to a BlazingMQ broker, such as `cargo run -p mini-broker -- --bmq 127.0.0.1:30114`.
+//! `cargo test -p no-std-client` runs the client with a simulated device and broker.
 #![no_std]
 
 use bmq_codec::schema::QueueFlags;
-use bmq_codec::session::Error;
-use bmq_codec::session::client::{ClientEvent, Settings, connect};
+use bmq_codec::session::client::{ClientEvent, Output, Settings, connect};
+use bmq_codec::session::{Connection, ConnectionError, Error, Progress, Wait};
 use core::time::Duration;
 
-/// What the device has: a timer, a sensor, and a module that keeps a TCP connection.
+const QUEUE: &str = "bmq://bmq.test.mem.priority/measurements";
+
+/// A device with a timer, a sensor, and a module that keeps a TCP connection. No method waits.
 pub trait Device {
-    /// The time since the device was started.
+    /// Returns the time since the device was started.
     fn now(&self) -> Duration;
-    /// The next value to send, if there is one.
+    /// Returns six bytes that differ for each device and each start, such as a serial number and a count of starts.
+    fn id(&self) -> [u8; 6];
+    /// Returns the next value to send, if present.
     fn measure(&mut self) -> Option<[u8; 4]>;
-    /// Moves received bytes to `buffer`, without waiting, and returns how many there were.
-    fn read(&mut self, buffer: &mut [u8]) -> usize;
-    /// Sends all bytes.
-    fn write(&mut self, bytes: &[u8]);
+    /// Returns true if the device is about to switch off.
+    fn is_stopping(&self) -> bool;
+    /// Moves received bytes to `buffer`, and returns their number; 0 if there are none.
+    fn read(&mut self, buffer: &mut [u8]) -> Result<usize, Closed>;
+    /// Sends as many bytes as the module can take, and returns their number.
+    fn write(&mut self, bytes: &[u8]) -> Result<usize, Closed>;
+    /// Tells the broker that no more bytes follow.
+    fn shut_down(&mut self) -> Result<(), Closed>;
     /// Shows a problem to the operator.
     fn warn(&mut self, problem: &dyn core::fmt::Display);
-    /// Six bytes that differ for each device and each start, such as a serial number and a count of starts.
-    fn id(&self) -> [u8; 6];
 }
 
-/// Sends what the device measures, until something goes wrong.
+/// The TCP connection has ended.
+#[derive(Debug)]
+pub struct Closed;
+
+/// Sends the device's measurements until it stops, and waits for their results.
 ///
 /// # Errors
-/// What ended the connection.
-pub fn run(device: &mut impl Device) -> Result<(), Error> {
-    let mut received = [0; 512];
+/// If the connection ends before that, or the broker refuses the device or its queue.
+pub fn run(device: &mut impl Device) -> Result<(), ConnectionError<Error>> {
     let mut settings = Settings::new(device.id());
     // Refuse measurements while the broker does not acknowledge earlier ones, rather than use more memory.
     settings.max_unacknowledged_bytes = 8 * 1024;
-    let (mut input, mut output) = connect(settings, device.now());
-    let queue = output.open("bmq://bmq.test.mem.priority/measurements", QueueFlags::WRITE, &[])?;
-    loop {
-        if let Some(value) = device.measure() {
-            match output.put(queue, &[], &value) {
-                Ok(_) => {}
-                Err(Error::Full) => device.warn(&Error::Full),
-                Err(error) => return Err(error),
-            }
+    let mut connection = Connection::new(connect(settings, device.now()));
+    let session = connection.session_mut();
+    let queue = session.open(QUEUE, QueueFlags::WRITE, &[]).map_err(ConnectionError::Session)?;
+
+    // This loop polls. To save power, sleep until an interrupt, but no longer than `wait.timeout`.
+    while let Some(mut wait) = connection.wait(device.now())? {
+        if transfer(&mut wait, device).is_err() {
+            wait.report(Progress::Failed, device.now());
         }
-        device.write(&output.transmit());
-        let len = device.read(&mut received);
-        input.space()[..len].copy_from_slice(&received[..len]);
-        input.received(len, device.now(), &mut output);
-        while let Some(event) = input.next(&mut output).transpose() {
+        while let Some((event, session)) = connection.next_event() {
             match event {
-                Ok(ClientEvent::Ack(ack)) => {
-                    if let Err(error) = output.outcome(&ack) {
-                        device.warn(&error);
-                    }
-                }
-                Ok(ClientEvent::Refused(refusal) | ClientEvent::Opened(_, Err(refusal))) => {
-                    device.warn(&refusal);
-                    return Err(Error::Ended("the broker refused the device or its queue"));
-                }
-                Ok(_) => {}
-                Err(error) if error.is_fatal() => return Err(error),
+                Ok(event) => handle(event, session, device).map_err(ConnectionError::Session)?,
                 Err(error) => device.warn(&error),
             }
         }
+        let session = connection.session_mut();
+        if device.is_stopping() {
+            // `disconnect` would give up the messages that still wait for the login.
+            if session.fill().pending == 0 {
+                session.disconnect();
+            }
+        } else if let Some(value) = device.measure()
+            && let Err(error) = session.put(queue, &[], &value)
+        {
+            device.warn(&error);
+        }
     }
+    Ok(())
+}
+
+fn handle(event: ClientEvent<'_>, session: &Output, device: &mut impl Device) -> Result<(), Error> {
+    match event {
+        ClientEvent::Ack(ack) => {
+            if let Err(error) = session.outcome(&ack) {
+                device.warn(&error);
+            }
+        }
+        ClientEvent::Refused(refusal) | ClientEvent::Opened(_, Err(refusal)) => {
+            device.warn(&refusal);
+            return Err(Error::Ended("the broker refused the device or its queue"));
+        }
+        _ => {}
+    }
+    Ok(())
+}
+
+/// Does what `wait` offers, and reports it.
+fn transfer(wait: &mut Wait<'_>, device: &mut impl Device) -> Result<(), Closed> {
+    if wait.shut_down {
+        device.shut_down()?;
+        wait.report(Progress::ShutDown, device.now());
+    }
+    if !wait.write.is_empty() {
+        let len = device.write(wait.write)?;
+        wait.report(Progress::Wrote(len), device.now());
+    }
+    if !wait.read.is_empty() {
+        let len = device.read(wait.read)?;
+        // A report of 0 bytes would mean the end of the stream.
+        if len > 0 {
+            wait.report(Progress::Read(len), device.now());
+        }
+    }
+    Ok(())
 }

@@ -2,10 +2,10 @@
 
 mod fila_cluster;
 
-use std::io::{Read, Write};
+use std::io::{BufRead, BufReader, Read, Write};
 use std::net::SocketAddr;
 use std::path::Path;
-use std::process::{Command, Stdio};
+use std::process::{Child, Command, Stdio};
 use std::time::Duration;
 
 use codec_common::session::Session;
@@ -65,6 +65,67 @@ async fn the_messagex_example_survives_lost_connections() {
     let broker = MiniBroker::start().unwrap();
     let address = unreliable(broker.mx_address()).await;
     assert!(run("mx_tokio", &[&address, "ada", "x"]).await >= 1000);
+}
+
+/// Runs an example that must succeed without a warning, and returns its output.
+fn printed(example: &str, arguments: &[&str]) -> String {
+    let output = command(example, arguments).output().expect("the example is not built");
+    assert!(output.status.success() && output.stderr.is_empty(), "{output:?}");
+    String::from_utf8(output.stdout).unwrap()
+}
+
+/// A process that is killed at the end of a test, also after a panic.
+struct Running(Child);
+
+impl Drop for Running {
+    fn drop(&mut self) {
+        let _ = self.0.kill();
+        let _ = self.0.wait();
+    }
+}
+
+fn run_blazingmq_clients(address: &str) {
+    let output = printed("blocking_client", &[address]);
+    assert!(output.contains("stored as ") && output.contains("received \"hello\""), "{output}");
+    let output = printed("tokio_client", &[address, "2"]);
+    assert_eq!(output.matches(" is stored as ").count(), 2, "{output}");
+}
+
+#[test]
+#[ignore = "needs the built examples: cargo xtask test --only programs"]
+fn the_blazingmq_server_example_serves_the_client_examples() {
+    let mut command = command("tokio_server", &["127.0.0.1:0"]);
+    command.stdout(Stdio::piped()).stderr(Stdio::piped());
+    let mut server = Running(command.spawn().expect("the example is not built"));
+    let stored = BufReader::new(server.0.stdout.take().unwrap());
+    let mut log = BufReader::new(server.0.stderr.take().unwrap()).lines();
+    let first_line = log.next().unwrap().unwrap();
+
+    run_blazingmq_clients(first_line.strip_prefix("listening on ").unwrap());
+    drop(server);
+    assert_eq!(stored.lines().count(), 3);
+    assert_eq!(log.next().transpose().unwrap(), None);
+}
+
+#[test]
+#[ignore = "needs the built examples: cargo xtask test --only programs"]
+fn the_small_blazingmq_and_messagex_clients_end_cleanly() {
+    let broker = MiniBroker::start().unwrap();
+    run_blazingmq_clients(&broker.bmq_address().to_string());
+    let output = printed("mx_client", &[&broker.mx_address().to_string(), "ada", "x"]);
+    assert_eq!(output, "stored in 1 queues\nreceived \"one coffee\"\n");
+}
+
+#[tokio::test]
+#[ignore = "needs the built examples: cargo xtask test --only programs"]
+async fn the_blazingmq_example_survives_a_lost_connection() {
+    let broker = MiniBroker::start().unwrap();
+    let address = unreliable(broker.bmq_address()).await;
+    let mut command = command("tokio_client", &[&address, "2"]);
+    let output = spawn_blocking(move || command.output()).await.unwrap().expect("the example is not built");
+    assert!(output.status.success(), "{output:?}");
+    assert!(String::from_utf8_lossy(&output.stderr).contains("no connection"), "{output:?}");
+    assert_eq!(String::from_utf8_lossy(&output.stdout).matches(" is stored as ").count(), 2, "{output:?}");
 }
 
 #[cfg(unix)]

@@ -5,53 +5,47 @@
 mod example;
 
 use std::collections::VecDeque;
-use std::io::{Read, Result, Write};
+use std::io::{Read, Write};
+use std::net::{TcpListener, TcpStream};
+use std::thread;
 
 use example::Client;
 use mx_codec::json::{Object, Raw, RawBuf};
 use mx_codec::payload::{Bind, Consume, ExchangeDeclare, Publish, QueueDeclare};
 use mx_codec::session::client::Settings;
-use mx_codec::{Encode, LIMITS, Message, Response};
+use mx_codec::{Encode, FrameDecoder, LIMITS, Message, Response};
 
 use crate::frame;
 use crate::recordings::{self, messages};
 
-/// A connection to a broker with prepared answers.
-struct Replay<'s> {
-    /// Everything that the broker sends in response to each command.
-    answers: VecDeque<Vec<u8>>,
-    received: VecDeque<u8>,
-    sent: &'s mut Vec<u8>,
-}
-
-impl Read for Replay<'_> {
-    fn read(&mut self, buffer: &mut [u8]) -> Result<usize> {
-        self.received.read(buffer)
+/// Sends the next of the prepared answers for each command, and returns the bytes that it received.
+fn replay(mut socket: TcpStream, mut answers: VecDeque<Vec<u8>>) -> Vec<u8> {
+    let mut decoder = FrameDecoder::default();
+    let mut received = Vec::new();
+    let mut buffer = [0; 4096];
+    while let len @ 1.. = socket.read(&mut buffer).unwrap() {
+        received.extend(&buffer[..len]);
+        let mut frames = decoder.frames(&buffer[..len]);
+        while frames.next().unwrap().is_some() {
+            socket.write_all(&answers.pop_front().unwrap_or_default()).unwrap();
+        }
     }
-}
-
-impl Write for Replay<'_> {
-    fn write(&mut self, bytes: &[u8]) -> Result<usize> {
-        messages(bytes, |_, _| self.received.extend(self.answers.pop_front().unwrap_or_default())).unwrap();
-        self.sent.write(bytes)
-    }
-
-    fn flush(&mut self) -> Result<()> {
-        Ok(())
-    }
+    received
 }
 
 /// Runs a client with these answers, and returns the bytes that it sent.
-fn run(answers: VecDeque<Vec<u8>>, calls: impl FnOnce(&mut Client<Replay<'_>>)) -> Vec<u8> {
-    let mut sent = Vec::new();
+fn run(answers: VecDeque<Vec<u8>>, calls: impl FnOnce(&mut Client)) -> Vec<u8> {
+    let listener = TcpListener::bind("127.0.0.1:0").unwrap();
+    let socket = TcpStream::connect(listener.local_addr().unwrap()).unwrap();
+    let broker = thread::spawn(move || replay(listener.accept().unwrap().0, answers));
     let settings = Settings {
         client_name: "demo-client".into(),
         username: "demo-user".into(),
         password: "not-a-real-password".into(),
         ..Settings::default()
     };
-    calls(&mut Client::new(Replay { answers, received: VecDeque::new(), sent: &mut sent }, settings));
-    sent
+    calls(&mut Client::new(socket, settings));
+    broker.join().unwrap()
 }
 
 /// What the SDK sends for the example in its README.
