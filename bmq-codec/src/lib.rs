@@ -2,8 +2,8 @@
 //!
 //! | to | use |
 //! |---|---|
-//! | connect to a broker, produce and consume | [`session::client`], with the loop in [`session`] |
-//! | accept clients, as a broker does | [`session::broker`] |
+//! | connect to a broker, produce and consume | [`session::Connection`] with [`session::client`] |
+//! | accept clients, as a broker does | [`session::Connection`] with [`session::broker`] |
 //! | find events in a stream | [`FrameDecoder`], or [`split_frame`] without an allocator |
 //! | read the messages of an event | [`Event::body`], then [`PutMessage`] or [`PushMessage`] |
 //! | keep a message, or pass it to another task | [`OwnedMessage`] |
@@ -12,6 +12,8 @@
 //! | read and build events between brokers | [`interbroker`] |
 //! | check queue URIs and subscription expressions | [`QueueUri`], [`expression`] |
 //! | get the byte ranges of fields | [`inspect`] |
+//!
+//! The guide `docs/embedding.md` builds a client and a server.
 //!
 //! The layouts are described in `docs/blazingmq-wire-format.md`. The documentation refers to its sections: `#s4.2` is
 //! section 4.2.

@@ -1,18 +1,15 @@
 //! Sessions: the protocol from connecting to disconnecting, without I/O and without a clock.
 //!
-//! [`client`] connects, [`broker`] accepts connections. Both have the same two parts:
+//! [`client::connect`] starts a client, and [`broker::accept`] a server. Pass the result to [`Connection::new`], and run
+//! [its loop](Connection#the-loop) with your socket and your clock. The guide `docs/embedding.md` in the repository builds
+//! a client and a server.
 //!
-//! - `Input` owns the receive buffer. It returns one event at a time, which may borrow from the buffer.
-//! - `Output` has the state of the session and the bytes to send. Its methods send requests and responses.
-//!   You can call them at any time, even while you hold an event.
-//!
-//! # The loop
-//!
-//! You provide the connection and the time. [`Session`] describes the loop that drives both sides.
-//!
-//! A peer can stop reading until you have read its answers, so a loop that writes everything first can hang. A
-//! client with a blocking socket can instead limit what it writes, with a `max_unacknowledged_bytes` that fits
-//! into the socket's buffer.
+//! | type | purpose |
+//! |---|---|
+//! | [`Connection`] | It tells you what to read and write, and returns one event at a time. An event may borrow from its buffer. |
+//! | [`client::Output`], [`broker::Output`] | The session. Call its methods to send and to answer, at any time, even while you hold an event. |
+//! | [`SessionLimits`] | It limits what a peer can make the session store. |
+//! | [`Session`], `Input` | The layer below `Connection`, for a loop that must own its buffers. |
 //!
 //! The session does what the protocol prescribes, such as heartbeats. Everything that you decide is an event.
 //! If an event needs an answer, it contains a value that the answering method consumes, so you cannot answer

@@ -28,7 +28,8 @@ pub struct Delivery {
 
 /// # Delivering
 impl Output {
-    /// Delivers a message that a client sent on this or another connection.
+    /// Delivers a message that a client sent on this or another connection. Ask
+    /// [`has_room`](crate::session::Connection::has_room) first.
     ///
     /// Returns false, and sends nothing, if the client has closed the queue, replaced the subscription or
     /// disconnected in the meantime.

@@ -1,43 +1,49 @@
 //! The side that accepts connections: a broker, a proxy or a test tool.
 //!
-//! [`Session`](super::Session) describes the loop, and `examples/tokio_server.rs` is a complete server. This one
-//! blocks. It writes before it reads, which is safe because BlazingMQ clients read while they write.
-//!
 //! ```
 //! use bmq_codec::AckStatus;
-//! use bmq_codec::session::broker::{BrokerEvent, Settings, StoredMessage, accept};
-//! # use core::time::Duration;
-//! # fn read_until(space: &mut [u8], deadline: Option<Duration>) -> Option<usize> { Some(0) }
-//! # fn write_with_timeout(bytes: &[u8]) {}
-//! # fn now() -> Duration { Duration::ZERO }
+//! use bmq_codec::session::Connection;
+//! use bmq_codec::session::broker::{BrokerEvent, Output, Settings, StoredMessage, accept};
+//! use std::time::Duration;
 //!
-//! let (mut input, mut output) = accept(Settings::new([1, 2, 3, 4, 5, 6]), now());
-//! let mut stored = Vec::new();
-//! while !output.has_ended() {
-//!     match read_until(input.space(), output.deadline()) {
-//!         Some(0) => break,
-//!         Some(len) => input.received(len, now(), &mut output),
-//!         None => output.timed_out(now()),
-//!     }
-//!     while let Some(event) = input.next(&mut output)? {
+//! fn start(unique_id: [u8; 6], now: Duration) -> Connection<Output> {
+//!     Connection::new(accept(Settings::new(unique_id), now))
+//! }
+//!
+//! fn take_events(connection: &mut Connection<Output>, stored: &mut Vec<StoredMessage>) {
+//!     while let Some((event, session)) = connection.next_event() {
 //!         match event {
-//!             BrokerEvent::Open(request, open) => output.accept(request),
-//!             BrokerEvent::Put(put, message) => {
-//!                 let queue = output.queue_uri(put.handle()).map(str::to_owned);
-//!                 stored.push((queue, put.guid(), StoredMessage::new(&message)));
-//!                 output.ack(put, AckStatus::SUCCESS);
+//!             Ok(BrokerEvent::Put(put, message)) => {
+//!                 stored.push(StoredMessage::new(&message));
+//!                 session.ack(put, AckStatus::SUCCESS);
 //!             }
-//!             // Further requests need an answer too.
-//!             BrokerEvent::Connect(request, _)
-//!             | BrokerEvent::Authenticate(request, _)
-//!             | BrokerEvent::Configure(request, _) => output.accept(request),
-//!             BrokerEvent::Confirm(..) | BrokerEvent::Close(_) | BrokerEvent::Disconnect => {}
+//!             // Each request needs an answer.
+//!             Ok(
+//!                 BrokerEvent::Connect(request, _)
+//!                 | BrokerEvent::Authenticate(request, _)
+//!                 | BrokerEvent::Open(request, _)
+//!                 | BrokerEvent::Configure(request, _),
+//!             ) => session.accept(request),
+//!             Ok(BrokerEvent::Confirm(..) | BrokerEvent::Close(_) | BrokerEvent::Disconnect) => {}
+//!             Err(error) => eprintln!("skipped an event: {error}"),
 //!         }
 //!     }
-//!     write_with_timeout(&output.transmit());
 //! }
-//! # Ok::<(), Box<dyn std::error::Error>>(())
 //! ```
+//!
+//! [The loop](super::Connection#the-loop) on the page of `Connection` does the I/O between these two functions. The guide
+//! `docs/embedding.md` in the repository builds a whole program, and `examples/tokio_server.rs` is a complete server.
+//!
+//! # Options and rules
+//!
+//! - [Deliver](Output::deliver) only while the connection [has room](super::Connection::has_room).
+//!   [`Output::deliver_with`] sends one PUSH to several applications.
+//! - [`Output::accept_with`] sets routing flags, the deduplication time and the lifetime of credentials.
+//! - Requests wait until you have answered the login, and the connection reads nothing meanwhile. Refusing `Authenticate` or
+//!   `Connect` ends the session.
+//! - Repeated opens of a handle add up, and closes subtract.
+//! - An ACK for a closed queue is dropped, because it crashes the official client.
+//! - [`Settings::max_missed_heartbeats`] of 0 turns heartbeats off.
 //!
 //! # Limits
 //!
@@ -188,8 +194,8 @@ pub enum BrokerEvent<'i> {
     ///
     /// A request with `isFinal` closes all handles of its queue id, each with an event.
     Close(Handle),
-    /// The client disconnects, which closes all its queues. This is the last event. Transmit the remaining
-    /// bytes, then close the connection.
+    /// The client disconnects, which closes all its queues. This is the last event. Continue the loop, which
+    /// writes the remaining bytes.
     Disconnect,
 }
 
@@ -277,7 +283,7 @@ impl Unacknowledged {
     }
 }
 
-/// The receive buffer of a connection.
+/// The receive buffer of a session, in the layer below [`Connection`](super::Connection).
 #[derive(Debug)]
 pub struct Input {
     incoming: Incoming,
@@ -285,7 +291,9 @@ pub struct Input {
     rebuilt: Secret<Vec<u8>>,
 }
 
-/// # The loop
+/// # The layer below `Connection`
+///
+/// [`Connection`](crate::session::Connection) makes these calls for you. [`Session`](crate::session::Session) has their rules.
 impl Input {
     /// Returns the buffer to read into.
     pub fn space(&mut self) -> &mut [u8] {

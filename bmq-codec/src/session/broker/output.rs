@@ -14,7 +14,9 @@ use alloc::vec::Vec;
 use codec_common::session::{Guard, Heartbeat, LOGIN_FRAME, Load, Overrun, earlier};
 use core::time::Duration;
 
-/// The state of a connection, and the bytes to send.
+/// The session of a broker with one client. Call its methods to answer and to deliver.
+///
+/// A [`Connection`](crate::session::Connection) drives it.
 #[derive(Debug)]
 pub struct Output {
     pub(super) guard: Guard,
@@ -67,7 +69,9 @@ pub(super) struct Client {
     pub(super) reads_new_properties: bool,
 }
 
-/// # The loop
+/// # The layer below `Connection`
+///
+/// [`Connection`](crate::session::Connection) makes these calls for you. [`Session`](crate::session::Session) has their rules.
 impl Output {
     pub(super) fn new(settings: Settings, now: Duration) -> Self {
         Self {

@@ -54,18 +54,6 @@ impl Output {
         self.listening_queue(message.handle).is_some()
     }
 
-    /// Returns true if this is a copy of a message from an earlier connection that you have confirmed since.
-    /// If you store messages for later, ask this before you process one.
-    #[inline]
-    #[must_use]
-    pub fn is_confirmed(&self, message: &Unconfirmed) -> bool {
-        self.has_late_confirmations
-            && self
-                .queues
-                .get(message.handle)
-                .is_some_and(|queue| queue.confirmations.late.contains(&message.guid))
-    }
-
     /// Returns the number of confirmations that wait for their queue to open again.
     #[must_use]
     pub const fn held_confirmations(&self) -> usize {

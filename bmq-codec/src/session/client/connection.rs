@@ -99,31 +99,28 @@ pub(super) struct Broker {
     pub(super) configures_streams: bool,
     pub(super) reads_new_properties: bool,
     pub(super) has_accepted: bool,
-    has_answered_disconnect: bool,
+    pub(super) has_answered_disconnect: bool,
 }
 
 /// # Credentials
 impl Output {
-    /// Replaces the credentials for the next renewal or [`reconnect`](super::Input::reconnect).
+    /// Replaces the credentials for the next renewal or [`reconnect`](crate::session::Connection::reconnect).
     pub fn set_credentials(&mut self, credentials: Credentials) {
         self.settings.credentials = Some(credentials);
-    }
-
-    /// Returns the time at which the session authenticates again: after 80 % of the credentials' lifetime.
-    #[must_use]
-    pub const fn renews_at(&self) -> Option<Duration> {
-        self.renews_at
     }
 }
 
 /// # The end
 impl Output {
-    /// Ends the session. Continue the loop until [`ClientEvent::Disconnected`], which follows the results of all
-    /// earlier calls. Later calls fail.
+    /// Ends the session. Continue the loop until the connection has ended: [`ClientEvent::Disconnected`] follows the
+    /// results of all earlier calls. Later calls fail.
     ///
     /// With a connection, the session first waits for all acknowledgements, held confirmations and closing queues,
     /// up to the timeout. Without one, it ends at once: call this to get the remaining results if you do not
     /// reconnect.
+    ///
+    /// It also ends at once if the broker has not answered the login yet. Your messages are then
+    /// [never sent](super::PutError::NeverSent), so wait for [`ClientEvent::Connected`] or for their results first.
     pub fn disconnect(&mut self) {
         if self.link == Link::Open {
             self.link = Link::Draining;
@@ -134,12 +131,6 @@ impl Output {
         } else if !self.link.is_leaving() && self.link != Link::Disconnected {
             self.finish();
         }
-    }
-
-    /// Returns true if the broker has answered [`disconnect`](Self::disconnect), so that it has read all confirmations.
-    #[must_use]
-    pub const fn is_disconnect_answered(&self) -> bool {
-        self.broker.has_answered_disconnect
     }
 
     /// Returns true if nothing more happens on this connection, and you have taken all events.

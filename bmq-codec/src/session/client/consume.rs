@@ -6,9 +6,8 @@ use super::fill::KEPT;
 use super::output::Output;
 use crate::message::cursor::Cursor;
 use crate::session::Handle;
-use crate::{DecodeError, MessageOption, Options, Push, PushMessage};
+use crate::{DecodeError, MessageOption, Options, Push};
 use alloc::collections::VecDeque;
-use bytes::Bytes;
 
 /// The PUSH event that is being delivered. The broker sends a message once for all applications of a connection.
 #[derive(Debug, Default)]
@@ -16,7 +15,7 @@ pub(super) struct Delivering {
     pub(super) messages: Cursor,
     /// The subscriptions that have yet to get the current message.
     wire_ids: VecDeque<u32>,
-    copies: Copies,
+    pub(super) copies: Copies,
 }
 
 impl Delivering {
@@ -54,18 +53,6 @@ impl Output {
     #[must_use]
     pub fn is_broadcast(&self, handle: Handle) -> bool {
         self.queues.get(handle).is_some_and(|queue| queue.is_broadcast)
-    }
-
-    /// Copies the bytes of a delivered message, for [`OwnedMessage::from_push`](crate::OwnedMessage::from_push).
-    ///
-    /// While many bytes arrive, the session uses the memory of dropped copies again: at most 16 MiB more than
-    /// its receive buffer has held. A copy keeps at most twice its length alive.
-    #[inline]
-    pub fn copy_message(&mut self, message: &PushMessage<'_>) -> Bytes {
-        let batch = self.guard.expected_input();
-        // A consumer on another thread is a few batches late.
-        let kept = batch.saturating_mul(4).min(batch.saturating_add(16 << 20));
-        self.delivering.copies.copy(message.bytes(), kept)
     }
 
     /// Finds the next consumer of the current message, or of a later one in its event.

@@ -14,7 +14,7 @@ use thiserror::Error;
 pub enum ClientEvent<'i> {
     /// The broker accepted the client. Its queues are being opened.
     Connected(Identity),
-    /// The broker refused the client. Close the connection. Queues and messages remain until you reconnect or
+    /// The broker refused the client, and the connection ends. Queues and messages remain until you reconnect or
     /// call [`Output::disconnect`].
     Refused(Refusal),
     /// A queue is open, for the first time or again. If that failed, its handle is invalid.
@@ -28,7 +28,7 @@ pub enum ClientEvent<'i> {
     Ack(Ack),
     /// A message for a consumer. The first ones can precede `Opened`.
     Delivered(Unconfirmed, PushMessage<'i>),
-    /// The session has ended, and every call has its result. Close the connection.
+    /// The session has ended, and every call has its result.
     Disconnected,
 }
 

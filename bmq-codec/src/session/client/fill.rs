@@ -2,7 +2,6 @@
 
 use super::output::CONGESTED;
 use super::{Output, Timeout};
-use crate::session::Handle;
 use codec_common::session::{Fill, IdMap, Pending};
 use core::hash::Hash;
 use core::time::Duration;
@@ -32,22 +31,6 @@ impl Output {
         !self.has_room(self.refused_len.max(1))
     }
 
-    /// Returns true if a queue can take a message of `len` bytes now, with its headers and after compression.
-    /// A queue without a stored message often can although the session [is full](Self::is_full).
-    #[must_use]
-    pub fn fits(&self, handle: Handle, len: usize) -> bool {
-        self.has_room(len)
-            || (self.takes_messages()
-                && self.queues.get(handle).is_some_and(|queue| queue.backlog.is_empty())
-                && self.unacknowledged.has_extra_room(len, self.settings.max_unacknowledged_bytes))
-    }
-
-    /// Returns the length of the last message for [`fits`](Self::fits) if that message did not fit, otherwise 0.
-    #[must_use]
-    pub const fn refused_len(&self) -> usize {
-        self.refused_len
-    }
-
     #[inline]
     pub(super) fn has_room(&self, len: usize) -> bool {
         self.takes_messages() && self.unacknowledged.has_room(len, self.settings.max_unacknowledged_bytes)
@@ -55,7 +38,7 @@ impl Output {
 
     /// Checks the limits that concern the whole connection.
     #[inline]
-    fn takes_messages(&self) -> bool {
+    pub(super) fn takes_messages(&self) -> bool {
         let max_bytes = self.settings.max_unacknowledged_bytes;
         let limits = &self.guard.limits;
         // Messages without an acknowledgement occupy only the send buffer.

@@ -1,67 +1,89 @@
 //! The side that connects: producers and consumers.
 //!
-//! [`Session`](super::Session) describes the loop. This one uses a blocking socket:
-//!
 //! ```
 //! use bmq_codec::compression::Inflater;
 //! use bmq_codec::schema::QueueFlags;
-//! use bmq_codec::session::Subscription;
-//! use bmq_codec::session::client::{ClientEvent, Settings, connect};
-//! # use core::time::Duration;
-//! # fn read_until(space: &mut [u8], deadline: Option<Duration>) -> Option<usize> { Some(0) }
-//! # fn write(bytes: &[u8]) {}
-//! # fn now() -> Duration { Duration::ZERO }
+//! use bmq_codec::session::client::{ClientEvent, Output, Settings, connect};
+//! use bmq_codec::session::{Connection, Subscription};
+//! use std::error::Error;
+//! use std::time::Duration;
 //!
-//! let (mut input, mut output) = connect(Settings::new([1, 2, 3, 4, 5, 6]), now());
-//! let flags = QueueFlags::READ | QueueFlags::WRITE;
-//! let queue = output.open("bmq://bmq.test.mem.priority/orders", flags, &[Subscription::default()])?;
-//! output.put(queue, &[], b"hello")?;
-//! let mut inflater = Inflater::new();
-//! loop {
-//!     // One small message fits into the socket's buffer. With more, read while you write.
-//!     write(&output.transmit());
-//!     match read_until(input.space(), output.deadline()) {
-//!         Some(0) => break,
-//!         Some(len) => input.received(len, now(), &mut output),
-//!         None => output.timed_out(now()),
-//!     }
-//!     while let Some(event) = input.next(&mut output).transpose() {
+//! fn start(unique_id: [u8; 6], now: Duration) -> Result<Connection<Output>, Box<dyn Error>> {
+//!     let mut connection = Connection::new(connect(Settings::new(unique_id), now));
+//!     // Both calls wait in the session until the broker is ready for them.
+//!     let session = connection.session_mut();
+//!     let flags = QueueFlags::READ | QueueFlags::WRITE;
+//!     let queue = session.open("bmq://bmq.test.mem.priority/orders", flags, &[Subscription::default()])?;
+//!     session.put(queue, &[], b"hello")?;
+//!     Ok(connection)
+//! }
+//!
+//! fn take_events(connection: &mut Connection<Output>, inflater: &mut Inflater) -> Result<(), Box<dyn Error>> {
+//!     while let Some((event, session)) = connection.next_event() {
 //!         match event {
-//!             Ok(ClientEvent::Ack(ack)) => println!("stored as {}", output.outcome(&ack)?),
+//!             Ok(ClientEvent::Ack(ack)) => println!("stored as {}", session.outcome(&ack)?),
 //!             Ok(ClientEvent::Delivered(unconfirmed, message)) => {
-//!                 println!("{:?}", message.contents(&mut inflater, 64 << 20)?.payload);
-//!                 output.confirm(unconfirmed);
+//!                 println!("{:?}", message.contents(inflater, 64 << 20)?.payload);
+//!                 session.confirm(unconfirmed);
 //!             }
-//!             Ok(ClientEvent::Refused(refusal) | ClientEvent::Opened(_, Err(refusal))) => Err(refusal)?,
-//!             Err(error) if error.is_fatal() => Err(error)?,
-//!             other => println!("{other:?}"),
+//!             Ok(ClientEvent::Refused(refusal) | ClientEvent::Opened(_, Err(refusal))) => return Err(refusal.into()),
+//!             Ok(_) => {}
+//!             Err(error) => eprintln!("skipped an event: {error}"),
 //!         }
 //!     }
+//!     Ok(())
 //! }
-//! # Ok::<(), Box<dyn std::error::Error>>(())
 //! ```
+//!
+//! [The loop](super::Connection#the-loop) on the page of `Connection` does the I/O between these two functions. The guide
+//! `docs/embedding.md` in the repository builds a whole program.
+//!
+//! # Options
+//!
+//! | to | use |
+//! |---|---|
+//! | send without an ACK, or compressed | [`Output::put_with`] |
+//! | replace the credentials for the next renewal or reconnect | [`Output::set_credentials`] |
+//! | send a long payload without a copy | [`Output::put_shared`] with [`Output::transmit_vectored`], in a loop without `Connection` |
+//! | keep a delivered message, which borrows from the receive buffer | [`OwnedMessage`](crate::OwnedMessage); [`Output::copy_message`] copies it once into reused memory |
+//!
+//! Use [`without_ack`](PutOptions::without_ack) with [GUIDs](Settings::guid_client_id). With correlation ids, the broker logs a
+//! warning for each such message, and acknowledges it. The session remembers the last 65,536 such messages of a connection,
+//! which takes a few MiB even when it is idle.
+//!
+//! # Closing
+//!
+//! [`Output::close`] and [`Output::disconnect`] wait for acknowledgements.
+//!
+//! A queue counts as closed even if the broker refuses or ignores `closeQueue`, provided that it has stopped delivering. Its
+//! unconfirmed messages may then wait until the connection ends. If the broker confirms neither step, or does not restore
+//! subscriptions after a timeout, the client sends `disconnect` and ends the connection.
 //!
 //! # After a lost connection
 //!
-//! Call [`Input::connection_lost`], keep running the timers, and call [`Input::reconnect`] when you have a new
-//! connection. All calls work in the meantime. The session opens the queues again, each by itself:
+//! Call [`Connection::reconnect`](super::Connection::reconnect) when you have a new socket. All calls work in the meantime.
+//! The session opens the queues again, each by itself:
 //!
 //! | the broker | the session |
 //! |---|---|
-//! | does not answer | keeps waiting |
+//! | does not answer | keeps waiting, at most until the next connection. No event reports that: ask [`Output::queue_status`] |
 //! | answers `E_NOT_READY` | asks again every second |
 //! | answers `E_NOT_SUPPORTED` or `E_INVALID_ARGUMENT` | gives the queue up |
 //! | refuses in another way | asks again after 0.1 to 5 seconds, and gives up after [`Timeout::Open`] |
 //!
 //! A message without an acknowledgement is sent again if the broker will recognise its GUID: within the queue's
-//! deduplication time, and not in a broadcast queue. Otherwise its result is [`PutError::Unknown`].
+//! deduplication time, and not in a broadcast queue. Otherwise its result is [`PutError::Unknown`]. Without heartbeats, the
+//! age of a message counts from the first time that you pass after `put`. A loop that stalls in between can repeat the
+//! message after the deduplication time.
+//!
+//! A confirmation has no answer. If it is written and then lost with its connection, the message comes again.
 //!
 //! # Limits
 //!
 //! | [limit](super::SessionLimits) | beyond it |
 //! |---|---|
 //! | `max_frame`, `max_buffered`, `input_timeout` | the connection ends |
-//! | `max_message`, `max_depth` | [`Input::next`] reports and skips the message |
+//! | `max_message`, `max_depth` | [`next_event`](super::Connection::next_event) reports and skips the message |
 //! | `max_unsent` | [`Output::put`] fails with [`Error::Full`] |
 //! | `max_requests` | `put`, `open` and `configure` fail with [`Error::Full`]. By default, that happens only at 4,194,304 messages |
 //! | `max_subscriptions` | `open` and `configure` fail with [`Error::Usage`] |
@@ -92,6 +114,8 @@ mod confirm;
 mod fill;
 
 mod connection;
+
+mod library;
 
 pub use events::{Ack, ClientEvent, PutError, Refusal, Unconfirmed};
 pub use options::{PutOptions, Timeout};
@@ -154,13 +178,15 @@ pub fn connect(settings: Settings, now: Duration) -> (Input, Output) {
     (Input { incoming: Incoming::new(limits::client()) }, Output::new(settings, now))
 }
 
-/// The receive buffer of a connection.
+/// The receive buffer of a session, in the layer below [`Connection`](super::Connection).
 #[derive(Debug)]
 pub struct Input {
     incoming: Incoming,
 }
 
-/// # The loop
+/// # The layer below `Connection`
+///
+/// [`Connection`](crate::session::Connection) makes these calls for you. [`Session`](crate::session::Session) has their rules.
 impl Input {
     /// Returns the buffer to read into.
     pub fn space(&mut self) -> &mut [u8] {
@@ -253,7 +279,11 @@ impl Input {
         output.guard.close();
     }
 
-    /// Tells the session that it has no connection. Discard any bytes that you have not written yet.
+    /// Tells the session that it has no connection.
+    ///
+    /// If you could not write a transmission completely, first pass it to
+    /// [`recall_confirmations`](Output::recall_confirmations) or [`recall_transmission`](Output::recall_transmission), and
+    /// then discard it. Otherwise its confirmations are lost.
     ///
     /// Until [`reconnect`](Self::reconnect), nothing is transmitted, and neither a handshake nor heartbeats run.
     /// Calls, unsent messages and confirmations wait. Sent messages still expire, so keep running the timers and
@@ -263,7 +293,10 @@ impl Input {
         output.connection_lost(now);
     }
 
-    /// Starts a new connection after the old one was lost. Discard any bytes that you have not written yet.
+    /// Starts a new connection after the old one was lost.
+    ///
+    /// If you could not write a transmission completely, first pass it to
+    /// [`recall_confirmations`](Output::recall_confirmations), as for [`connection_lost`](Self::connection_lost).
     pub fn reconnect(&mut self, now: Duration, output: &mut Output) {
         self.connection_lost(now, output);
         output.introduce();

@@ -21,7 +21,9 @@ use core::time::Duration;
 /// The number of unsent bytes from which the broker counts as not reading.
 pub(super) const CONGESTED: usize = 64 * 1024;
 
-/// The state of a session, and the bytes to send.
+/// The session of a client. Call its methods to open queues, to send and to confirm.
+///
+/// A [`Connection`](crate::session::Connection) drives it.
 #[derive(Debug)]
 pub struct Output {
     pub(super) settings: Settings,
@@ -74,7 +76,9 @@ pub(super) enum Timer {
     Disconnect,
 }
 
-/// # The loop
+/// # The layer below `Connection`
+///
+/// [`Connection`](crate::session::Connection) makes these calls for you. [`Session`](crate::session::Session) has their rules.
 impl Output {
     pub(super) fn new(settings: Settings, now: Duration) -> Self {
         let guids = settings.guid_client_id.map(|client_id| Guids { client_id, began: now });

@@ -30,13 +30,6 @@ impl Output {
         })
     }
 
-    /// Returns how often the broker has refused or ignored a queue that the session still tries to open again.
-    /// No event reports that; [`queue_status`](Self::queue_status) has the reason.
-    #[must_use]
-    pub const fn failed_reopens(&self) -> u64 {
-        self.failed_reopens
-    }
-
     /// Asks again later if the refusal may pass, for example when the broker has noticed that the old consumer
     /// is gone. Returns false otherwise.
     pub(super) fn retry_later(&mut self, handle: Handle, refusal: &Refusal) -> bool {
