@@ -2,8 +2,8 @@
 //!
 //! | to | use |
 //! |---|---|
-//! | connect to a broker, publish and consume | [`session::client`], with the loop in [`session`] |
-//! | accept clients, as a broker does | [`session::broker`] |
+//! | connect to a broker, publish and consume | [`session::Connection`] with [`session::client`] |
+//! | accept clients, as a broker does | [`session::Connection`] with [`session::broker`] |
 //! | find frames in a stream | [`FrameDecoder`], or [`split_frame`] without an allocator |
 //! | read a message | [`Frame::decode`], then [`Envelope::message`] |
 //! | read or write a payload | the types in [`payload`], or any [`json`] |
@@ -11,7 +11,8 @@
 //! | write a message | [`Command`], [`Response`] or [`Event`], with [`Encode`] |
 //! | look up commands and error codes | [`names`] |
 //!
-//! Sessions, typed payloads and owned messages need the feature `serde`.
+//! Sessions, typed payloads and owned messages need the feature `serde`. The guide `docs/embedding.md` builds a client and a
+//! server.
 //!
 //! `docs/messagex-wire-format.md` describes the protocol as the real broker and its SDKs speak it. Read its
 //! section 13, "What a client must know", before you write a client.

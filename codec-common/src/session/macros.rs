@@ -3,19 +3,20 @@
 /// Implements [`Session`](super::Session) for the `Output` of a codec, and gives it the methods that are the same in all.
 ///
 /// `Output` has a field `guard`. The trait's other methods call those of `Output` and `Input` with the same names.
-/// A block after the types contains further methods of the trait.
+/// A block after the types contains further methods of the trait. Documentation before the types of a client is added
+/// to that of `pause_reading`.
 #[doc(hidden)]
 #[macro_export]
 macro_rules! impl_session {
-    (client $output:ident, $($types:tt)+) => {
-        $crate::impl_session!(|_output| false; $output, $($types)+);
+    (client $(#[$pause_doc:meta])* $output:ident, $($types:tt)+) => {
+        $crate::impl_session!(|_output| false; $(#[$pause_doc])* $output, $($types)+);
     };
     (server $output:ident, $($types:tt)+) => {
         $crate::impl_session!(
             |output| output.guard.is_congested(output.fill().unsent_bytes); $output, $($types)+
         );
     };
-    (|$this:ident| $is_congested:expr; $output:ident, $input:ident, $event:ident, $error:ident $({ $($more:tt)* })?) => {
+    (|$this:ident| $is_congested:expr; $(#[$pause_doc:meta])* $output:ident, $input:ident, $event:ident, $error:ident $({ $($more:tt)* })?) => {
         /// # Back pressure and limits
         impl $output {
             /// Returns true if [a loop without `Connection`](codec_common::session::Session) should read.
@@ -43,6 +44,7 @@ macro_rules! impl_session {
 
             /// Tells the session that you [stop reading](codec_common::session::Session::pause_reading), so that
             /// it does not take the peer for dead.
+            $(#[$pause_doc])*
             #[inline]
             pub const fn pause_reading(&mut self) {
                 self.guard.set_paused(true);

@@ -1,16 +1,17 @@
-//! Sessions: the protocol from connecting to disconnecting, without I/O and without a clock (feature
-//! `serde`).
+//! Sessions: the protocol from connecting to disconnecting, without I/O and without a clock (feature `serde`).
 //!
-//! [`client`] connects, [`broker`] accepts connections. Both have the same two parts, as in the other codecs
-//! of this workspace:
+//! [`client::connect`] starts a client, and [`broker::accept`] a server. Pass the result to [`Connection::new`], and run
+//! [its loop](Connection#the-loop) with your socket and your clock. The guide `docs/embedding.md` in the repository builds
+//! a client and a server.
 //!
-//! - `Input` owns the receive buffer. It returns one event at a time, which may borrow from the buffer.
-//! - `Output` has the state of the session and the bytes to send. Its methods send commands and responses.
-//!   You can call them at any time, even while you hold an event.
+//! | type | purpose |
+//! |---|---|
+//! | [`Connection`] | It tells you what to read and write, and returns one event at a time. An event may borrow from its buffer. |
+//! | [`client::Output`], [`broker::Output`] | The session. Call its methods to send and to answer, at any time, even while you hold an event. |
+//! | [`SessionLimits`] | It limits what a peer can make the session store. |
+//! | [`Session`], `Input` | The layer below `Connection`, for a loop that must own its buffers. |
 //!
-//! [`Session`] describes the loop that drives them, and [`SessionLimits`] what a peer can make them store.
-//!
-//! After a [fatal](Error::is_fatal) error, close the connection, as the official broker and its SDKs do.
+//! A [fatal](Error::is_fatal) error ends the connection, as in the official broker and its SDKs.
 
 pub mod broker;
 pub mod client;

@@ -22,13 +22,15 @@ const MAX_HELD: usize = 4 << 20;
 /// The number of commands by which `ACK`, `NACK` and `CANCEL` may exceed the limit of unanswered ones.
 const RESERVE: usize = 10_000;
 
-/// The receive buffer of a connection.
+/// The receive buffer of a session, in the layer below [`Connection`](crate::session::Connection).
 #[derive(Debug)]
 pub struct Input {
     pub(super) incoming: Incoming,
 }
 
-/// # The loop
+/// # The layer below `Connection`
+///
+/// [`Connection`](crate::session::Connection) makes these calls for you. [`Session`](crate::session::Session) has their rules.
 impl Input {
     /// Returns the buffer to read into.
     pub fn space(&mut self) -> &mut [u8] {

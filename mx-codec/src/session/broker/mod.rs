@@ -1,49 +1,53 @@
 //! The side that accepts connections: a broker, a proxy or a test tool.
 //!
-//! [`Session`](super::Session) explains the loop.
-//!
 //! ```
 //! use mx_codec::names;
 //! use mx_codec::payload::{AuthOk, PublishOk};
-//! use mx_codec::session::broker::{BrokerEvent, Settings, accept};
-//! # use core::time::Duration;
-//! # fn transfer(_: Option<&mut [u8]>, _: &mut Vec<u8>, _: Option<Duration>) -> Option<usize> { None }
-//! # fn now() -> Duration { Duration::ZERO }
+//! use mx_codec::session::broker::{BrokerEvent, Output, Settings, accept};
+//! use mx_codec::session::{Connection, Error};
+//! use std::time::Duration;
 //!
-//! let id = "3f0c2a8e-5b1d-4c7a-9e42-0d6b8f1a2c33";
-//! let settings = Settings { connection_id: id.into(), login_timeout: Some(Duration::from_secs(10)) };
-//! let (mut input, mut output) = accept(settings, now());
-//! output.set_max_failed_logins(3);
-//! let mut unsent = Vec::new();
-//! loop {
-//!     while !output.is_congested() && let Some(event) = input.next(&mut output)? {
-//!         match event {
+//! fn start(id: &str, now: Duration) -> Connection<Output> {
+//!     let settings = Settings { connection_id: id.into(), login_timeout: Some(Duration::from_secs(10)) };
+//!     let mut connection = Connection::new(accept(settings, now));
+//!     connection.session_mut().set_max_failed_logins(3);
+//!     connection
+//! }
+//!
+//! fn take_events(connection: &mut Connection<Output>, id: &str) -> Result<(), Error> {
+//!     while let Some((event, session)) = connection.next_event() {
+//!         match event? {
 //!             BrokerEvent::Auth(command, auth) if auth.password.0 == "secret" => {
-//!                 let (username, message) = (auth.username, "welcome".into());
-//!                 output.accept(command, &AuthOk { authenticated: true, username, connection_id: id.into(), message });
+//!                 let welcome = AuthOk {
+//!                     authenticated: true,
+//!                     username: auth.username,
+//!                     connection_id: id.into(),
+//!                     message: "welcome".into(),
+//!                 };
+//!                 session.accept(command, &welcome);
 //!             }
-//!             BrokerEvent::Auth(command, _) => output.refuse(command, names::ERR_AUTH_FAILED, "wrong user or password"),
+//!             BrokerEvent::Auth(command, _) => session.refuse(command, names::ERR_AUTH_FAILED, "wrong user or password"),
 //!             BrokerEvent::Publish(command, publish) => {
 //!                 println!("{}", publish.message);
-//!                 output.accept(command, &PublishOk { exchange_name: publish.exchange_name, routed_queues: 1 });
+//!                 session.accept(command, &PublishOk { exchange_name: publish.exchange_name, routed_queues: 1 });
 //!             }
 //!             // All commands need an answer.
-//!             other => other.refuse(&mut output, names::ERR_UNKNOWN_COMMAND, "not supported"),
+//!             other => other.refuse(session, names::ERR_UNKNOWN_COMMAND, "not supported"),
 //!         }
 //!     }
-//!     if unsent.is_empty() {
-//!         output.transmit_into(&mut unsent);
-//!     }
-//!     // Your I/O: it reads or writes, whichever is possible first, or waits until the deadline.
-//!     let space = output.wants_input().then(|| input.space());
-//!     match transfer(space, &mut unsent, output.deadline()) {
-//!         Some(0) => output.timed_out(now()),
-//!         Some(len) => input.received(len, now(), &mut output),
-//!         None => break,
-//!     }
+//!     Ok(())
 //! }
-//! # Ok::<(), Box<dyn std::error::Error>>(())
 //! ```
+//!
+//! [The loop](super::Connection#the-loop) on the page of `Connection` does the I/O between these two functions. The guide
+//! `docs/embedding.md` in the repository builds a whole program.
+//!
+//! # Rules
+//!
+//! - [Deliver](Output::deliver) only while the connection [has room](super::Connection::has_room).
+//! - Commands wait until you have answered `AUTH`, and the connection reads nothing meanwhile.
+//! - A client can try again after a refused `AUTH`, as with the official broker, unless you call
+//!   [`Output::set_max_failed_logins`].
 //!
 //! # Limits
 //!

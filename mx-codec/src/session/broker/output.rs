@@ -28,7 +28,9 @@ pub(super) enum Login {
     Done,
 }
 
-/// The state of a connection, and the bytes to send.
+/// The session of a broker with one client. Call its methods to answer and to deliver.
+///
+/// A [`Connection`](crate::session::Connection) drives it.
 #[derive(Debug)]
 pub struct Output {
     pub(super) guard: Guard,
@@ -44,7 +46,9 @@ pub struct Output {
     pub(super) consumers: Consumers,
 }
 
-/// # The loop
+/// # The layer below `Connection`
+///
+/// [`Connection`](crate::session::Connection) makes these calls for you. [`Session`](crate::session::Session) has their rules.
 impl Output {
     pub(super) fn new(settings: Settings, now: Duration) -> Self {
         let timeout = settings.login_timeout.filter(|timeout| !timeout.is_zero());

@@ -51,8 +51,8 @@ impl Link {
 
 /// # The end
 impl Output {
-    /// Ends the session when all earlier commands have their results. Continue the loop until
-    /// [`has_ended`](Self::has_ended).
+    /// Ends the session when all earlier commands have their results. Continue the loop until the connection has
+    /// ended.
     ///
     /// [`send`](Self::send) now fails, and all consumers are cancelled as by [`pause`](Self::pause). Messages that
     /// were on their way still arrive, but the session does not wait until you settle them: see
@@ -63,7 +63,7 @@ impl Output {
         self.proceed();
     }
 
-    /// Returns true if nothing more happens on this connection, and you have taken all events. Close it.
+    /// Returns true if nothing more happens on this connection, and you have taken all events.
     #[must_use]
     pub fn has_ended(&self) -> bool {
         self.link.is_known_to_be_over() && self.unanswered.is_empty()

@@ -19,7 +19,7 @@ pub struct CommandId(pub(super) u64);
 pub enum ClientEvent<'i> {
     /// The client is logged in. The session now sends commands.
     Connected,
-    /// The broker refused the name or the password. Stored commands follow as `Unanswered`. Close the connection.
+    /// The broker refused the name or the password. Stored commands follow as `Unanswered`, and the connection ends.
     Refused(Failure<'i>),
     /// The response to a command: its payload, or the reason of the failure.
     Response(CommandId, Result<Raw<'i>, Failure<'i>>),

@@ -13,13 +13,15 @@ use crate::session::incoming::{Incoming, frame_limits};
 use crate::session::lenient::{self, MAX_NAME};
 use crate::{Message, Response, names};
 
-/// The receive buffer of a connection.
+/// The receive buffer of a session, in the layer below [`Connection`](crate::session::Connection).
 #[derive(Debug)]
 pub struct Input {
     pub(super) incoming: Incoming,
 }
 
-/// # The loop
+/// # The layer below `Connection`
+///
+/// [`Connection`](crate::session::Connection) makes these calls for you. [`Session`](crate::session::Session) has their rules.
 impl Input {
     /// Returns the buffer to read into.
     pub fn space(&mut self) -> &mut [u8] {
@@ -86,6 +88,9 @@ impl Input {
 
     /// Starts a new connection after the old one [was lost](super#after-a-lost-connection). Take all events first,
     /// and discard any bytes that you have not written yet.
+    ///
+    /// Commands that were not transmitted wait for the new connection only if you have called
+    /// [`connection_lost`](Self::connection_lost). Otherwise they are reported as [never sent](Output::was_never_sent).
     pub fn reconnect(&mut self, now: Duration, output: &mut Output) {
         self.incoming = Incoming::new();
         output.reconnect(now);

@@ -1,46 +1,48 @@
 //! The side that connects: a client.
 //!
-//! [`Session`](super::Session) explains the loop.
-//!
 //! ```
 //! use mx_codec::payload::{Consume, QueueDeclare};
-//! use mx_codec::session::Error;
-//! use mx_codec::session::client::{ClientEvent, Settings, connect};
-//! # use core::time::Duration;
-//! # fn transfer(_: Option<&mut [u8]>, _: &mut Vec<u8>, _: Option<Duration>) -> Option<usize> { None }
-//! # fn now() -> Duration { Duration::ZERO }
+//! use mx_codec::session::client::{ClientEvent, Output, Settings, connect};
+//! use mx_codec::session::{Connection, Error};
+//! use std::time::Duration;
 //!
-//! let settings = Settings { username: "ada".into(), password: "secret".into(), ..Settings::default() };
-//! let (mut input, mut output) = connect(settings, now());
-//! // Commands wait until the client is logged in, and for the responses to earlier commands.
-//! output.send(&QueueDeclare { name: "orders".into(), ..Default::default() })?;
-//! output.send(&Consume { queue_name: "orders".into() })?;
-//! let mut unsent = Vec::new();
-//! while !output.has_ended() {
-//!     if unsent.is_empty() {
-//!         output.transmit_into(&mut unsent);
-//!     }
-//!     // Your I/O: it reads or writes, whichever is possible first, or waits until the deadline.
-//!     let space = output.wants_input().then(|| input.space());
-//!     match transfer(space, &mut unsent, output.deadline()) {
-//!         Some(0) => output.timed_out(now()),
-//!         Some(len) => input.received(len, now(), &mut output),
-//!         None => break,
-//!     }
-//!     while let Some(event) = input.next(&mut output)? {
-//!         match event {
+//! fn start(now: Duration) -> Result<Connection<Output>, Error> {
+//!     let settings = Settings { username: "ada".into(), password: "secret".into(), ..Settings::default() };
+//!     let mut connection = Connection::new(connect(settings, now));
+//!     // Commands wait until the client is logged in, and for the responses to earlier commands.
+//!     let session = connection.session_mut();
+//!     session.send(&QueueDeclare { name: "orders".into(), ..Default::default() })?;
+//!     session.send(&Consume { queue_name: "orders".into() })?;
+//!     Ok(connection)
+//! }
+//!
+//! fn take_events(connection: &mut Connection<Output>) -> Result<(), Error> {
+//!     while let Some((event, session)) = connection.next_event() {
+//!         match event? {
 //!             ClientEvent::Delivered(unsettled, message) => {
 //!                 println!("{}", message.body);
-//!                 output.ack(unsettled);
+//!                 session.ack(unsettled);
 //!             }
-//!             ClientEvent::Refused(failure) | ClientEvent::Response(_, Err(failure)) => Err(Error::from(failure))?,
+//!             ClientEvent::Refused(failure) | ClientEvent::Response(_, Err(failure)) => return Err(failure.into()),
 //!             ClientEvent::Unanswered(command) => eprintln!("no response to {command:?}"),
 //!             ClientEvent::Connected | ClientEvent::Response(..) => {}
 //!         }
 //!     }
+//!     Ok(())
 //! }
-//! # Ok::<(), Box<dyn std::error::Error>>(())
 //! ```
+//!
+//! [The loop](super::Connection#the-loop) on the page of `Connection` does the I/O between these two functions. The guide
+//! `docs/embedding.md` in the repository builds a whole program, and `examples/mx_tokio.rs` is a complete worker.
+//!
+//! # The order of commands
+//!
+//! Commands leave in the order of your calls. After a timeout, the next one starts although the broker may still run the
+//! last one.
+//!
+//! An [`ack`](Output::ack) usually leaves at once. But if you receive a message, publish another and then acknowledge the
+//! first, the `ack` waits for all queued commands. Keep that queue short with [`Output::set_max_stored_bytes`], or the `ack`
+//! can miss the broker's 30 seconds.
 //!
 //! # Ending cleanly
 //!
@@ -49,22 +51,26 @@
 //!
 //! 1. Call [`Output::pause`].
 //! 2. Continue the loop until the session [is drained](Output::is_drained) and you have settled all messages.
-//! 3. Call [`Output::disconnect`], and continue the loop until the session [has ended](Output::has_ended).
+//! 3. Call [`Output::disconnect`], and continue the loop until the connection has ended.
+//!
+//! `pause` and `disconnect` both cancel the consumers, and hand over the messages that still arrive. `disconnect` does not
+//! wait until you settle those, so pause first. A `CONSUME` during a pause can bring one message.
 //!
 //! # After a lost connection
 //!
-//! Call [`Input::connection_lost`] when a connection or an attempt fails, and [`Input::reconnect`] when you have a
-//! new one. If you give up, call [`Output::disconnect`] and take the remaining results.
+//! Call [`Connection::reconnect`](super::Connection::reconnect) for each new socket. If you give up, call
+//! [`Output::disconnect`] and take the remaining results.
 //!
-//! - Commands that were not transmitted wait for the next connection, as do new ones. If you call only `reconnect`,
-//!   or after a fatal error, they are reported instead: see [`Output::was_never_sent`].
+//! - Commands that were not transmitted wait for the next connection, as do new ones. After a fatal error or a refused login,
+//!   they are reported instead: see [`Output::was_never_sent`]. The session then refuses new commands until
+//!   [`wait`](super::Connection::wait) has returned the error.
 //! - Each transmitted command is reported as [`Unanswered`](ClientEvent::Unanswered). None is repeated, because the
 //!   broker does not detect duplicates. `ACK`, `NACK` and `CANCEL` never wait, because tags end with their connection.
 //! - The session logs in, and consumes each queue again whose `CONSUME` had succeeded, unless you cancelled the
 //!   consumer, deleted the queue or disconnected. It declares nothing: the broker keeps queues and bindings.
 //! - The broker gives these consumers new tags, which their messages show. `CANCEL` still works with the tag
 //!   that you got, and [`Unsettled::subscription`] returns that one.
-//! - If the broker refuses a consumer, `next` returns [`NotRestored`](super::Error::NotRestored) once. This
+//! - If the broker refuses a consumer, `next_event` returns [`NotRestored`](super::Error::NotRestored) once. This
 //!   always happens for an exclusive queue, which belongs to the old connection: declare one with a new name.
 //! - The broker takes unsettled messages back. Settling them sends nothing.
 //!

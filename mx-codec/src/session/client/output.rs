@@ -29,7 +29,9 @@ pub(super) const KEPT: usize = 1024;
 static TOO_MANY_CONSUMERS: Rule = Rule("too many consumers; cancel one or raise `max_subscriptions`");
 static ENDED: Rule = Rule("the session has ended; reconnect first");
 
-/// The state of a connection, and the bytes to send.
+/// The session of a client. Call its methods to send commands and to settle messages.
+///
+/// A [`Connection`](crate::session::Connection) drives it.
 #[derive(Debug)]
 pub struct Output {
     pub(super) guard: Guard,
@@ -66,7 +68,9 @@ pub struct Output {
     pub(super) had_burst: bool,
 }
 
-/// # The loop
+/// # The layer below `Connection`
+///
+/// [`Connection`](crate::session::Connection) makes these calls for you. [`Session`](crate::session::Session) has their rules.
 impl Output {
     pub(super) fn new(settings: Settings, now: Duration) -> Self {
         let mut guard = Guard::new(now);
@@ -226,7 +230,10 @@ impl Output {
     }
 }
 
-codec_common::impl_session!(client Output, Input, ClientEvent, Error {
+codec_common::impl_session!(client
+    ///
+    /// This also holds back responses, so commands can time out. To stop only the deliveries, use [`pause`](Self::pause).
+    Output, Input, ClientEvent, Error {
     #[inline]
     fn connection_role(&self) -> Role {
         Role::Client { has_disconnected: self.is_leaving, lacks_answer: false }

@@ -11,7 +11,8 @@ impl Output {
     /// would bring another message. A `CONSUME` during the pause is sent and then cancelled, so it can bring one.
     /// Your own `CANCEL` of a paused consumer ends it, although the broker responds `ERR_CONSUMER_NOT_FOUND`.
     ///
-    /// To [end cleanly](super#ending-cleanly), pause first.
+    /// To [end cleanly](super#ending-cleanly), pause first. [`pause_reading`](Self::pause_reading) is different: it
+    /// leaves the consumers alone and stops all reading, also of responses.
     pub fn pause(&mut self) {
         self.is_paused = true;
         self.consumers.set_stopping(true);
@@ -29,6 +30,7 @@ impl Output {
     }
 
     /// Returns true from [`pause`](Self::pause) until [`resume`](Self::resume).
+    /// [`pause_reading`](Self::pause_reading) does not change it.
     #[must_use]
     pub const fn is_paused(&self) -> bool {
         self.is_paused
@@ -36,7 +38,7 @@ impl Output {
 
     /// Returns true if a [pause](Self::pause) has taken effect, so that no further message is on its way.
     ///
-    /// No event tells that: ask when [`next`](super::Input::next) has returned `None`.
+    /// No event tells that: ask when [`next_event`](crate::session::Connection::next_event) has returned `None`.
     #[must_use]
     pub fn is_drained(&self) -> bool {
         self.is_paused && (!self.link.is_up() || self.consumers.is_steady())
