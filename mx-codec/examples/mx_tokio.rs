@@ -33,6 +33,8 @@ const MAX_JOBS: usize = 4;
 /// The number of commands that prepare the queue.
 const SETUP: usize = 4;
 
+const RETRY_DELAY: Duration = Duration::from_millis(500);
+
 /// Your work. A message whose job fails is delivered again.
 async fn work(message: OwnedMessage) -> io::Result<String> {
     Ok(message.body.as_raw().deserialize::<String>().map_err(io::Error::other)?.to_uppercase())
@@ -66,7 +68,7 @@ async fn main() -> Result<(), BoxError> {
                 worker.proceed(connection.session_mut());
                 connection.reconnect(start.elapsed());
                 socket = None;
-                attempt.set(open(address, Duration::from_millis(500)));
+                attempt.set(open(address, RETRY_DELAY));
                 continue;
             }
         };
@@ -89,7 +91,11 @@ async fn main() -> Result<(), BoxError> {
             // The time limit of the login also limits this attempt.
             opened = &mut attempt, if socket.is_none() => match opened {
                 Ok(opened) => socket = Some(opened),
-                Err(_) => wait.report(Progress::Failed, start.elapsed()),
+                Err(_) => {
+                    wait.report(Progress::Failed, start.elapsed());
+                    // Events can come before the error, and a finished future must not be polled again.
+                    attempt.set(open(address, RETRY_DELAY));
+                }
             },
             () = transfer(&mut wait, &mut socket, start) => {}
         }

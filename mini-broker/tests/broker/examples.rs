@@ -148,6 +148,22 @@ fn a_second_signal_ends_the_messagex_example_while_the_broker_is_silent() {
     assert!(String::from_utf8_lossy(&output.stderr).contains("stopped before the clean end"), "{output:?}");
 }
 
+#[cfg(unix)]
+#[test]
+#[ignore = "needs the built examples: cargo xtask test --only programs"]
+fn the_messagex_example_retries_without_a_broker_until_a_signal() {
+    let listener = std::net::TcpListener::bind("127.0.0.1:0").unwrap();
+    let address = listener.local_addr().unwrap().to_string();
+    drop(listener);
+    let mut command = command("mx_tokio", &[&address, "ada", "x"]);
+    let mut worker = Running(command.stderr(Stdio::piped()).spawn().expect("the example is not built"));
+    let mut log = BufReader::new(worker.0.stderr.take().unwrap()).lines().map(Result::unwrap);
+    assert_eq!(log.by_ref().filter(|line| line.starts_with("cannot connect")).take(3).count(), 3);
+
+    Command::new("sh").args(["-c", &format!("kill {}", worker.0.id())]).status().unwrap();
+    assert!(worker.0.wait().unwrap().success());
+}
+
 /// Serves one connection of an example, which must then fail with the text "no more".
 fn fail_example<S: Session>(
     example: &str,
