@@ -64,9 +64,11 @@ async fn main() -> Result<(), BoxError> {
             Ok(None) => break,
             Err(error) => {
                 eprintln!("no connection: {error}");
-                // A worker that is ending disconnects here, and `reconnect` then does nothing.
+                // A worker that is ending disconnects here, and `reconnect` then refuses.
                 worker.proceed(connection.session_mut());
-                connection.reconnect(start.elapsed());
+                if !connection.reconnect(start.elapsed()) {
+                    break;
+                }
                 socket = None;
                 attempt.set(open(address, RETRY_DELAY));
                 continue;

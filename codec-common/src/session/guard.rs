@@ -294,6 +294,12 @@ impl Guard {
         self.is_paused
     }
 
+    /// Returns true if received bytes wait for the end of a pause.
+    #[inline]
+    pub(super) const fn has_paused_input(&self) -> bool {
+        self.is_paused && self.has_input
+    }
+
     /// Returns true if a heartbeat request is due. A peer that is not read cannot answer, so it stays alive.
     #[inline]
     pub fn ask(&mut self, heartbeat: &mut Heartbeat) -> bool {

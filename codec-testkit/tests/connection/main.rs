@@ -38,6 +38,45 @@ fn an_answer_in_the_socket_beats_its_timeout<P: Protocol>() {
     }
 }
 
+/// Returns a world in which many results wait in the socket of the client.
+fn answered<P: Protocol>() -> World<P> {
+    let mut world = World::<P>::ready();
+    (0..90).for_each(|_| assert!(world.produce(10)));
+    world.turn(Client, ALL);
+    assert!(world.deliver(30_000));
+    world.run_sides(&[Server], Duration::ZERO);
+    world
+}
+
+fn answers_beat_their_timeouts_from_anywhere_in_the_socket<P: Protocol>() {
+    let mut world = answered::<P>();
+    world.now += 1000 * SECOND;
+    world.run_sides(&[Client], MOMENT);
+    assert!(world.has_stored_all());
+}
+
+fn results_that_have_arrived_survive_a_failed_write<P: Protocol>() {
+    let mut world = answered::<P>();
+    world.produce(10);
+    world.client.wait(world.now).unwrap().unwrap().report(Progress::Failed, world.now);
+    world.run_sides(&[Client], MOMENT);
+    assert_eq!(world.outcomes.values().filter(|outcome| **outcome == Outcome::Stored).count(), 90);
+    assert_eq!(world.client_end, Some(End::Lost));
+}
+
+fn a_paused_client_still_ends<P: Protocol>() {
+    let mut leaving = answered::<P>();
+    leaving.client.session_mut().pause_reading();
+    P::disconnect(leaving.client.session_mut());
+    leaving.run(MOMENT);
+    assert!(leaving.has_stored_all() && leaving.client_end == Some(End::Clean));
+
+    let mut connecting = World::<P>::new();
+    connecting.client.session_mut().pause_reading();
+    connecting.run_sides(&[Client], 400 * SECOND);
+    assert_eq!(connecting.client_end, Some(End::Session));
+}
+
 fn timers_run_although_every_read_finds_bytes<P: Protocol>() {
     let mut world = World::<P>::ready();
     world.answers_at_once = false;
@@ -162,15 +201,16 @@ fn a_server_discards_input_after_an_error_until_its_client_closes<P: Protocol>()
 }
 
 fn a_server_discards_input_only_for_a_while<P: Protocol>() {
-    for (garbage, seconds) in [(0, 5), (10, 30)] {
+    for garbage in [0, 10] {
         let mut world = World::<P>::ready();
         world.network.up.bytes.extend([0x7F; 8]);
-        for _ in 0..seconds {
+        for _ in 0..30 {
             assert_eq!(world.server_end, None);
             world.network.up.bytes.extend(vec![0; garbage]);
             world.run_sides(&[Server], SECOND);
         }
         assert_eq!(world.server_end, Some(End::Session));
+        assert!(world.server.wait(world.now).is_err(), "an error repeats");
     }
 }
 
@@ -233,6 +273,7 @@ fn a_disconnect_that_is_cut_is_not_clean<P: Protocol>() {
     world.run(MOMENT);
     assert_eq!(world.client_end, Some(End::Lost));
     assert!(world.open.is_empty() && !world.reconnect());
+    assert!(world.client.wait(world.now).is_err(), "an error repeats");
 }
 
 fn a_busy_connection_keeps_its_buffer_for_a_second<P: Protocol>() {
@@ -304,6 +345,9 @@ macro_rules! protocols {
 protocols! {
     keeps_the_laws_in_any_order_of_calls
     an_answer_in_the_socket_beats_its_timeout
+    answers_beat_their_timeouts_from_anywhere_in_the_socket
+    results_that_have_arrived_survive_a_failed_write
+    a_paused_client_still_ends
     timers_run_although_every_read_finds_bytes
     a_backlog_starves_no_acknowledgement
     a_slow_reader_stays_connected

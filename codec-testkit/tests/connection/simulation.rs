@@ -79,7 +79,7 @@ fn simulate<P: Protocol>(random: &mut Random, trouble: Trouble) {
     calm_down(&mut world, 400 * SECOND);
     assert!(!world.produce(1) && !world.reconnect() && !world.deliver(1));
     assert!(world.client_end.is_some() && world.server_end.is_some());
-    assert!(matches!(world.client.wait(world.now), Ok(None)));
+    assert!(!matches!(world.client.wait(world.now), Ok(Some(_))));
 
     // Law 1: each call has one result, and that is true.
     assert!(world.open.is_empty(), "a call has no result");

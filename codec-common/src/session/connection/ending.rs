@@ -1,15 +1,15 @@
 //! The end of a connection, and the start of a client's next one.
 
+use super::timers::LAST_CHANCE;
 use super::wait::{Plan, Socket};
 use super::{Connection, Phase, Session};
-use crate::session::earlier;
 use alloc::vec::Vec;
 use core::mem;
 use core::time::Duration;
 use thiserror::Error;
 
-/// The silence after which a server that has shut down writing stops waiting for its client to close.
-const LINGER: Duration = Duration::from_secs(5);
+/// The longest time for which a client reads after a failed write.
+const LAST_READS: Duration = Duration::from_secs(1);
 
 /// The reason why a connection did not end cleanly, from [`Connection::wait`].
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Error)]
@@ -51,7 +51,10 @@ impl<S: Session> Connection<S> {
     /// waited. The codec's module `session::client` says what is restored and what is repeated.
     ///
     /// You can call this at any time: before the first socket, after an error, or to leave a working connection. The
-    /// remaining events of the old connection come first.
+    /// remaining events of the old connection come first. A `disconnect` before you have taken them cancels the reconnect.
+    ///
+    /// A call counts as transmitted as soon as a `Wait` has offered its bytes. If they were not written, its result is still
+    /// "unknown". BlazingMQ's confirmations have no result, so they are sent again.
     ///
     /// Returns false, and does nothing, for a server and after `disconnect`.
     pub fn reconnect(&mut self, now: Duration) -> bool {
@@ -67,15 +70,14 @@ impl<S: Session> Connection<S> {
         true
     }
 
-    /// Gives up the socket, or an attempt to get one. This does the same as [`Progress::Failed`](super::Progress::Failed),
-    /// but needs no `Wait`.
+    /// Gives up the socket, or an attempt to get one. Nothing more is read or written.
     ///
     /// Call it if a client cannot connect. Its calls then wait for [`reconnect`](Self::reconnect) without a handshake, and
     /// `disconnect` gives them their results at once.
     pub fn lost(&mut self, now: Duration) {
         self.apply_reports();
         self.socket.has_failed = true;
-        self.last_chance = None;
+        self.end_last_chance();
         self.reconnects = false;
         // Received results must become events before the session forgets its input.
         let has_input = self.has_events && !self.session.wants_input();
@@ -102,12 +104,26 @@ impl<S: Session> Connection<S> {
         self.socket.has_failed || self.socket.is_at_end || self.session.has_ended()
     }
 
+    /// Reads what has arrived before a write failed, for as long as each read brings bytes.
+    pub(super) fn plan_last_reads(&mut self, now: Duration) -> Option<Plan> {
+        let is_in_time = now.saturating_sub(self.socket.wrote_at) < LAST_READS;
+        if mem::take(&mut self.socket.may_have_input) && is_in_time && self.wants_input() {
+            return Some(Plan {
+                reads: true,
+                shuts_down: false,
+                deadline: Some(now.saturating_add(LAST_CHANCE)),
+            });
+        }
+        self.lost(now);
+        None
+    }
+
     pub(super) fn start_closing(&mut self, now: Duration) {
         if self.reconnects && self.may_reconnect() {
             return self.restart(now);
         }
         self.phase = Phase::Closing;
-        self.last_chance = None;
+        self.end_last_chance();
         self.socket.wrote_at = now;
         if let Role::Client { has_disconnected, lacks_answer } = self.session.connection_role() {
             let is_clean = has_disconnected && !lacks_answer && self.session.has_ended();
@@ -125,13 +141,8 @@ impl<S: Session> Connection<S> {
             }
         }
         let is_finished = self.socket.is_shut_down || self.has_sent_all();
-        let limit = (!self.closing_timeout.is_zero())
+        let deadline = (!self.closing_timeout.is_zero())
             .then(|| self.socket.wrote_at.saturating_add(self.closing_timeout));
-        let lingers = self
-            .socket
-            .is_shut_down
-            .then(|| self.socket.wrote_at.max(self.socket.read_at).saturating_add(LINGER));
-        let deadline = earlier(limit, lingers);
         let error = if self.socket.has_failed {
             // A client has all its results by now. A server whose session goes on has lost its client.
             let is_orderly = self.session.has_ended() || self.socket.is_at_end;
@@ -197,6 +208,7 @@ impl<S: Session> Connection<S> {
         self.socket = Socket::default();
         self.phase = Phase::Open;
         self.has_events = true;
+        self.deadline = None;
         self.error = None;
     }
 
@@ -213,8 +225,12 @@ impl<S: Session> Connection<S> {
     }
 
     pub(super) fn result(&mut self) -> Result<(), ConnectionError<S::Error>> {
-        match mem::take(&mut self.error) {
-            Some(error) => Err(error),
+        match self.error.take() {
+            Some(error) => {
+                // Only a client that can continue can still give up cleanly.
+                self.error = (!self.may_reconnect()).then_some(ConnectionError::Lost);
+                Err(error)
+            }
             None if self.may_reconnect() => Err(ConnectionError::Lost),
             None => Ok(()),
         }

@@ -31,7 +31,7 @@ const CLOSING_TIMEOUT: Duration = Duration::from_secs(30);
 /// | [`Wait::report`] | tell what the socket did |
 /// | [`next_event`](Self::next_event) | take an event, and answer it |
 /// | [`has_room`](Self::has_room) | learn whether a server can deliver |
-/// | [`reconnect`](Self::reconnect) | continue a client on a new socket |
+/// | [`reconnect`](Self::reconnect) | continue a client on a new socket; [`lost`](Self::lost) if there is none |
 ///
 /// You can make these calls in any order. The time is a [`Duration`] since any fixed moment; one that goes backwards
 /// is ignored. The guide `docs/embedding.md` in the repository builds a client and a server.
@@ -106,7 +106,8 @@ const CLOSING_TIMEOUT: Duration = Duration::from_secs(30);
 /// Continue the loop until [`wait`](Self::wait) returns `Ok(None)` or an error, and then close the socket. All events
 /// come before that.
 ///
-/// - **A client** ends cleanly if you call the session's `disconnect`. Any other end is an error. Calls without a
+/// - **A client** ends cleanly if you call the session's `disconnect`. Each call then has its result, which can also be
+///   a timeout. Any other end is an error. Calls without a
 ///   result then wait for [`reconnect`](Self::reconnect). To give up instead, call `disconnect`, and take their results
 ///   from [`next_event`](Self::next_event).
 /// - **A server** ends if its client disconnects, closes its writing side, or causes a fatal error. It waits for the
@@ -123,8 +124,12 @@ pub struct Connection<S: Session> {
     has_events: bool,
     /// The latest time that the session was given.
     session_time: Duration,
-    /// The end of the last chance to read before a timer that is due.
+    /// The session's deadline when the loop was last told to read.
+    deadline: Option<Duration>,
+    /// The end of the last chance to read before a timer that is due. Events wait until then.
     last_chance: Option<Duration>,
+    /// The latest time to which further reads can extend that chance.
+    catch_up_end: Option<Duration>,
     closing_timeout: Duration,
     /// True if `reconnect` waits for the events of the old connection.
     reconnects: bool,
@@ -151,7 +156,9 @@ impl<S: Session> Connection<S> {
             phase: Phase::Open,
             has_events: false,
             session_time: session.shared_state().map_or(Duration::ZERO, super::Guard::now),
+            deadline: None,
             last_chance: None,
+            catch_up_end: None,
             closing_timeout: CLOSING_TIMEOUT,
             reconnects: false,
             error: None,
@@ -164,8 +171,8 @@ impl<S: Session> Connection<S> {
     /// This also runs the timers. While events wait, it returns a timeout of 0 with nothing to read or write.
     ///
     /// # Errors
-    /// If the connection has [ended in another way](Self#the-end). A client repeats [`ConnectionError::Lost`] until it
-    /// reconnects or disconnects.
+    /// If the connection has [ended in another way](Self#the-end). Later calls return [`ConnectionError::Lost`], until a
+    /// client reconnects or gives up with `disconnect`.
     pub fn wait(&mut self, now: Duration) -> Result<Option<Wait<'_>>, ConnectionError<S::Error>> {
         self.apply_reports();
         let now = now.max(self.session_time);
@@ -199,8 +206,9 @@ impl<S: Session> Connection<S> {
     /// An error in place of an event is not fatal: the session has skipped something, and continues. Fatal errors come
     /// from `wait`.
     ///
-    /// A server returns no events while its client does not read the answers. No session returns events while you have
-    /// [paused reading](Session::pause_reading), unless the connection is lost.
+    /// A server returns no events while its client does not read the answers. While you have
+    /// [paused reading](Session::pause_reading), received bytes do not become events, unless the connection is lost. A pause
+    /// outlasts `reconnect`, and ends with a client's `disconnect`.
     #[inline(always)]
     #[expect(clippy::type_complexity, reason = "an alias would hide what the call returns")]
     pub fn next_event(&mut self) -> Option<(Result<S::Event<'_>, S::Error>, &mut S)> {
@@ -255,18 +263,25 @@ impl<S: Session> Connection<S> {
             self.start_closing(now);
             return None;
         }
+        if self.socket.cannot_write {
+            return self.plan_last_reads(now);
+        }
+        if let Role::Client { has_disconnected: true, .. } = self.session.connection_role() {
+            // The last results must be read.
+            self.session.resume_reading();
+        }
         let deadline = self.run_timers(now);
         if (self.has_events && self.takes_events()) || self.session.has_ended() {
             return None;
         }
         // A timer may have sent a heartbeat.
         self.transmit();
-        Some(Plan { reads: self.session.wants_input(), shuts_down: false, deadline })
+        Some(Plan { reads: self.wants_input(), shuts_down: false, deadline })
     }
 
     #[inline]
     fn takes_events(&self) -> bool {
-        let is_paused = self.session.shared_state().is_some_and(super::Guard::is_paused);
+        let is_paused = self.session.shared_state().is_some_and(super::Guard::has_paused_input);
         if is_paused || self.session.is_congested() {
             // Neither state may keep a connection from ending.
             return self.socket.has_failed || self.session.has_ended();
@@ -308,11 +323,14 @@ impl<S: Session> Connection<S> {
             self.session_time = self.session_time.max(self.socket.read_at);
             self.session.received(&mut self.input, len, self.session_time);
             self.has_events = true;
+            self.catch_up(len);
         }
-        // No server answers after it has closed its writing side.
+        // No server answers after it has closed its writing side. Only a client has results to read after a failed write.
         self.socket.has_failed |= self.socket.is_at_end && self.is_client();
-        if len > 0 || self.socket.is_at_end || self.socket.has_failed {
-            self.last_chance = None;
+        self.socket.has_failed |=
+            self.socket.cannot_write && !(self.is_client() && self.phase == Phase::Open);
+        if self.socket.is_at_end || self.socket.has_failed {
+            self.end_last_chance();
         }
     }
 

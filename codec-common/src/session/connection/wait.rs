@@ -51,7 +51,9 @@ pub enum Progress {
     Wrote(usize),
     /// Its writing side is shut down.
     ShutDown,
-    /// It failed, or you give it up. The connection ends after its remaining events.
+    /// It failed. The connection ends after its remaining events.
+    ///
+    /// If that may have been a write, a client first offers to read the results that have arrived.
     Failed,
 }
 
@@ -75,10 +77,14 @@ pub(super) struct Socket {
     pub(super) written: usize,
     /// True after a write that the session does not know yet.
     pub(super) has_written: bool,
-    /// The time of the last write, or of the shutdown.
+    /// The time of the last write, also one that failed, or of the shutdown.
     pub(super) wrote_at: Duration,
     pub(super) is_at_end: bool,
     pub(super) is_shut_down: bool,
+    /// True after a failure while there were bytes to write.
+    pub(super) cannot_write: bool,
+    /// True if the last read, or that failure, came after the last offer to read.
+    pub(super) may_have_input: bool,
     pub(super) has_failed: bool,
 }
 
@@ -90,6 +96,8 @@ impl<'c> Wait<'c> {
         transmission: &'c [u8],
         socket: &'c mut Socket,
     ) -> Self {
+        let transmission =
+            if socket.cannot_write { certain(transmission.get(..socket.written)) } else { transmission };
         let timeout = plan.deadline.map_or(MAX_TIMEOUT, |deadline| deadline.saturating_sub(now));
         Self {
             space_len: space.len(),
@@ -129,6 +137,7 @@ impl<'c> Wait<'c> {
                 socket.received = len.min(self.space_len);
                 socket.read_at = now;
                 socket.is_at_end = len == 0;
+                socket.may_have_input = true;
                 self.space_len = 0;
                 self.read = &mut [];
             }
@@ -142,6 +151,11 @@ impl<'c> Wait<'c> {
                 socket.is_shut_down = true;
                 socket.wrote_at = socket.wrote_at.max(now);
                 self.shut_down = false;
+            }
+            Progress::Failed if socket.written < self.transmission.len() => {
+                socket.cannot_write = true;
+                socket.may_have_input = true;
+                socket.wrote_at = socket.wrote_at.max(now);
             }
             Progress::Failed => socket.has_failed = true,
             Progress::Read(_) | Progress::Wrote(_) | Progress::ShutDown => {}

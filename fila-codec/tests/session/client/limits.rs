@@ -41,7 +41,7 @@ fn a_long_message_passes_in_short_frames_and_leaves_no_memory() {
     let encoder = FrameEncoder::new(MaxFrame::advertised(1024).unwrap());
     encoder.encode(&Delivery { messages: messages[..].into() }, RequestId(1), &mut bytes).unwrap();
     assert!(client.answer(&bytes)[0].ends_with("attempt 0"));
-    client.output.timed_out(super::START + super::SECOND);
+    client.output.timed_out(START + SECOND);
     client.take().unwrap();
     assert!(alloc_count::owned_by(client) < 1 << 20);
 }

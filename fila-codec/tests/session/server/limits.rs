@@ -242,7 +242,7 @@ fn a_long_message_passes_in_short_frames_and_leaves_no_memory() {
     server.sent();
     server.stream(&enqueue(5 << 20, 1024)).unwrap();
     assert_eq!(server.opcodes(), [Opcode::ENQUEUE_RESULT]);
-    server.output.timed_out(super::START + Duration::from_secs(1));
+    server.output.timed_out(START + Duration::from_secs(1));
     assert!(server.input.next(&mut server.output).unwrap().is_none());
     assert!(alloc_count::owned_by(server) < 1 << 20);
 }
