@@ -4,7 +4,9 @@ use std::io::{Read, Write};
 use std::net::TcpStream;
 
 use bmq_codec::schema::ControlChoice;
-use bmq_codec::{Body, Event, MessageOption, NewPut, PutBuilder};
+use bmq_codec::{
+    AckStatus, Body, CorrelationId, Event, MessageGuid, MessageOption, NewPut, PutBuilder, PutFlags,
+};
 use serde_json::{Value, json};
 
 use crate::common::Broker;
@@ -100,6 +102,25 @@ impl Client {
 
 fn name(app: u32) -> &'static str {
     ["__default", "foo", "bar"][app as usize]
+}
+
+#[test]
+fn without_guid_info_the_start_of_a_guid_is_the_correlation_id() {
+    let broker = Broker::start();
+    let mut client = Client::connect(&broker, "priority");
+    client.open(0, WRITE);
+    let guid = MessageGuid(0x4000_0007_0000_0071_1162_E23A_D5B4_A14A_u128.to_be_bytes());
+    let mut event = PutBuilder::new(Vec::new());
+    event.push(&NewPut { guid, flags: PutFlags::ACK_REQUESTED, payload: b"x", ..NewPut::default() }).unwrap();
+    client.0.write_all(event.bytes()).unwrap();
+    // Without an ACK, the answer to this request would come first.
+    client.send(&json!({"rId": 2, "disconnect": {}}));
+
+    let answer = client.event();
+    let Body::Ack(acks) = Event::decode(&answer).unwrap().body().unwrap() else { panic!("no ACK") };
+    let ack = acks.iter().next().unwrap();
+    assert_eq!((ack.status, ack.correlation_id), (AckStatus::SUCCESS, CorrelationId::new(7)));
+    assert_ne!(ack.guid, guid);
 }
 
 #[test]

@@ -6,9 +6,9 @@ use crate::message::{Message, cursor::Cursor};
 use crate::schema::{ClientType, QueueFlags};
 use crate::session::{Error, Handle};
 use crate::{
-    AckMessage, AckStatus, Confirms, Contents, DecodeError, Dialect, Event, Kind, MessageGuid, MessageOption,
-    NewProperty, NewPush, PropertyStyle, Push, PushFlags, Put, PutFlags, PutMessage, Rda, SchemaId,
-    Strictness, SubQueueInfo, SubQueueInfos, crc, limits,
+    AckMessage, AckStatus, Confirms, Contents, CorrelationId, DecodeError, Dialect, Event, Kind, MessageGuid,
+    MessageOption, NewProperty, NewPush, PropertyStyle, Push, PushFlags, Put, PutFlags, PutMessage, Rda,
+    SchemaId, Strictness, SubQueueInfo, SubQueueInfos, crc, limits,
 };
 use alloc::vec::Vec;
 use codec_common::invariant::lossless;
@@ -237,7 +237,6 @@ impl Output {
         let handle = Handle { queue_id: message.queue_id(), sub_queue_id: 0 };
         let grant = self.queues.get(handle).filter(|queue| queue.writers > 0).map(|queue| queue.grant);
         let len = lossless(message.bytes().len());
-        let correlation_id = message.correlation_id();
         if client.assigns_guids && !message.guid().is_unset() {
             let is_wanted = message.flags().contains(PutFlags::ACK_REQUESTED);
             return Unacknowledged {
@@ -249,7 +248,9 @@ impl Output {
                 len,
             };
         }
-        // As in the official broker, the correlation id decides, not the flag.
+        // As in the official broker, these three bytes decide, whatever the others and the flag say.
+        let [_, a, b, c, ..] = message.guid().0;
+        let correlation_id = CorrelationId::new(u32::from_be_bytes([0, a, b, c]));
         let is_wanted = correlation_id.is_some();
         Unacknowledged {
             handle,
