@@ -20,22 +20,35 @@ const START = /["\d-]/g;
 
 const NUMBER = /-?\d+(?:\.\d+)?(?:[eE][+-]?\d+)?/y;
 
-/** Marks the digits of a bigint. Valid UTF-8 has no lone surrogates, so no other string starts with it. */
-const MARK = "\ud800";
-
 /** Parses JSON text. */
 export function parse(text: string): Json {
-  if (!LONG_DIGITS.test(text)) return JSON.parse(text) as Json;
-  const marked = markIntegers(text);
-  if (marked === undefined) return JSON.parse(text) as Json;
-  return JSON.parse(marked, function (this: object, _, value: unknown) {
-    if (typeof value !== "string" || !value.startsWith(MARK)) return value;
-    // Not enumerable, so that the object has only the members of the text. A member of the text with this name stays.
-    if (!Object.hasOwn(this, "toJSON")) {
-      Object.defineProperty(this, "toJSON", { value: withDigits, configurable: true, writable: true });
+  const value = JSON.parse(text) as Json;
+  const quoted = LONG_DIGITS.test(text) ? quoteIntegers(text) : undefined;
+  return quoted === undefined ? value : withBigints(value, JSON.parse(quoted) as Json);
+}
+
+/**
+ * Replaces each number of `rounded` that is a string in `quoted` by that integer. The two values differ in nothing
+ * else, so no string needs a mark. Recursion would overflow the stack for deep values.
+ */
+function withBigints(rounded: Json, quoted: Json): Json {
+  const root = { value: rounded };
+  const open: [JsonObject, JsonObject][] = [[root, { value: quoted }]];
+  for (let pair = open.pop(); pair !== undefined; pair = open.pop()) {
+    const [target, source] = pair;
+    for (const name of Object.keys(target)) {
+      const value = target[name];
+      const digits = source[name];
+      if (typeof value === "object" && value !== null) open.push([value as JsonObject, digits as JsonObject]);
+      if (typeof value !== "number" || typeof digits !== "string") continue;
+      target[name] = BigInt(digits);
+      // Not enumerable, so that the object has only the members of the text. A member of the text with this name stays.
+      if (!Object.hasOwn(target, "toJSON")) {
+        Object.defineProperty(target, "toJSON", { value: withDigits, configurable: true, writable: true });
+      }
     }
-    return BigInt(value.slice(1));
-  }) as Json;
+  }
+  return root.value;
 }
 
 /** The `toJSON` method of objects and arrays that contain bigints, because `JSON.stringify` throws an error for bigints. */
@@ -45,8 +58,8 @@ function withDigits(this: object): unknown {
   return Object.fromEntries(Object.entries(this).map(([name, value]) => [name, digits(value)]));
 }
 
-/** Marks each integer that a number cannot represent. Returns undefined if there is none. */
-function markIntegers(text: string): string | undefined {
+/** Puts each integer that a number cannot represent in quotes. Returns undefined if there is none. */
+function quoteIntegers(text: string): string | undefined {
   const pieces = [];
   let copied = 0;
   let at = 0;
@@ -62,7 +75,7 @@ function markIntegers(text: string): string | undefined {
     const token = NUMBER.exec(text)?.[0] ?? "";
     at = start + Math.max(1, token.length);
     if (token === "" || /[.eE]/.test(token) || Number.isSafeInteger(Number(token))) continue;
-    pieces.push(text.slice(copied, start), `"${MARK}${token}"`);
+    pieces.push(text.slice(copied, start), `"${token}"`);
     copied = at;
   }
   return copied === 0 ? undefined : pieces.join("") + text.slice(copied);

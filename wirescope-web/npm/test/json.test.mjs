@@ -30,7 +30,15 @@ test("does not change digits in strings and fractions", () => {
   assert.equal(parse("[1e300]")[0], 1e300);
 });
 
-test("does not change strings that start like a marked bigint", () => {
+test("no string is taken for a bigint", () => {
+  for (const text of ["\u{10330}pp", "\ud80012", "\ud800", "9007199254740993", ""]) {
+    const json = JSON.stringify(text);
+    assert.deepEqual(parse(`[${json},9007199254740993,{${json}:${json}}]`), [text, 9007199254740993n, { [text]: text }]);
+  }
+  assert.deepEqual(parse('{"a":9007199254740993,"a":"1","__proto__":9007199254740993}'), { a: "1", ["__proto__"]: 9007199254740993n });
+  assert.equal(parse("-9007199254740993"), -9007199254740993n);
+  assert.throws(() => parse("{9007199254740993:1}"), SyntaxError);
+  assert.ok(parse(`${"[".repeat(50_000)}9007199254740993${"]".repeat(50_000)}`));
   assert.deepEqual(parse('["\\ud8005","12345678901234567890"]'), ["\ud8005", "12345678901234567890"]);
   // Also check a text that contains a bigint.
   assert.deepEqual(parse('["n1",12345678901234567890]'), ["n1", 12345678901234567890n]);
