@@ -107,6 +107,7 @@ function shapeOf(shape, out) {
     case "anyText":
     case "bytes":
     case "uuid":
+    case "float":
       return quote(shape.kind);
     case "optional":
       return shapeOf(shape.of, out);
@@ -197,12 +198,31 @@ function write(shape, value, at, out) {
   }
 }
 
+/** Returns the records in a shape, including itself. */
+function recordsIn(shape) {
+  if (shape.kind === "record") return [shape, ...shape.members.flatMap((member) => recordsIn(member.shape))];
+  return shape.of === undefined ? [] : recordsIn(shape.of);
+}
+
+/** Returns statements that refuse the members which a record has only in another layout. */
+function refuseMembers(record, known, out) {
+  return fila.layouts.flatMap(({ name: layout, messages }) => {
+    const other = messages.flatMap(({ shape }) => recordsIn(shape)).find(({ name }) => name === record);
+    return (other?.members ?? []).filter(({ name }) => !known.includes(name)).map(({ name, shape }) => {
+      // The name of 0 is the empty value of an enum.
+      const value = shape.kind === "enum" ? `${enumOf(shape, out)}.numberOf(value.${name} ?? 0, "${name}")` : `value.${name}`;
+      return `field.onlyIn("${layout}", ${value}, "${name}");`;
+    });
+  });
+}
+
 function writeMembers({ name, members }, others, out) {
   const all = [...others, ...members.map((member) => member.name)];
   if (new Set(all).size !== all.length) throw new Error(`a field of ${name} has the name of a frame's member`);
   const names = out.once("namesOf", { name, all }, (names) => `const ${names} = new Names(${quote(all)});`);
   const statements = members.map(({ name, shape }) => write(shape, `value.${name}`, quote(name), out));
-  return [`${members.length > 0 ? "const value = " : ""}${names}.check(given);`, ...statements].join("\n    ");
+  statements.unshift(...refuseMembers(name, all, out));
+  return [`${statements.length > 0 ? "const value = " : ""}${names}.check(given);`, ...statements].join("\n    ");
 }
 
 function filaMessage({ name, opcode, shape }, layout, out) {

@@ -1,6 +1,7 @@
 import { bytesIn, type Bytes, type OwnBytes } from "./bytes.js";
 import { parse, stringify, type Json } from "./json.js";
 import { convertLine } from "./lines.js";
+import { membersOf } from "./members.js";
 import { wasm } from "./module.js";
 import { withOpcode } from "./opcodes.js";
 import type { Draft, Explanation, Field, LineOf, Options, ProtocolName } from "./types.js";
@@ -90,7 +91,9 @@ export class StreamEncoder<P extends ProtocolName> {
 
   /** Returns the frame of a line. Throws an error that names the member that is wrong. */
   encode(line: LineDraft<P>): OwnBytes {
-    const given = objectIn(line);
+    const object = objectIn(line);
+    // A decoded line must stay the same object, by which its original text is found.
+    const given = texts.has(object) ? object : membersOf(object);
     const { protocol } = given as { protocol?: string };
     if (protocol !== undefined && protocol !== this.#protocol) {
       throw new Error(`protocol: the line is of ${protocol}, the encoder of ${this.#protocol}`);

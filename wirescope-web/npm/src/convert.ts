@@ -1,15 +1,16 @@
 /** Converts values to JSON by the type of their member. */
 
 import { bytesIn, isBytes, kindOf, textOf } from "./bytes.js";
-import { jsonOf, toHex } from "./json.js";
-import { enter, MemberError, Names, within, wrongType, type Parent, type Step } from "./members.js";
+import { jsonOf, stringify, toHex } from "./json.js";
+import { enter, MemberError, membersOf, Names, rounded, within, wrongType, type Parent, type Step } from "./members.js";
 
 /**
- * The type of a member. `anyText` need not be UTF-8, and `scalar` is a number, a boolean or a name. An array
+ * The type of a member. `anyText` need not be UTF-8, and `scalar` is an integer, a boolean or a name. An array
  * contains the shape of the items. A function chooses the shape by the value.
  */
 export type Shape =
   | "scalar"
+  | "float"
   | "text"
   | "anyText"
   | "bytes"
@@ -37,51 +38,107 @@ export class Members {
 /** Text that is given by its bytes. */
 const HEX_TEXT = /* @__PURE__ */ new Members({ hex: "bytes" });
 
+/** The state of one conversion. */
+interface Walk {
+  /** Only lines have hexadecimal text for bytes, and may set several selections of a choice. */
+  readonly isLine: boolean;
+  /** False if the copy needs `stringify`, which is several times slower than `JSON.stringify`. */
+  isPlain: boolean;
+}
+
+/** Returns a copy of a part of a line for `stringify`, or throws an error that names the member. */
+export function convertForLine(value: unknown, shape: Shape, at: Step): unknown {
+  return convert(value, shape, at, { isLine: true, isPlain: true }, undefined);
+}
+
 /**
- * Returns a copy of a value for `stringify`, or throws an error that names the member. The codecs check the
- * rest. Only lines have hexadecimal text for bytes, and may set several selections of a choice.
+ * Returns the JSON text of a message, or throws an error that names the member. The codecs check the rest.
+ * `complete` may add defaults to the copy.
  */
-export function convert(value: unknown, shape: Shape, at: Step, isLine: boolean, parent?: Parent): unknown {
+export function messageText(value: unknown, shape: Members, at: Step, complete?: (copy: Record<string, unknown>) => void): string {
+  const walk = { isLine: false, isPlain: true };
+  // The text is made from a copy, because a getter may return another value the second time.
+  const copy = convert(value, shape, at, walk, undefined);
+  if (typeof copy !== "object" || copy === null) throw wrongType(copy, "an object", at);
+  complete?.(copy as Record<string, unknown>);
+  return walk.isPlain ? JSON.stringify(copy) : stringify(copy);
+}
+
+function convert(value: unknown, shape: Shape, at: Step, walk: Walk, parent: Parent | undefined): unknown {
   try {
-    return converted(value, typeof shape === "function" ? shape(value) : shape, isLine, parent);
+    return converted(value, typeof shape === "function" ? shape(value) : shape, walk, parent);
   } catch (error) {
     throw within(at, error);
   }
 }
 
-function converted(given: unknown, shape: Shape, isLine: boolean, parent: Parent | undefined): unknown {
-  if (typeof given === "object" && isBytes(given)) return fromBytes(bytesIn(given), shape, isLine);
+function converted(given: unknown, shape: Shape, walk: Walk, parent: Parent | undefined): unknown {
   const value = jsonOf(given);
   if (value === undefined || value === null) return value;
-  if (shape === "bytes" && !isLine) throw wrongType(value, "bytes", "");
-  if (typeof value === "number" && !Number.isFinite(value)) throw new MemberError("", `${value} is not JSON`);
-  if (typeof value === "function" || typeof value === "symbol") throw wrongType(value, "JSON", "");
-  if (typeof value !== "object") return value;
+  const isUsual = typeof value === "object" && (Array.isArray(value) || Object.getPrototypeOf(value) === Object.prototype);
+  if (typeof value === "object" && !isUsual && isBytes(value)) return fromBytes(bytesIn(value), shape, walk.isLine);
+  if (shape === "bytes" && !walk.isLine) throw wrongType(value, "bytes", "");
+  if (typeof value !== "object") return fromPrimitive(value, shape, walk);
   const self = enter(given, parent);
-  if (Array.isArray(value)) {
-    const item: Shape = Array.isArray(shape) ? shape[0] : "json";
-    return Array.from(value, (part, index) => {
-      if (part === undefined) throw wrongType(part, "JSON", index);
-      return convert(part, item, index, isLine, self);
-    });
-  }
+  if (Array.isArray(value)) return fromArray(value, Array.isArray(shape) ? shape[0] : "json", walk, self);
   // JSON would have `{}` for a Map, a Set, a Blob or a Promise.
-  if (kindOf(value) !== "Object") throw wrongType(value, Array.isArray(shape) ? "an array" : "JSON", "");
+  if (!isUsual && kindOf(value) !== "Object") throw wrongType(value, Array.isArray(shape) ? "an array" : "JSON", "");
   const members = shape === "anyText" ? HEX_TEXT : shape;
-  if (members instanceof Members) return fromObject(value, members, isLine, self);
-  const entries = Object.entries(value).map(([name, part]) => [name, convert(part, "json", name, isLine, self)]);
-  return Object.fromEntries(entries);
+  if (members instanceof Members) return fromRecord(value, members, walk, self);
+  return fromObject(isUsual ? { ...value } : membersOf(value), walk, self);
 }
 
-function fromObject(value: object, { shapes, names, selections }: Members, isLine: boolean, self: Parent): object {
+function fromPrimitive(value: unknown, shape: Shape, walk: Walk): unknown {
+  if (typeof value === "function" || typeof value === "symbol") throw wrongType(value, "JSON", "");
+  if (typeof value === "number" && !Number.isSafeInteger(value)) {
+    if (!Number.isFinite(value)) throw new MemberError("", `${value} is not JSON`);
+    if (shape === "scalar" && Number.isInteger(value)) throw rounded(value, "");
+  }
+  if (typeof value === "bigint" || Object.is(value, -0)) walk.isPlain = false;
+  return value;
+}
+
+function fromArray(array: unknown[], shape: Shape, walk: Walk, self: Parent): unknown[] {
+  const copy = [];
+  for (let index = 0; index < array.length; index++) {
+    const item = array[index];
+    if (item === undefined) throw wrongType(item, "JSON", index);
+    copy.push(convert(item, shape, index, walk, self));
+  }
+  return copy;
+}
+
+/** Converts the members of a copy of an object that may have any. */
+function fromObject(copy: Record<string, unknown>, walk: Walk, self: Parent): object {
+  for (const name in copy) {
+    const part = copy[name];
+    // Most members need no conversion, and this loop decides the speed of MessageX.
+    if (typeof part === "string" || typeof part === "boolean") continue;
+    if (typeof part === "number" && part !== 0 && Number.isFinite(part)) continue;
+    if (Object.hasOwn(copy, name)) copy[name] = convert(part, "json", name, walk, self);
+  }
+  return copy;
+}
+
+function fromRecord(value: object, { shapes, names, selections }: Members, walk: Walk, self: Parent): object {
   const object = names.check(value);
-  const [first, second] = selections.filter((name) => object[name] !== undefined);
-  if (second !== undefined && !isLine) throw new MemberError(second, `cannot be set together with ${first}`);
-  const entries = Object.entries(object).map(([name, part]) => {
+  const copy = { ...object };
+  for (const name in copy) {
     const shape = shapes.get(name);
-    return [name, shape === undefined ? part : convert(part, shape, name, isLine, self)];
-  });
-  return Object.fromEntries(entries);
+    const part = copy[name];
+    // An unknown member is not checked here, so it may be any value.
+    if (shape === undefined) walk.isPlain = false;
+    else if (typeof part !== "string" || shape === "bytes") copy[name] = convert(part, shape, name, walk, self);
+  }
+  // The copy lacks the getters of a class, and inherited members.
+  for (const name of shapes.keys()) {
+    const part = Object.hasOwn(copy, name) ? undefined : object[name];
+    if (part !== undefined) copy[name] = convert(part, shapes.get(name) as Shape, name, walk, self);
+  }
+  if (selections.length === 0) return copy;
+  const [first, second] = selections.filter((name) => copy[name] !== undefined);
+  if (second !== undefined && !walk.isLine) throw new MemberError(second, `cannot be set together with ${first}`);
+  return copy;
 }
 
 function fromBytes(bytes: Uint8Array, shape: Shape, isLine: boolean): unknown {

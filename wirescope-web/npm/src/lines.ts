@@ -1,6 +1,6 @@
 /** The types of the members of lines, so that `encode` converts each value as its member needs. */
 
-import { convert, Members, type Shape } from "./convert.js";
+import { convertForLine, Members, type Shape } from "./convert.js";
 import { EventType } from "./generated/bmq-enums.js";
 import { AUTHENTICATION, CLUSTER, CONTROL, ELECTOR } from "./generated/bmq-shapes.js";
 import { FILA } from "./generated/fila-shapes.js";
@@ -77,7 +77,7 @@ function shapeOf({ protocol, type, layout, opcode }: Head): Shape {
 export function convertLine(line: Head): object {
   // A malformed frame encodes to its bytes.
   if (line.bytes !== undefined || line.error !== undefined) return line;
-  return { ...line, message: convert(line.message, shapeOf(line), "message", true) };
+  return { ...line, message: convertForLine(line.message, shapeOf(line), "message") };
 }
 
 /** Converts a new value for the member of a line at `path`. */
@@ -91,5 +91,5 @@ export function convertMember(line: Head, path: readonly Step[], value: unknown)
     else if (shape !== "json") shape = undefined;
     old = (old as Record<Step, unknown> | null | undefined)?.[step];
   }
-  return shape === undefined ? value : convert(value, shape, path.join("."), true);
+  return shape === undefined ? value : convertForLine(value, shape, path.join("."));
 }

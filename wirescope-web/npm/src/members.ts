@@ -1,4 +1,4 @@
-/** Errors that name a member, and the search for misspelt members. */
+/** The members of objects: errors that name one, and the search for inherited and misspelt ones. */
 
 import { kindOf } from "./bytes.js";
 
@@ -38,6 +38,26 @@ export function within(at: Step, error: unknown): unknown {
 /** Returns the error for a value of the wrong type. It does not show the value, which may be a credential. */
 export function wrongType(value: unknown, expected: string, at: Step): MemberError {
   return new MemberError(at, value === undefined ? "is missing" : `must be ${expected}, not ${kindOf(value)}`);
+}
+
+/** Returns the error for a number beyond 2^53 in an integer member. */
+export function rounded(value: number, at: Step): MemberError {
+  return new MemberError(at, `${value} may have been rounded; use a bigint`);
+}
+
+/** Returns a copy of an object with its own members, the getters of its class, and the values that it inherits. */
+export function membersOf(object: object): Record<string, unknown> {
+  const copy: Record<string, unknown> = { ...object };
+  let from: unknown = object;
+  while ((from = Object.getPrototypeOf(from)) !== null && from !== Object.prototype) {
+    for (const name of Object.getOwnPropertyNames(from)) {
+      // The `Object.prototype` of another frame has this getter.
+      if (name === "__proto__" || Object.hasOwn(copy, name)) continue;
+      const member = (object as Record<string, unknown>)[name];
+      if (typeof member !== "function" && member !== undefined) copy[name] = member;
+    }
+  }
+  return copy;
 }
 
 /** An object or array that is being converted, and those that contain it. */

@@ -1,11 +1,10 @@
 /** Writes the values of an event. The crate `web-bmq` reads them in the same order, and builds the event. */
 
-import { convert } from "../convert.js";
+import { messageText } from "../convert.js";
 import type { Enum } from "../direct/enum.js";
 import type { Writer } from "../direct/writer.js";
 import { AckStatus, Compression, Encoding, EventType, NO_SCHEMA, PropertyType, PushFlag, PutFlag } from "../generated/bmq-enums.js";
 import { AUTHENTICATION, CONTROL } from "../generated/bmq-shapes.js";
-import { stringify } from "../json.js";
 import { MemberError, Names, within, wrongType } from "../members.js";
 import * as rda from "./rda.js";
 
@@ -38,9 +37,8 @@ export function writeEvent(writer: Writer, given: unknown): void {
     case "CONTROL":
     case "AUTHENTICATION": {
       writer.unsigned(Encoding.numberOf(frame.encoding ?? "BER", "encoding"), 1, "encoding");
-      const control = convert(frame.control, type === "CONTROL" ? CONTROL : AUTHENTICATION, "control", false);
-      if (typeof control !== "object") throw wrongType(control, "an object", "control");
-      return writer.text(stringify(control), 4, "control");
+      const text = messageText(frame.control, type === "CONTROL" ? CONTROL : AUTHENTICATION, "control");
+      return writer.text(text, 4, "control");
     }
     case "HEARTBEAT_REQ":
     case "HEARTBEAT_RSP":

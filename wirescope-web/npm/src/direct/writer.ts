@@ -103,9 +103,11 @@ export class Writer {
   /** Appends a list whose items `write` appends. */
   each(value: unknown, at: Step, write: (writer: Writer, item: unknown) => void): void {
     const list = this.list(value, 4, at);
+    // A getter could change the length after it was written.
+    const { length } = list;
     let index = 0;
     try {
-      for (; index < list.length; index++) write(this, list[index]);
+      for (; index < length; index++) write(this, list[index]);
     } catch (error) {
       throw within(at, within(index, error));
     }

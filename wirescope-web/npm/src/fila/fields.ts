@@ -1,10 +1,10 @@
 /** What the generated code needs for fields. On the tape, each value has a tag and two words. */
 
-import { kindOf, type OwnBytes } from "../bytes.js";
+import { isBytes, kindOf, type OwnBytes } from "../bytes.js";
 import { END, type Tape } from "../direct/tape.js";
 import type { Writer } from "../direct/writer.js";
 import type { Integer } from "../json.js";
-import { MemberError, type Step } from "../members.js";
+import { MemberError, membersOf, type Step } from "../members.js";
 
 /** A row of the opcode table. */
 export interface MessageType {
@@ -67,7 +67,14 @@ export function entriesIn(map: unknown): unknown {
   if (map === undefined || Array.isArray(map)) return map;
   const kind = kindOf(map);
   if (kind === "Map") return [...(map as Map<unknown, unknown>)];
-  return kind === "Object" ? Object.entries(map as object) : map;
+  return kind === "Object" ? Object.entries(membersOf(map as object)) : map;
+}
+
+/** Throws an error unless a member that only `layout` has is empty. Leaving it out would change the message. */
+export function onlyIn(layout: string, value: unknown, at: Step): void {
+  if (value === undefined || value === null || value === "" || value === false || value === 0 || value === 0n) return;
+  if (Array.isArray(value) ? value.length === 0 : isBytes(value) && value.byteLength === 0) return;
+  throw new MemberError(at, `only the ${layout} layout can carry this member; leave it out`);
 }
 
 export function pairIn(pair: unknown, at: Step): readonly unknown[] {

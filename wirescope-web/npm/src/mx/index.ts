@@ -1,6 +1,6 @@
 /** The entry `broker-codecs/mx`: decodes and encodes the messages of MessageX. */
 
-import { convert, Members } from "../convert.js";
+import { Members, messageText } from "../convert.js";
 import { StreamDecoder } from "../direct/decoder.js";
 import { instantiate, type Module } from "../direct/module.js";
 import { checkOptions, limitIn } from "../direct/options.js";
@@ -8,7 +8,6 @@ import type { Tape } from "../direct/tape.js";
 import type { Decoder, Limits, Malformed, OwnBytes, Source } from "../direct/types.js";
 import { Writer } from "../direct/writer.js";
 import { VERSION, type CommandName, type ErrorCode, type EventName } from "../generated/mx-names.js";
-import { stringify } from "../json.js";
 import { loader, packaged } from "../source.js";
 
 export type * from "../direct/types.js";
@@ -86,8 +85,7 @@ class MessageDecoder extends StreamDecoder<Frame> {
 }
 
 function encode(module: Module, frame: NewFrame): OwnBytes {
-  const message = convert(MESSAGE.names.check(frame), MESSAGE, "", false) as NewFrame;
-  const text = stringify({ ...message, version: message.version ?? VERSION });
+  const text = messageText(frame, MESSAGE, "", (message) => (message.version ??= VERSION));
   const writer = new Writer(module);
   writer.text(text, 0, "");
   return writer.encode();

@@ -2,6 +2,7 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { runInNewContext } from "node:vm";
 import { inflateSync } from "node:zlib";
 import { load as loadInspector } from "broker-codecs";
 import { load as loadBmq } from "broker-codecs/bmq";
@@ -104,6 +105,64 @@ test("a circular value is refused, but one that appears twice is not", () => {
   for (const encode of others) assert.throws(encode, { name: "TypeError", message: /circular reference/ });
   const item = { id: 1 };
   assert.deepEqual(mx.decoder().feed(publish([item, item]))[0].payload.message, [item, item]);
+});
+
+test("text from U+10000 survives next to a long integer", () => {
+  const identity = { processName: "\u{10330}pp", guidInfo: { clientId: "", nanoSecondsFromEpoch: 2n ** 60n } };
+  const bytes = control({ clientIdentity: identity });
+  for (const found of [decode(bmq, bytes, {}, () => 9)[0], inspector.bmq.decode(bytes)[0].message]) {
+    assert.deepEqual(found.control.clientIdentity, { ...found.control.clientIdentity, ...identity });
+  }
+});
+
+test("getters and inherited members are encoded", () => {
+  const ofClass = (members) => {
+    const getters = Object.entries(members).map(([name, value]) => [name, { get: () => value }]);
+    return Object.create(Object.create(Object.prototype, Object.fromEntries(getters)));
+  };
+  const encoders = [
+    (as) => control(as({ rId: 1, openQueue: as({ handleParameters: as({ uri: "bmq://a/b", qId: 7, flags: 4 }) }) })),
+    (as) => mx.encode(as({ type: "COMMAND", command: "CONSUME", requestId: "1", payload: as({ queueName: "q", a: [as({ b: 1 })] }) })),
+    (as) => mx.encode({ type: "RESPONSE", requestId: "1", success: false, error: as({ code: "X", message: "no" }) }),
+    (as) => enqueue({ headers: as({ a: "b" }) }),
+    (as) => inspector.fila.encode(as({ type: "Consume", layout: "deployed", request_id: 3, message: as({ queue: "q" }) })),
+  ];
+  for (const encode of encoders) {
+    for (const as of [ofClass, Object.create]) assert.deepEqual(encode(as), encode((members) => members));
+  }
+  assert.throws(() => control(ofClass({ rId: 1, disconnect: {}, status: {} })), /cannot be set together/);
+  assert.deepEqual(publish(runInNewContext("new (class { a = [1]; method() {} })()")), publish({ a: [1] }));
+});
+
+test("a getter cannot change a value after it was checked", () => {
+  const values = [1, NaN];
+  assert.deepEqual(publish(Object.defineProperty({}, "a", { get: () => values.shift(), enumerable: true })), publish({ a: 1 }));
+  const messages = [{ get queueId() { return messages.pop().queueId; }, guid: GUID }, { queueId: 1, guid: GUID }];
+  assert.throws(() => bmq.encode({ type: "CONFIRM", messages }), /messages\[1\]: is missing/);
+});
+
+test("an integer member refuses a number that may have been rounded, and other numbers stay", () => {
+  const clientIdentity = { guidInfo: { nanoSecondsFromEpoch: 2 ** 60 } };
+  assert.throws(() => control({ clientIdentity }), /^TypeError: control.clientIdentity.guidInfo.nanoSecondsFromEpoch: .* use a bigint/);
+  assert.throws(() => inspector.bmq.encode({ type: "CONTROL", message: { encoding: "BER", control: { clientIdentity } } }), /use a bigint/);
+  assert.match(Buffer.from(publish([2 ** 60, 1e300, 0.5])).toString(), /\[1152921504606847000,1e\+300,0.5\]/);
+  assert.match(Buffer.from(publish({ a: -0 })).toString(), /{"a":-0.0}/);
+  const per_throttle_stats = [{ key: "k", tokens: 1e300, rate_per_second: 1, burst: 1 }];
+  const counts = "error_code depth in_flight active_fairness_keys active_consumers quantum leader_node_id replication_count";
+  const message = { ...Object.fromEntries(counts.split(" ").map((name) => [name, 0])), per_key_stats: [], per_throttle_stats };
+  const head = { type: "GetStatsResult", layout: "deployed", request_id: 1 };
+  assert.deepEqual(inspector.fila.encode({ ...head, message }), fila.encode({ ...head, ...message }));
+});
+
+test("a Fila member of the other layout must be empty", () => {
+  const deployed = (more) => fila.encode({ type: "Enqueue", layout: "deployed", request_id: 1, messages: [{ queue: "q", payload, ...more }] });
+  assert.deepEqual(deployed({ delay_ms: 0, weight: null, fairness_key: "", idempotency_key: undefined, note: 1 }), deployed());
+  assert.throws(() => deployed({ delay_ms: 60_000 }), /^TypeError: messages\[0\].delay_ms: only the specified layout/);
+  const create = (more) => fila.encode({ type: "CreateQueue", layout: "deployed", request_id: 1, name: "q", visibility_timeout_ms: 1, ...more });
+  assert.deepEqual(create({ ordering: "None", dedup_key: [] }), create());
+  for (const more of [{ ordering: 1 }, { dedup_key: [{}] }, { max_attempts: 3n }]) assert.throws(() => create(more), /only the specified layout/);
+  const delivery = { type: "Delivery", request_id: 1, messages: [{ throttle_keys: ["a"] }] };
+  assert.throws(() => fila.encode(delivery), /throttle_keys: only the deployed layout/);
 });
 
 test("a getter that uses the codec cannot damage a frame", () => {
