@@ -1,6 +1,7 @@
 //! The messages of an event: finding and checking them one by one.
 
 use super::{Kind, Message, PROPERTIES, words};
+use crate::guid::MessageGuid;
 use crate::names::message as at;
 use codec_common::invariant::certain;
 use codec_common::{DecodeError, Reason, Rule};
@@ -61,6 +62,21 @@ impl<'a, K: Kind> Messages<'a, K> {
     #[must_use]
     pub const fn rest(&self) -> &'a [u8] {
         self.rest
+    }
+
+    /// Passes over the next message without checking it, and returns its queue id and GUID if its header has
+    /// them. The iterator ends only if the length of the message is wrong.
+    #[doc(hidden)]
+    pub fn skip_malformed(&mut self) -> Option<(u32, MessageGuid)> {
+        let bytes = self.rest;
+        let len = words(K::MESSAGE_WORDS.get(bytes));
+        let header_len = words(K::HEADER_WORDS.get(bytes));
+        let next = if (MIN_HEADER..=len).contains(&header_len) { bytes.get(len..) } else { None };
+        self.rest = next.unwrap_or_default();
+        self.offset = self.offset.wrapping_add(len);
+        self.begun = true;
+        let guid = bytes.get(..header_len)?.get(K::GUID.word..)?.first_chunk()?;
+        Some((K::QUEUE_ID.get(bytes), MessageGuid(*guid)))
     }
 
     /// Returns true if the event contains no message, which the official library refuses.

@@ -4,9 +4,8 @@ use crate::rda;
 use bmq_codec::compression::Inflater;
 use bmq_codec::schema::Style;
 use bmq_codec::{
-    AppData, Bmq, Body, ConfirmMessage, Contents, CorrelationId, CrcScope, DecodeError, Dialect, Frame, Kind,
-    Message, MessageGuid, MessageOption, Options, Properties, PropertyValue, PutMessage, Rda, RejectMessage,
-    Strictness,
+    AppData, Bmq, Body, Contents, CorrelationId, CrcScope, DecodeError, Dialect, Frame, Kind, Message,
+    MessageGuid, MessageOption, Messages, Options, Properties, PropertyValue, PutMessage, Rda, Strictness,
 };
 use web_common::{Decode, END, Fault, ITEM, Tape};
 
@@ -46,28 +45,36 @@ impl Decoder {
         };
         tape.put([ITEM, event.event_type().0.into()]);
         match event.body_with(strictness)? {
-            Body::Put(messages) => each(messages, tape, |message, tape| {
+            Body::Put(messages) => each_message(messages, tape, |message, tape| {
                 self.message(&message, tape)?;
                 self.check_crc(&message)?;
                 tape.put([message.correlation_id().map_or(0, CorrelationId::get)]);
                 Ok(())
             }),
-            Body::Push(messages) => each(messages, tape, |message, tape| self.message(&message, tape)),
-            Body::Ack(items) => each(items.iter().map(Ok), tape, |ack, tape| {
-                address(ack.queue_id, ack.guid, tape);
-                tape.put([ack.status.0.into(), ack.correlation_id.map_or(0, CorrelationId::get)]);
-                Ok(())
-            }),
-            Body::Confirm(items) => each(items.iter().map(Ok), tape, |item: ConfirmMessage, tape| {
-                address(item.queue_id, item.guid, tape);
-                tape.put([item.sub_queue_id]);
-                Ok(())
-            }),
-            Body::Reject(items) => each(items.iter().map(Ok), tape, |item: RejectMessage, tape| {
-                address(item.queue_id, item.guid, tape);
-                tape.put([item.sub_queue_id]);
-                Ok(())
-            }),
+            Body::Push(messages) => {
+                each_message(messages, tape, |message, tape| self.message(&message, tape))
+            }
+            Body::Ack(items) => {
+                for ack in items.iter() {
+                    address(ack.queue_id, ack.guid, tape);
+                    tape.put([ack.status.0.into(), ack.correlation_id.map_or(0, CorrelationId::get)]);
+                }
+                tape.put([END]);
+            }
+            Body::Confirm(items) => {
+                for item in items.iter() {
+                    address(item.queue_id, item.guid, tape);
+                    tape.put([item.sub_queue_id]);
+                }
+                tape.put([END]);
+            }
+            Body::Reject(items) => {
+                for item in items.iter() {
+                    address(item.queue_id, item.guid, tape);
+                    tape.put([item.sub_queue_id]);
+                }
+                tape.put([END]);
+            }
             Body::Control(schema) | Body::Authentication(schema) => {
                 let mut space = Vec::new();
                 let json =
@@ -119,21 +126,41 @@ fn inflater(budget: usize) -> Box<Inflater> {
     inflater
 }
 
-/// Writes the messages of an event. A malformed one becomes a fault, and the others stay.
+/// Writes the messages of a PUT or PUSH event. A malformed one becomes a fault, and the others stay.
 #[inline(always)]
-fn each<M>(
-    messages: impl Iterator<Item = Result<M, DecodeError>>,
+fn each_message<'a, K: Kind>(
+    mut messages: Messages<'a, K>,
     tape: &mut Tape,
-    mut write: impl FnMut(M, &mut Tape) -> Result<(), DecodeError>,
+    mut write: impl FnMut(Message<'a, K>, &mut Tape) -> Result<(), DecodeError>,
 ) {
-    for (index, message) in messages.enumerate() {
-        tape.attempt(|tape| {
+    for index in 0.. {
+        let mut start = messages.clone();
+        let Some(message) = messages.next() else { break };
+        let is_written = tape.attempt(|tape| {
             message
                 .and_then(|message| write(message, tape))
                 .map_err(|error| Fault::from(error).in_item(index))
         });
+        if !is_written {
+            let ids = start.skip_malformed();
+            malformed_ids(ids, tape);
+            // The iterator ends at wrong padding, for example. But the peer waits for all its messages.
+            if ids.is_some() {
+                messages = start;
+            }
+        }
     }
     tape.put([END]);
+}
+
+/// Writes the ids with which a malformed message can be answered, or `END` if its header has none.
+#[cold]
+fn malformed_ids(ids: Option<(u32, MessageGuid)>, tape: &mut Tape) {
+    let Some((queue_id, guid)) = ids else { return tape.put([END]) };
+    address(queue_id, guid, tape);
+    let [a, b, c, d, ..] = guid.0;
+    let correlation_id = CorrelationId::new(u32::from_be_bytes([a, b, c, d]));
+    tape.put([correlation_id.filter(|&id| MessageGuid::from(id) == guid).map_or(0, CorrelationId::get)]);
 }
 
 /// Starts a message of any kind.

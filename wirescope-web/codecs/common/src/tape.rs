@@ -89,16 +89,16 @@ impl Tape {
         offset
     }
 
-    /// Writes what `write` writes if it succeeds, or else only its fault.
+    /// Writes what `write` writes if it succeeds, or else only its fault. Returns true if it succeeded.
     #[inline(always)]
-    pub fn attempt(&mut self, write: impl FnOnce(&mut Self) -> Result<(), Fault>) {
+    pub fn attempt(&mut self, write: impl FnOnce(&mut Self) -> Result<(), Fault>) -> bool {
         let words = self.words.len();
         let copies = self.copies.len();
-        if let Err(fault) = write(self) {
-            self.words.truncate(words);
-            self.copies.truncate(copies);
-            self.fault(&fault);
-        }
+        let Err(fault) = write(self) else { return true };
+        self.words.truncate(words);
+        self.copies.truncate(copies);
+        self.fault(&fault);
+        false
     }
 
     /// Appends a fault of the current frame.

@@ -3,6 +3,7 @@
 import { Members, type Shape } from "../convert.js";
 import type { Enum } from "../direct/enum.js";
 import { END, FAULT, ITEM, type Tape } from "../direct/tape.js";
+import type { Malformed } from "../direct/types.js";
 import { AckStatus, Compression, Encoding, EventType, PropertyType, PushFlag, PutFlag } from "../generated/bmq-enums.js";
 import { AUTHENTICATION, CONTROL } from "../generated/bmq-shapes.js";
 import { fromHex, parse } from "../json.js";
@@ -42,9 +43,20 @@ function batch(type: string, tape: Tape, frames: Frame[], read: (tape: Tape) => 
   const messages: unknown[] = [];
   frames.push({ type, messages } as Frame);
   for (let tag = tape.next(); tag !== END; tag = tape.next()) {
-    if (tag === FAULT) frames.push(tape.malformed());
+    if (tag === FAULT) frames.push(malformed(type, tape));
     else messages.push(read(tape));
   }
+}
+
+/** Reads the fault of a PUT or PUSH message, and its ids. */
+function malformed(type: string, tape: Tape): Malformed {
+  const frame = tape.malformed();
+  if (tape.next() === END) return frame;
+  frame.queueId = tape.next();
+  frame.guid = guid(tape);
+  const correlationId = tape.next();
+  if (type === "PUT" && correlationId !== 0) frame.correlationId = correlationId;
+  return frame;
 }
 
 /** Returns the list of flags for each value of their four bits. Messages share these lists. */

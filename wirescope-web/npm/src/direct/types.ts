@@ -29,6 +29,12 @@ export interface Malformed {
   offset: number;
   /** BlazingMQ: the index of the malformed message in its event. The preceding frame has the other messages. */
   item?: number;
+  /** BlazingMQ: the queue of the malformed message, if its header can be read. Use it to confirm or refuse it. */
+  queueId?: number;
+  /** BlazingMQ: the GUID of the malformed message. It is set together with `queueId`. */
+  guid?: string;
+  /** BlazingMQ: the correlation id of a malformed PUT message, from a client that makes no GUIDs. */
+  correlationId?: number;
   error: DecodeError;
 }
 
