@@ -379,6 +379,13 @@ impl Reassembler {
         self.streams.len().saturating_sub(self.poisoned)
     }
 
+    /// Returns true if no operation is unfinished or poisoned, so that a new reassembler could continue.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn is_idle(&self) -> bool {
+        self.streams.len() == 0
+    }
+
     /// Returns the number of bytes that are kept for unfinished operations.
     #[must_use]
     pub const fn buffered(&self) -> usize {

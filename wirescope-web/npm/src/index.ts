@@ -11,7 +11,7 @@
 
 import { Codec, detect } from "./codec.js";
 import { start } from "./module.js";
-import { loader, packaged, type Source } from "./source.js";
+import { loader, resolved, type Source } from "./source.js";
 
 export type { Bytes, OwnBytes } from "./bytes.js";
 export { Codec, StreamDecoder, StreamEncoder, detect } from "./codec.js";
@@ -36,7 +36,7 @@ export interface Codecs {
 }
 
 const startOnce = /* @__PURE__ */ loader("broker_codecs.wasm", async (source) => {
-  return start(source ?? (await packaged(new URL("../wasm/broker_codecs_bg.wasm", import.meta.url))));
+  return start(await resolved(source ?? new URL("../wasm/broker_codecs_bg.wasm", import.meta.url)));
 });
 
 /**

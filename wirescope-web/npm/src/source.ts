@@ -2,21 +2,30 @@
 
 /**
  * Where a WebAssembly module comes from: its bytes, a compiled `WebAssembly.Module`, its address as a string
- * or `URL`, or a `Response` with it. The type is this general so that it compiles without the DOM's types.
+ * or `URL`, a `Response` with it, or in Node its path. The type is this general so that it compiles without the
+ * DOM's types.
  */
 export type Source = string | object;
 
 /** The part of Node's `process` that is used here. */
 interface Process {
-  getBuiltinModule?(name: "node:fs"): { promises: { readFile(url: object): Promise<Uint8Array> } };
+  getBuiltinModule?(name: "node:fs"): { promises: { readFile(file: Source): Promise<Uint8Array> } };
 }
 
-/** Returns the address of a file in the package, or its bytes in Node, whose `fetch` reads no files. */
-export async function packaged(url: { protocol: string }): Promise<Source> {
+/** Matches the start of an absolute URL. A single letter is a drive of Windows. */
+const SCHEME = /^[a-z][a-z\d+.-]+:/i;
+
+/** Returns the bytes of a source that names a file in Node, whose `fetch` reads no files. Other sources stay. */
+export async function resolved(given: Source): Promise<Source> {
+  const source = await given;
   // Not an import: bundlers for browsers would refuse it.
-  const { process } = globalThis as { process?: Process };
-  const fs = url.protocol === "file:" ? process?.getBuiltinModule?.("node:fs") : undefined;
-  return fs === undefined ? url : fs.promises.readFile(url);
+  const host = globalThis as { process?: Process; location?: unknown };
+  const read = (file: Source): Source => host.process?.getBuiltinModule?.("node:fs").promises.readFile(file) ?? source;
+  const address = typeof source === "string" ? source : (source as { href?: unknown }).href;
+  if (typeof address !== "string") return source;
+  if (/^file:/i.test(address)) return read(new URL(address));
+  // In a page, a path is relative to its address.
+  return SCHEME.test(address) || host.location !== undefined ? source : read(address);
 }
 
 /** Returns a function that calls `start` once, or again after it failed. `file` is the name for bundlers. */

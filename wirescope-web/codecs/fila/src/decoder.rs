@@ -5,27 +5,36 @@ use fila_codec::{Fila, Frame, FrameError, Header, Layout, Limits, Opcode, Reasse
 use std::cell::RefCell;
 use web_common::{Decode, Fault, ITEM, Tape};
 
+/// The reassemblers of streams that are inside a continued message. A handle is an index plus 1.
+///
+/// That of a dropped decoder stays until JavaScript replaces the instance, which it does as the memory grows.
+struct Kept {
+    slots: Vec<Option<Reassembler>>,
+    /// The indices of the empty slots.
+    free: Vec<usize>,
+}
+
 thread_local! {
-    /// The reassemblers of streams that had a continued frame. A handle is an index plus 1.
-    static KEPT: RefCell<Vec<Option<Reassembler>>> = const { RefCell::new(Vec::new()) };
+    static KEPT: RefCell<Kept> = const { RefCell::new(Kept { slots: Vec::new(), free: Vec::new() }) };
 }
 
-/// Removes the reassembler of a handle.
-pub(crate) fn take(handle: usize) -> Option<Reassembler> {
-    KEPT.with_borrow_mut(|kept| kept.get_mut(handle.checked_sub(1)?)?.take())
-}
+impl Kept {
+    /// Removes the reassembler of a handle.
+    fn take(&mut self, handle: usize) -> Option<Reassembler> {
+        let index = handle.checked_sub(1)?;
+        self.free.push(index);
+        self.slots[index].take()
+    }
 
-/// Stores a reassembler under its handle, or under a new one for 0. Returns the handle.
-fn keep(handle: usize, reassembler: Reassembler) -> usize {
-    KEPT.with_borrow_mut(|kept| {
-        let free = || kept.iter().position(Option::is_none).unwrap_or(kept.len());
-        let index = handle.checked_sub(1).unwrap_or_else(free);
-        if index == kept.len() {
-            kept.push(None);
+    /// Stores a reassembler, and returns its handle.
+    fn keep(&mut self, reassembler: Reassembler) -> usize {
+        let index = self.free.pop().unwrap_or(self.slots.len());
+        if index == self.slots.len() {
+            self.slots.push(None);
         }
-        kept[index] = Some(reassembler);
+        self.slots[index] = Some(reassembler);
         index + 1
-    })
+    }
 }
 
 /// Decodes the frames of one call.
@@ -33,15 +42,13 @@ pub(crate) struct Decoder {
     /// The index of the layout, if it is known.
     layout: Option<usize>,
     reassembler: Reassembler,
-    handle: usize,
-    has_continued: bool,
 }
 
 impl Decoder {
-    /// Continues a stream. `layout` is an index plus 1, or 0 to detect it. `handle` is 0 at first.
+    /// Continues a stream. `layout` is an index plus 1, or 0 to detect it. `handle` is 0 between messages.
     pub(crate) fn resume(limits: Limits, layout: usize, handle: usize) -> Self {
-        let reassembler = take(handle).unwrap_or_else(|| Reassembler::new(limits));
-        Self { layout: layout.checked_sub(1), reassembler, handle, has_continued: false }
+        let kept = KEPT.with_borrow_mut(|kept| kept.take(handle));
+        Self { layout: layout.checked_sub(1), reassembler: kept.unwrap_or_else(|| Reassembler::new(limits)) }
     }
 }
 
@@ -49,7 +56,6 @@ impl Decode for Decoder {
     type Header = Fila;
 
     fn frame(&mut self, frame: Frame<'_>, tape: &mut Tape) {
-        self.has_continued |= frame.header().continues();
         self.reassembler.set_layout(Layout::ALL[self.layout.unwrap_or(0)]);
         let operation = match self.reassembler.push(frame) {
             Ok(Some(operation)) => operation,
@@ -74,7 +80,6 @@ impl Decode for Decoder {
 
     fn skipped(&mut self, error: &FrameError, tape: &mut Tape) {
         let Some(header) = Header::of_error(error) else { return };
-        self.has_continued |= header.continues();
         if let Err(error) = self.reassembler.refuse(header) {
             tape.fault(&fault(&error));
         }
@@ -88,13 +93,14 @@ impl Decode for Decoder {
 
     fn suspend(&mut self, has_ended: bool) -> [usize; 2] {
         let layout = self.layout.map_or(0, |index| index + 1);
-        if has_ended || (self.handle == 0 && !self.has_continued) {
+        if has_ended || self.reassembler.is_idle() {
             return [layout, 0];
         }
-        // The last body is on the tape, and an idle stream need not keep it.
+        // The last body is on the tape, so the stream need not keep it.
         drop(self.reassembler.take_body());
         let empty = Reassembler::new(*self.reassembler.limits());
-        [layout, keep(self.handle, std::mem::replace(&mut self.reassembler, empty))]
+        let unfinished = std::mem::replace(&mut self.reassembler, empty);
+        [layout, KEPT.with_borrow_mut(|kept| kept.keep(unfinished))]
     }
 }
 

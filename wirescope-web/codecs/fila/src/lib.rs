@@ -31,12 +31,6 @@ pub extern "C" fn decode(
     web_common::decode(&mut Decoder::resume(limits, layout, handle), len, is_last, &limits)
 }
 
-/// Drops the unfinished operations of a stream that JavaScript no longer uses.
-#[unsafe(no_mangle)]
-pub extern "C" fn release(handle: usize) {
-    drop(decoder::take(handle));
-}
-
 /// Checks a body and makes frames of it. The input has room for a header before the body. See
 /// [`web_common::encode`].
 #[unsafe(no_mangle)]

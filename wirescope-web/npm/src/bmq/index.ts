@@ -1,13 +1,14 @@
 /** The entry `broker-codecs/bmq`: decodes and encodes the events of BlazingMQ. */
 
 import { StreamDecoder } from "../direct/decoder.js";
+import type { Instance } from "../direct/instance.js";
 import { instantiate, type Module } from "../direct/module.js";
 import { checkOptions, limitIn } from "../direct/options.js";
 import type { Tape } from "../direct/tape.js";
 import type { Decoder, OwnBytes, Source } from "../direct/types.js";
 import { Writer } from "../direct/writer.js";
 import { MemberError } from "../members.js";
-import { loader, packaged } from "../source.js";
+import { loader } from "../source.js";
 import { readEvent } from "./decode.js";
 import { writeEvent } from "./encode.js";
 import type { DecoderOptions, EncodeOptions, Frame, NewFrame } from "./types.js";
@@ -42,8 +43,8 @@ class EventDecoder extends StreamDecoder<Frame> {
     this.#isNodeSdk = isNodeSdk(options?.dialect);
   }
 
-  protected call(length: number, isLast: number): number {
-    return this.module.exports.decode(length, isLast, this.#maxFrame, this.#maxInflated, this.#isNodeSdk);
+  protected call(instance: Instance, length: number, isLast: number): number {
+    return instance.decode(length, isLast, this.#maxFrame, this.#maxInflated, this.#isNodeSdk);
   }
 
   protected read(tape: Tape, frames: Frame[]): void {
@@ -53,7 +54,7 @@ class EventDecoder extends StreamDecoder<Frame> {
 
 /** Loads the WebAssembly module, once. By default, that is the file in the package. */
 export const load: (source?: Source) => Promise<Codec> = loader<Codec>("bmq.wasm", async (source) => {
-  const module = await instantiate(source ?? packaged(new URL("../../wasm/bmq.wasm", import.meta.url)));
+  const module = await instantiate(source ?? new URL("../../wasm/bmq.wasm", import.meta.url));
   return {
     decoder: (options) => new EventDecoder(module, options),
     encode(frame, options) {

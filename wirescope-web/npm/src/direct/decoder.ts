@@ -1,16 +1,19 @@
 /** Decodes a stream in chunks. The module finds the frames; this class keeps the incomplete one. */
 
 import { bytesIn, type Bytes, type OwnBytes } from "../bytes.js";
+import type { Instance } from "./instance.js";
 import type { Module } from "./module.js";
 import { END, FAULT, NOTHING, Tape } from "./tape.js";
 import type { Decoder, Malformed } from "./types.js";
 
-/** The most bytes that the module gets at once, unless a frame is longer. Its memory never shrinks. */
+/** The most bytes that the module gets at once, unless a frame is longer. */
 const WINDOW = 1 << 20;
 
 /** What the decoders of all protocols share. */
 export abstract class StreamDecoder<Frame> implements Decoder<Frame | Malformed> {
-  protected readonly module: Module;
+  readonly #module: Module;
+  /** The instance that has unfinished messages of this stream, if any. */
+  #home: Instance | undefined;
   /** The start of the next frame is in the first `#kept` bytes. */
   #pending = NOTHING;
   #kept = 0;
@@ -21,17 +24,17 @@ export abstract class StreamDecoder<Frame> implements Decoder<Frame | Malformed>
   #isFinished = false;
 
   constructor(module: Module) {
-    this.module = module;
+    this.#module = module;
   }
 
-  /** Calls the module's `decode`. */
-  protected abstract call(length: number, isLast: number): number;
+  /** Calls the instance's `decode`. */
+  protected abstract call(instance: Instance, length: number, isLast: number): number;
 
   /** Reads a frame from the tape, and appends it. */
   protected abstract read(tape: Tape, frames: (Frame | Malformed)[]): void;
 
-  /** Takes over the state that a call returned. */
-  protected resume?(tape: Tape): void;
+  /** Takes over the state that a call returned. Returns true if a part of the state stays in the instance. */
+  protected resume?(tape: Tape): boolean;
 
   get isBroken(): boolean {
     return this.#isBroken;
@@ -44,17 +47,26 @@ export abstract class StreamDecoder<Frame> implements Decoder<Frame | Malformed>
     // Another thread could change shared memory after the module has checked it.
     if (!(buffer instanceof ArrayBuffer)) ({ buffer } = bytes = new Uint8Array(bytes));
     const frames: (Frame | Malformed)[] = [];
+    let window = WINDOW;
     for (let at = 0; at < bytes.length && !this.#isBroken; ) {
       const left = bytes.length - at;
-      if (this.#kept > 0 || left < this.#needed) {
-        const length = Math.min(left, this.#needed - this.#kept);
-        this.#keep(bytes.subarray(at, at + length));
-        at += length;
-        if (this.#kept === this.#needed) this.#decodePending(0, frames);
-      } else {
-        const length = Math.min(left, Math.max(WINDOW, this.#needed));
-        const window = length === bytes.length ? bytes : bytes.subarray(at, at + length);
-        at += this.#decode(window, buffer, 0, frames);
+      const count = frames.length;
+      const isPartial = this.#kept > 0 || left < this.#needed;
+      try {
+        if (isPartial) {
+          const length = Math.min(left, this.#needed - this.#kept);
+          this.#keep(bytes.subarray(at, at + length));
+          at += length;
+          if (this.#kept === this.#needed) this.#decodePending(0, frames);
+        } else {
+          const length = Math.min(left, Math.max(window, this.#needed));
+          at += this.#decode(length === bytes.length ? bytes : bytes.subarray(at, at + length), buffer, 0, frames);
+        }
+      } catch (error) {
+        frames.length = count;
+        // Trying again with one frame at a time saves those before the frame that failed. State cannot be rewound.
+        if (isPartial || window === 1 || this.#home !== undefined) frames.push(this.#fail(error));
+        window = 1;
       }
     }
     return frames;
@@ -62,9 +74,23 @@ export abstract class StreamDecoder<Frame> implements Decoder<Frame | Malformed>
 
   finish(): (Frame | Malformed)[] {
     const frames: (Frame | Malformed)[] = [];
-    if (!this.#isFinished && !this.#isBroken) this.#decodePending(1, frames);
+    try {
+      if (!this.#isFinished && !this.#isBroken) this.#decodePending(1, frames);
+    } catch (error) {
+      frames.push(this.#fail(error));
+    }
     this.#isFinished = true;
     return frames;
+  }
+
+  /** Ends the stream because a frame exceeds the memory of the module, or a limit of the JavaScript engine. */
+  #fail(cause: unknown): Malformed {
+    this.#isBroken = true;
+    this.#home = undefined;
+    this.#pending = NOTHING;
+    const text = `cannot decode the frame (${String(cause)}); set lower limits`;
+    const error = { reason: "out_of_memory", message: "frame", field: "", offset: 0, fatal: true, text };
+    return { type: "malformed", offset: this.#offset, error };
   }
 
   /** The buffer grows with the received bytes, not with the length that a frame declares. */
@@ -89,17 +115,17 @@ export abstract class StreamDecoder<Frame> implements Decoder<Frame | Malformed>
 
   /** Appends the complete frames at the start of `bytes`, and returns their length. */
   #decode(bytes: OwnBytes, buffer: ArrayBuffer, isLast: number, frames: (Frame | Malformed)[]): number {
-    const { module } = this;
-    module.uses++;
-    module.reserve(bytes.length);
-    module.input.set(bytes);
-    const tape = new Tape(module, this.call(bytes.length, isLast), bytes, buffer);
+    const instance = this.#home ?? this.#module.instance;
+    instance.uses++;
+    instance.reserve(bytes.length);
+    instance.input.set(bytes);
+    const tape = new Tape(instance, this.call(instance, bytes.length, isLast), bytes, buffer);
     tape.offset = this.#offset;
     for (let tag = tape.next(); tag !== END; tag = tape.next()) {
       if (tag === FAULT) frames.push(tape.malformed());
       else this.read(tape, frames);
     }
-    this.resume?.(tape);
+    this.#home = this.resume?.(tape) ? instance : undefined;
     this.#isBroken = tape.hasFatal;
     this.#offset += tape.result(0);
     this.#needed = tape.result(1);

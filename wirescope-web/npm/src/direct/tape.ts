@@ -2,7 +2,7 @@
 
 import { textOf, type OwnBytes } from "../bytes.js";
 import type { Integer } from "../json.js";
-import type { Module } from "./module.js";
+import type { Instance } from "./instance.js";
 import type { Malformed } from "./types.js";
 
 /** Ends a list. */
@@ -15,7 +15,7 @@ export const FAULT = 2;
 /** The words before the first frame: four results, and the address and length of the copies. */
 const HEAD = 6;
 
-/** The bytes of a tape without input or copies. */
+/** The bytes of a tape without input or copies. Never return a view of it: the caller could transfer its buffer. */
 export const NOTHING: OwnBytes = new Uint8Array();
 
 /** Texts up to this length are looked up in `recent`. Names of queues and headers repeat in every message. */
@@ -36,17 +36,17 @@ export class Tape {
   readonly #length: number;
   readonly #copies: OwnBytes;
 
-  /** Opens the tape at `address`. The module's input was a copy of `source`, whose buffer is `buffer`. */
-  constructor(module: Module, address: number, source: OwnBytes, buffer: ArrayBuffer) {
-    this.#head = module.tapeAt(address);
-    this.words = module.words;
+  /** Opens the tape at the word `head`. The instance's input was a copy of `source`, whose buffer is `buffer`. */
+  constructor(instance: Instance, head: number, source: OwnBytes, buffer: ArrayBuffer) {
+    this.#head = head;
+    this.words = instance.words;
     this.at = this.#head + HEAD;
     this.#source = source;
     this.#buffer = buffer;
     this.#start = source.byteOffset;
     this.#length = source.length;
     const length = this.result(5);
-    this.#copies = length === 0 ? NOTHING : module.memory.slice(this.result(4), this.result(4) + length);
+    this.#copies = length === 0 ? NOTHING : instance.memory.slice(this.result(4), this.result(4) + length);
   }
 
   /** Returns a word of the head. */
@@ -74,6 +74,7 @@ export class Tape {
   bytes(): OwnBytes {
     const offset = this.next();
     const length = this.next();
+    if (length === 0) return new Uint8Array();
     if (offset < this.#length) return new Uint8Array(this.#buffer, this.#start + offset, length);
     return this.#copies.subarray(offset - this.#length, offset - this.#length + length);
   }

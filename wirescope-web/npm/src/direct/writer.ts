@@ -1,7 +1,8 @@
 /** Checks values, and writes them into the input of a module. Numbers are big-endian. */
 
 import { bytesIn, isBytes, type OwnBytes } from "../bytes.js";
-import { MemberError, within, wrongType, type Step } from "../members.js";
+import { MemberError, rounded, within, wrongType, type Step } from "../members.js";
+import type { Instance } from "./instance.js";
 import type { Module } from "./module.js";
 import { FAULT, NOTHING, Tape } from "./tape.js";
 
@@ -20,27 +21,27 @@ const NO_ITEMS: readonly unknown[] = [];
 
 /** The values of one frame. `at` names the member in errors. */
 export class Writer {
-  readonly #module: Module;
+  readonly #instance: Instance;
   readonly #use: number;
   length = 0;
 
-  constructor(module: Module) {
-    this.#module = module;
-    this.#use = ++module.uses;
+  constructor({ instance }: Module) {
+    this.#instance = instance;
+    this.#use = ++instance.uses;
   }
 
   /** Appends room for `length` bytes, and returns its offset. Views of the input may change. */
   room(length: number): number {
     const start = this.length;
     this.length = start + length;
-    if (this.length > this.#module.input.length) this.#module.reserve(this.length);
+    if (this.length > this.#instance.input.length) this.#instance.reserve(this.length);
     return start;
   }
 
   /** Appends a number that is known to fit 1, 2 or 4 bytes. */
   put(value: number, size: number): void {
     const start = this.room(size);
-    const view = this.#module.inputView;
+    const view = this.#instance.inputView;
     if (size === 4) view.setUint32(start, value);
     else if (size === 2) view.setUint16(start, value);
     else view.setUint8(start, value);
@@ -67,9 +68,7 @@ export class Writer {
     if (value < least || value > most || (typeof value === "number" && !Number.isInteger(value))) {
       throw new MemberError(at, `must be an integer from ${least} to ${most}, not ${value}`);
     }
-    if (typeof value === "number" && !Number.isSafeInteger(value)) {
-      throw new MemberError(at, `${value} may have been rounded; use a bigint`);
-    }
+    if (typeof value === "number" && !Number.isSafeInteger(value)) throw rounded(value, at);
     if (size === 8) this.put(Number(BigInt(value) >> 32n), 4);
     this.put(Number(BigInt.asUintN(32, BigInt(value))), Math.min(size, 4));
   }
@@ -77,7 +76,7 @@ export class Writer {
   float(value: unknown, at: Step): void {
     if (typeof value !== "number") throw wrongType(value, "a number", at);
     const start = this.room(8);
-    this.#module.inputView.setFloat64(start, value);
+    this.#instance.inputView.setFloat64(start, value);
   }
 
   bool(value: unknown, at: Step): void {
@@ -118,7 +117,7 @@ export class Writer {
     const bytes = value instanceof Uint8Array ? value : viewOf(value, "bytes", at);
     if (prefix > 0) this.#count(bytes.length, prefix, "bytes", at);
     const start = this.room(bytes.length);
-    if (bytes.length > 0) this.#module.input.set(bytes, start);
+    if (bytes.length > 0) this.#instance.input.set(bytes, start);
   }
 
   /** Appends a string as UTF-8, or bytes as they are, after their length. */
@@ -128,16 +127,16 @@ export class Writer {
     const start = head + prefix;
     let length = 0;
     if (value.length <= SHORT) {
-      const { input } = this.#module;
+      const { input } = this.#instance;
       for (let code; length < value.length && (code = value.charCodeAt(length)) < 0x80; length++) {
         input[start + length] = code;
       }
     }
     if (length < value.length) {
-      // The encoder would replace it silently.
-      if (/\p{Surrogate}/u.test(value)) throw new MemberError(at, "contains half of a surrogate pair");
       this.room(2 * value.length);
-      length = encoder.encodeInto(value, this.#module.input.subarray(start)).written;
+      length = encoder.encodeInto(value, this.#instance.input.subarray(start)).written;
+      // The encoder has replaced it silently. Text with one byte for each character has none.
+      if (length > value.length && /\p{Surrogate}/u.test(value)) throw new MemberError(at, "contains half of a surrogate pair");
     }
     this.length = head;
     if (prefix > 0) this.#count(length, prefix, "bytes", at);
@@ -152,7 +151,7 @@ export class Writer {
       return this.bytes(bytes, 0, at);
     }
     const start = this.room(16);
-    const { input } = this.#module;
+    const { input } = this.#instance;
     const hasHyphens = value.length === 36;
     let isValid = hasHyphens || value.length === 32;
     for (let index = 0, from = 0; index < 16 && isValid; index++, from += 2) {
@@ -173,14 +172,13 @@ export class Writer {
 
   /** Lets the module encode the values, with the further arguments of its codec. Returns a copy of the frames. */
   encode(a = 0, b = 0, c = 0, d = 0): OwnBytes {
-    const module = this.#module;
-    if (module.uses !== this.#use) throw new Error("a getter of the frame used the codec; pass plain values");
-    const address = module.exports.encode(this.length, a, b, c, d);
-    const head = module.tapeAt(address);
-    const start = module.words[head] as number;
-    const length = module.words[head + 1] as number;
-    if (length > 0) return module.memory.slice(start, start + length);
-    const tape = new Tape(module, address, NOTHING, NOTHING.buffer);
+    const instance = this.#instance;
+    if (instance.uses !== this.#use) throw new Error("a getter of the frame used the codec; pass plain values");
+    const head = instance.encode(this.length, a, b, c, d);
+    const start = instance.words[head] as number;
+    const length = instance.words[head + 1] as number;
+    if (length > 0) return instance.memory.slice(start, start + length);
+    const tape = new Tape(instance, head, NOTHING, NOTHING.buffer);
     if (tape.next() !== FAULT) return new Uint8Array();
     const { item, error } = tape.malformed();
     throw new MemberError(item === undefined ? "" : `messages[${item}]`, error.text);

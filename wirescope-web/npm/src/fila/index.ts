@@ -1,6 +1,7 @@
 /** The entry `broker-codecs/fila`: decodes and encodes the messages of Fila, in both layouts. */
 
 import { StreamDecoder } from "../direct/decoder.js";
+import type { Instance } from "../direct/instance.js";
 import { instantiate, type Module } from "../direct/module.js";
 import { checkOptions, limitIn } from "../direct/options.js";
 import type { Tape } from "../direct/tape.js";
@@ -9,7 +10,7 @@ import { Writer } from "../direct/writer.js";
 import { LAYOUTS, OVERHEAD } from "../generated/fila-code.js";
 import type { KnownFrame, LayoutName, NewKnownFrame } from "../generated/fila-types.js";
 import { MemberError, wrongType } from "../members.js";
-import { loader, packaged } from "../source.js";
+import { loader } from "../source.js";
 import type { MessageType } from "./fields.js";
 
 export type * from "../direct/types.js";
@@ -67,15 +68,12 @@ function indexOf(layout: unknown): number {
   return index;
 }
 
-/** Frees the unfinished messages of decoders that were dropped without `finish`. */
-const abandoned = new FinalizationRegistry<[Module, number]>(([module, handle]) => module.exports.release(handle));
-
 class MessageDecoder extends StreamDecoder<Frame> {
   readonly #maxFrame: number;
   readonly #maxMessage: number;
   /** The index of the layout plus 1, or 0 while it is unknown. */
   #layout: number;
-  /** Refers to unfinished messages in the module. It is 0 until a message has several frames. */
+  /** Refers to unfinished messages in the instance, or is 0. */
   #handle = 0;
 
   constructor(module: Module, options?: DecoderOptions) {
@@ -86,8 +84,8 @@ class MessageDecoder extends StreamDecoder<Frame> {
     this.#layout = options?.layout === undefined ? 0 : indexOf(options.layout) + 1;
   }
 
-  protected call(length: number, isLast: number): number {
-    return this.module.exports.decode(length, isLast, this.#maxFrame, this.#maxMessage, this.#layout, this.#handle);
+  protected call(instance: Instance, length: number, isLast: number): number {
+    return instance.decode(length, isLast, this.#maxFrame, this.#maxMessage, this.#layout, this.#handle);
   }
 
   protected read(tape: Tape, frames: Frame[]): void {
@@ -108,12 +106,10 @@ class MessageDecoder extends StreamDecoder<Frame> {
     tape.next();
   }
 
-  protected override resume(tape: Tape): void {
+  protected override resume(tape: Tape): boolean {
     this.#layout = tape.result(2);
-    if (tape.result(3) === this.#handle) return;
     this.#handle = tape.result(3);
-    if (this.#handle === 0) abandoned.unregister(this);
-    else abandoned.register(this, [this.module, this.#handle], this);
+    return this.#handle !== 0;
   }
 }
 
@@ -137,7 +133,7 @@ function encode(module: Module, frame: NewFrame, options?: EncodeOptions): OwnBy
 
 /** Loads the WebAssembly module, once. By default, that is the file in the package. */
 export const load: (source?: Source) => Promise<Codec> = loader<Codec>("fila.wasm", async (source) => {
-  const module = await instantiate(source ?? packaged(new URL("../../wasm/fila.wasm", import.meta.url)));
+  const module = await instantiate(source ?? new URL("../../wasm/fila.wasm", import.meta.url));
   return {
     decoder: <Layout extends LayoutName>(options?: DecoderOptions<Layout>) =>
       new MessageDecoder(module, options) as Decoder<Frame<Layout>>,

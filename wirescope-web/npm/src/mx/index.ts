@@ -2,13 +2,14 @@
 
 import { Members, messageText } from "../convert.js";
 import { StreamDecoder } from "../direct/decoder.js";
+import type { Instance } from "../direct/instance.js";
 import { instantiate, type Module } from "../direct/module.js";
 import { checkOptions, limitIn } from "../direct/options.js";
 import type { Tape } from "../direct/tape.js";
 import type { Decoder, Limits, Malformed, OwnBytes, Source } from "../direct/types.js";
 import { Writer } from "../direct/writer.js";
 import { VERSION, type CommandName, type ErrorCode, type EventName } from "../generated/mx-names.js";
-import { loader, packaged } from "../source.js";
+import { loader } from "../source.js";
 
 export type * from "../direct/types.js";
 export type { CommandName, ErrorCode, EventName };
@@ -75,8 +76,8 @@ class MessageDecoder extends StreamDecoder<Frame> {
     this.#maxFrame = limitIn(options?.maxFrame, "maxFrame");
   }
 
-  protected call(length: number, isLast: number): number {
-    return this.module.exports.decode(length, isLast, this.#maxFrame);
+  protected call(instance: Instance, length: number, isLast: number): number {
+    return instance.decode(length, isLast, this.#maxFrame);
   }
 
   protected read(tape: Tape, frames: Frame[]): void {
@@ -93,7 +94,7 @@ function encode(module: Module, frame: NewFrame): OwnBytes {
 
 /** Loads the WebAssembly module, once. By default, that is the file in the package. */
 export const load: (source?: Source) => Promise<Codec> = loader<Codec>("mx.wasm", async (source) => {
-  const module = await instantiate(source ?? packaged(new URL("../../wasm/mx.wasm", import.meta.url)));
+  const module = await instantiate(source ?? new URL("../../wasm/mx.wasm", import.meta.url));
   return {
     decoder: (options) => new MessageDecoder(module, options),
     encode: (frame) => encode(module, frame),

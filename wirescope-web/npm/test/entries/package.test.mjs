@@ -39,6 +39,32 @@ for (const [protocol, most] of Object.entries(MAX_KIB)) {
   });
 }
 
+test("all entries load from a file URL or a path, without FinalizationRegistry", () => {
+  for (const form of ["new URL(url)", "url", "fileURLToPath(url)"]) {
+    const program = `
+      import { fileURLToPath } from "node:url";
+      // Node's own Response needs it while it loads.
+      void Response;
+      delete globalThis.FinalizationRegistry;
+      for (const name of ["bmq", "fila", "mx", "broker_codecs"]) {
+        const { load } = await import(name === "broker_codecs" ? "broker-codecs" : "broker-codecs/" + name);
+        const url = import.meta.resolve("broker-codecs/" + name + ".wasm");
+        await load(${form});
+      }`;
+    const options = { cwd: new URL(".", import.meta.url), encoding: "utf8" };
+    const { status, stderr } = spawnSync(process.execPath, ["--input-type=module", "--eval", program], options);
+    assert.equal(status, 0, `${form}: ${stderr}`);
+  }
+});
+
+// The compiler of this project no longer has the resolution `node10`.
+test("compilers that ignore `exports` find the same types", () => {
+  const { exports, types, typesVersions } = JSON.parse(readFileSync(new URL("../../package.json", import.meta.url)));
+  for (const [entry, files] of Object.entries(exports)) {
+    assert.equal(entry === "." ? types : typesVersions["*"][entry.slice(2)]?.[0], files.types, entry);
+  }
+});
+
 test("the installed archive compiles with and without the types of browsers, and runs", async (t) => {
   const project = mkdtempSync(join(tmpdir(), "broker-codecs-"));
   t.after(() => rmSync(project, { recursive: true }));

@@ -2,13 +2,11 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { setImmediate } from "node:timers/promises";
-import { setFlagsFromString } from "node:v8";
 import { runInNewContext } from "node:vm";
 import { decode } from "./compare.mjs";
 import { streams } from "./streams.mjs";
 
-/** Loads an entry, and finds the memory of its module, which the package does not export. */
+/** Loads an entry, and finds the memory of its first instance, which the package does not export. */
 async function loadWatched(protocol) {
   const { instantiate } = WebAssembly;
   let instance;
@@ -46,20 +44,6 @@ test("memory does not grow over a long stream, or with decoders that are dropped
   }
 });
 
-test("the garbage collector frees the unfinished messages of a dropped Fila decoder", async () => {
-  setFlagsFromString("--expose-gc");
-  const collect = runInNewContext("gc");
-  const unfinished = parts(filled(1 << 20, 1)).subarray(0, -1);
-  const before = fila.memory();
-  for (let round = 0; round < 60; round++) {
-    fila.decoder().feed(unfinished);
-    await setImmediate();
-    collect();
-    await setImmediate();
-  }
-  assert.ok(fila.memory() - before < 30 << 20, `${fila.memory() - before} bytes`);
-});
-
 test("a long chunk of short frames does not enlarge the module", () => {
   const event = push({ payload: filled(1000, 1) });
   const before = bmq.memory();
@@ -84,6 +68,31 @@ test("a malformed message costs neither its event nor the stream", () => {
   assert.deepEqual(event.messages.map(({ queueId }) => queueId), [1, 3]);
   assert.deepEqual([offset, item, error.reason, error.field, error.offset, error.fatal], [good.length, 1, "checksum", "crc32c", 76, false]);
   assert.equal(next.messages.length, 3);
+});
+
+test("a malformed message has the ids to answer it, and the next ones are still read", () => {
+  const guid = "40000000000000711162E23AD5B4A14A";
+  const idsOf = (frame) => Object.fromEntries(Object.entries(frame).filter(([name]) => !["type", "offset", "error"].includes(name)));
+  const properties = ["a", "b"].map((name) => ({ name, type: "STRING", value: "x" }));
+  const foreign = bmq.encode({ type: "PUSH", messages: [{ queueId: 4, guid, properties, payload: filled(3, 1) }] }, { dialect: "node-sdk" });
+  assert.deepEqual(idsOf(decode(bmq, foreign)[1]), { item: 0, queueId: 4, guid });
+
+  const messages = [1, 2, 3, 4].map((id) => ({ queueId: id, correlationId: id, payload: filled(3, id) }));
+  const good = bmq.encode({ type: "PUT", messages });
+  // Wrong padding, an unknown compression, and a wrong checksum.
+  const [event, ...faults] = decode(bmq, good.with(8 + 39, 9).with(48 + 7, 0xe9).with(88 + 36, 0));
+  assert.deepEqual(event.messages.map(({ queueId }) => queueId), [4]);
+  assert.deepEqual(faults.map(idsOf), [1, 2, 3].map((id) => ({ item: id - 1, queueId: id, guid: `0000000${id}`.padEnd(32, "0"), correlationId: id })));
+  assert.deepEqual(faults.map(({ error }) => error.offset), [47, 55, 116]);
+  // A header of one word has no ids, and its length cannot be trusted.
+  assert.deepEqual(decode(bmq, good.with(8 + 7, 1)).map(idsOf), [{ messages: [] }, { item: 0 }]);
+});
+
+test("transferring an empty payload harms no decoder", () => {
+  const bytes = fila.encode({ type: "Enqueue", layout: "deployed", request_id: 1, messages: [{ queue: "q", payload: filled(0) }] });
+  const { payload } = decode(fila, bytes, { layout: "deployed" })[0].messages[0];
+  structuredClone(payload, { transfer: [payload.buffer] });
+  assert.equal(decode(fila, bytes, { layout: "deployed" }, () => 3)[0].type, "Enqueue");
 });
 
 test("a wrong length ends its own stream only", () => {
