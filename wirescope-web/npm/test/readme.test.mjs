@@ -1,7 +1,10 @@
 // Runs the examples of the README, and compares the results with their comments.
 
 import assert from "node:assert/strict";
+import { spawn } from "node:child_process";
+import { once } from "node:events";
 import { readFileSync } from "node:fs";
+import { createInterface } from "node:readline";
 import { test } from "node:test";
 import { fileURLToPath } from "node:url";
 
@@ -11,10 +14,20 @@ process.chdir(fileURLToPath(new URL("../../..", import.meta.url)));
 const text = readFileSync(new URL("../README.md", import.meta.url), "utf8");
 const examples = [...text.matchAll(/^```js\n([\s\S]*?)^```$/gm)].map(([, code]) => code);
 
+/** Starts mini-broker on a free port, and tells it to the client. */
+async function startBroker(t) {
+  const broker = spawn(process.env.MINI_BROKER, ["--bmq", "127.0.0.1:0"], { stdio: ["ignore", "pipe", "inherit"] });
+  t.after(() => broker.kill());
+  const [line] = await once(createInterface(broker.stdout), "line");
+  [, process.env.BMQ_PORT] = /^bmq listening on .*:(\d+)$/.exec(line);
+}
+
+test("one example is a client", () => assert.equal(examples.filter((code) => code.includes("BMQ_PORT")).length, 1));
+
 test("there are examples", () => assert.ok(examples.length >= 2));
 
 examples.forEach((code, at) => {
-  test(`example ${at + 1}`, async () => {
+  test(`example ${at + 1}`, { timeout: 60_000 }, async (t) => {
     let checks = 0;
     const checked = code
       .replace(/^import (.*) from ("(?:broker-codecs|node:).*");$/gm, "const $1 = await importEntry($2);")
@@ -25,7 +38,11 @@ examples.forEach((code, at) => {
         return `assert.deepEqual(${expression}, ${says});`;
       });
     const run = Object.getPrototypeOf(async () => {}).constructor("assert", "importEntry", checked);
+    const isClient = code.includes("BMQ_PORT");
+    if (isClient) await startBroker(t);
     await run(assert, (entry) => import(entry));
+    // The second client would also get the first message, if that was not confirmed.
+    if (isClient) await run(assert, (entry) => import(entry));
     assert.ok(checks > 0);
   });
 });

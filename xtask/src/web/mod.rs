@@ -126,6 +126,7 @@ fn prepare(ws: &Workspace, folder: &str) -> Result<(Cmd, PathBuf)> {
     };
     let cmd = node.cmd(ws, TEST);
     let cmd = cmd.hidden_env("WIRESCOPE", ws.target.join("debug/wirescope"));
+    let cmd = cmd.hidden_env("MINI_BROKER", ws.target.join("debug/mini-broker"));
     Ok((cmd.args(tests(&ws.root.join(FOLDER).join(folder))?), page.clone()))
 }
 
