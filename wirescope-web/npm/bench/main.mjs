@@ -57,14 +57,15 @@ function decodeRow(name, protocol, codec, frame, pick) {
   });
 }
 
-function encodeRow(name, protocol, codec, frame) {
+/** Measures encoding, after checking that all sides agree on what `read` returns for their bytes. */
+function encodeRow(name, protocol, codec, frame, read = (bytes) => Buffer.from(bytes)) {
   const { messages, ...head } = frame;
   const works = {
     ours: () => codec.encode(frame),
     baseline: () => plain[protocol].encode(frame),
     lines: () => inspector[protocol].encode({ ...head, message: { messages } }),
   };
-  for (const work of Object.values(works)) assert.ok(Buffer.from(works.ours()).equals(work()));
+  for (const work of Object.values(works)) assert.deepEqual(read(work()), read(works.ours()));
   row(name, works);
 }
 
@@ -78,6 +79,7 @@ function batch(count, length, make) {
   });
 }
 
+const order = (index) => ({ id: index, item: `item-${index}`, price: 12.5, paid: true });
 const headersOf = (index) => [["tenant", "acme"], ["order", `order-${index}`]];
 
 console.log(`Node ${process.versions.node}\n`);
@@ -91,6 +93,15 @@ for (const [name, count, length] of BATCHES) {
   const messages = batch(count, length, (guid, payload) => ({ queueId: 1, guid, payload }));
   encodeRow(`bmq encode PUT, ${name}`, "bmq", bmq, { type: "PUT", messages });
 }
+{
+  const messages = batch(10, 0, (guid, _, index) => {
+    const text = JSON.stringify(Array.from({ length: 200 }, (_, at) => order(index * 7919 + at * at)));
+    return { queueId: 1, guid, compression: "ZLIB", payload: Buffer.from(text).subarray(0, 10_000) };
+  });
+  decodeRow("bmq decode PUSH, 10 × 10 kB, zlib", "bmq", bmq, { type: "PUSH", messages }, ({ queueId, guid }) => ({ queueId, guid }));
+  // Libraries compress in different ways, so only the decoded events are equal.
+  encodeRow("bmq encode PUT, 10 × 10 kB, zlib", "bmq", bmq, { type: "PUT", messages }, (bytes) => bmq.decoder().feed(bytes));
+}
 for (const [name, count, length] of BATCHES) {
   const times = { enqueued_at: 1_767_225_600_000, leased_at: 1_767_225_600_250, lease_expires_at: 1_767_225_630_250 };
   const counts = { weight: 1, attempt_count: 1, redrive_count: 0 };
@@ -103,7 +114,6 @@ for (const [name, count, length] of BATCHES) {
   const messages = batch(count, length, (_, payload, index) => ({ queue: "orders", headers: headersOf(index), payload }));
   encodeRow(`fila encode Enqueue, ${name}`, "fila", fila, { type: "Enqueue", request_id: 5, messages });
 }
-const order = (index) => ({ id: index, item: `item-${index}`, price: 12.5, paid: true });
 const BODIES = [
   ["100 B of text", "x".repeat(100)],
   ["10 kB of text", "x".repeat(10_000)],
@@ -117,6 +127,12 @@ for (const [name, body] of BODIES) {
   const [ours, lines] = [mx.decoder(), inspector.mx.decoder()];
   assert.deepEqual(ours.feed(bytes), [JSON.parse(text)]);
   row(`mx decode, ${name}`, { ours: () => ours.feed(bytes), baseline: () => JSON.parse(text), lines: () => lines.feed(bytes) });
+}
+for (const [name, body] of BODIES) {
+  const frame = { version: 1, type: "COMMAND", command: "PUBLISH", requestId: "1", payload: { exchangeName: "shop", routingKey: "orders", message: body } };
+  const works = { ours: () => mx.encode(frame), baseline: () => plain.mx.encode(frame), lines: () => inspector.mx.encode({ type: "COMMAND", message: frame }) };
+  for (const work of Object.values(works)) assert.ok(Buffer.from(works.ours()).equals(work()));
+  row(`mx encode, ${name}`, works);
 }
 
 console.log("\n| entry | WebAssembly, KiB | JavaScript, KiB | together, KiB |\n|---|---:|---:|---:|");

@@ -1,5 +1,10 @@
 // The baseline: codecs for the measured messages, as one would write them for Node. They return the same values
-// as the package, check lengths, and compute the CRC. They have no properties, compression or continuation.
+// as the package, check lengths, and compute the CRC. They have no properties or continuation.
+
+import { deflateSync, inflateSync } from "node:zlib";
+
+/** The bit of zlib in the second word of a BlazingMQ message. */
+const ZLIB = 1 << 5;
 
 /** Finds the frames of a stream. With `copies`, each chunk is appended to a buffer, which is the usual way. */
 function decoder(lengthOf, decode, copies) {
@@ -32,12 +37,13 @@ function decodePush(event) {
     const data = options + 4 * (second >>> 8);
     const end = at + 4 * (first & 0x0fff_ffff);
     if (end > event.length || data >= end) throw new Error("wrong length");
+    const payload = event.subarray(data, end - event[end - 1]);
     messages.push({
       queueId: event.readUInt32BE(at + 8),
       guid: event.toString("hex", at + 12, at + 28).toUpperCase(),
       flags: first >>> 28,
       subQueueId: data > options ? event.readUInt32BE(options + 4) : 0,
-      payload: event.subarray(data, end - event[end - 1]),
+      payload: second & ZLIB ? inflateSync(payload) : payload,
     });
     at = end;
   }
@@ -56,7 +62,8 @@ function crc32c(bytes) {
   return ~crc >>> 0;
 }
 
-function encodePut({ messages }) {
+function encodePut(frame) {
+  const messages = frame.messages.map((message) => (message.compression ? { ...message, payload: deflateSync(message.payload) } : message));
   const lengthOf = ({ payload }) => 36 + payload.length + 4 - (payload.length % 4);
   const event = Buffer.alloc(messages.reduce((sum, message) => sum + lengthOf(message), 8));
   event.writeUInt32BE(event.length, 0);
@@ -67,7 +74,7 @@ function encodePut({ messages }) {
     const { queueId, guid, payload } = message;
     const length = lengthOf(message);
     event.writeUInt32BE(length / 4, at);
-    event.writeUInt32BE(9, at + 4);
+    event.writeUInt32BE(message.compression ? ZLIB | 9 : 9, at + 4);
     event.writeUInt32BE(queueId, at + 8);
     event.write(guid, at + 12, "hex");
     event.writeUInt32BE(crc32c(payload), at + 28);
@@ -174,5 +181,13 @@ function encodeEnqueue({ request_id, messages }) {
   return frame;
 }
 
+function encodeJson(message) {
+  const text = JSON.stringify(message);
+  const frame = Buffer.allocUnsafe(4 + Buffer.byteLength(text));
+  frame.writeUInt32BE(frame.write(text, 4), 0);
+  return frame;
+}
+
+export const mx = { encode: encodeJson };
 export const bmq = { decoder: (copies) => decoder((word) => word, decodePush, copies), encode: encodePut };
 export const fila = { decoder: (copies) => decoder((word) => word + 4, decodeDelivery, copies), encode: encodeEnqueue };
