@@ -383,7 +383,7 @@ impl Reassembler {
     #[doc(hidden)]
     #[must_use]
     pub fn is_idle(&self) -> bool {
-        self.streams.len() == 0
+        self.streams.is_empty()
     }
 
     /// Returns the number of bytes that are kept for unfinished operations.
