@@ -52,11 +52,27 @@ pub(super) enum Command {
     /// Show a row for each message: its producer, the broker's answer, its deliveries and its fate
     ///
     /// The rows follow when the input has ended, or after Ctrl-C. Filters and --limit apply to the rows.
-    /// docs/messages.md explains them.
+    /// docs/messages.md explains them. The fates are:
+    ///
+    /// refused: the broker answered the producer with an error.
+    ///
+    /// accepted: the broker took the message, and has not delivered it.
+    ///
+    /// unconfirmed: a consumer got it, and has neither confirmed nor rejected it.
+    ///
+    /// confirmed: each application that got it has confirmed it.
+    ///
+    /// rejected: the last answer of an application was a rejection.
+    ///
+    /// delivered: it is a broadcast, which needs no confirmation.
+    ///
+    /// unknown: the input proves none of these. A note says why.
     #[command(after_help = "Example: wirescope messages --where 'fate = unconfirmed' FILE")]
     Messages(MessagesArgs),
-    /// Show each connection and its consumers: their windows, unconfirmed messages and times to confirm
+    /// Show who is not confirming: each consumer with its unconfirmed messages and its window, and each connection
     ///
+    /// The consumer with the most stuck messages comes first. A message is stuck if it was not confirmed or rejected
+    /// before it was delivered again or its connection ended, or if it has waited much longer than usual.
     /// docs/messages.md explains every number.
     #[command(after_help = "Example: wirescope clients FILE")]
     Clients(ClientsArgs),

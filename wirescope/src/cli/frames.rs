@@ -13,16 +13,18 @@ use crate::{Note, Options};
 use std::collections::HashSet;
 use std::io;
 
+type Counted = (Stats, Result<Outcome, Failure>);
+
 /// Shows the selected frames.
 pub(super) fn show(args: &InputArgs, selection: Selection, show: &mut dyn Show) -> Result<Outcome, Failure> {
-    Ok(run(args, selection, Some(show))?.outcome(&args.read))
+    let (_, outcome) = run(args, selection, Some(show))?;
+    outcome
 }
 
-/// Counts the selected frames, and pairs all requests and responses.
-pub(super) fn counted(args: &InputArgs, selection: Selection) -> Result<(Stats, Outcome), Failure> {
-    let frames = run(args, selection, None)?;
-    let outcome = frames.outcome(&args.read);
-    Ok((frames.counts, outcome))
+/// Counts the selected frames, and pairs all requests and responses. If an error ends the input after some frames,
+/// their counts come with it.
+pub(super) fn counted(args: &InputArgs, selection: Selection) -> Result<Counted, Failure> {
+    run(args, selection, None)
 }
 
 /// Returns the options for reading what the filters and the output need.
@@ -31,26 +33,28 @@ pub(super) fn needed(options: Options, selection: &Selection, show: Option<&dyn 
     Options { raw, lists_queues: selection.needs_queues(), ..options }
 }
 
-fn run<'s>(
-    args: &InputArgs,
-    selection: Selection,
-    show: Option<&'s mut dyn Show>,
-) -> Result<Frames<'s>, Failure> {
+fn run(args: &InputArgs, selection: Selection, show: Option<&mut dyn Show>) -> Result<Counted, Failure> {
     let options = needed(args.options(), &selection, show.as_deref());
     let mut frames = Frames::new(&args.read, selection, show);
-    let mut inputs = Input::all(args, &options)?;
-    if args.c2s.is_some() || args.s2c.is_some() {
-        in_turn(inputs, &mut frames)?;
-    } else if let Some(input) = inputs.first_mut() {
-        frames.has_files = args.files.len() > 1;
+    let inputs = Input::all(args, &options)?;
+    frames.has_files = args.files.len() > 1;
+    let read = if args.c2s.is_some() || args.s2c.is_some() { in_turn } else { in_order };
+    let outcome = match read(inputs, &mut frames) {
+        Err(failure) if frames.frames == 0 => return Err(failure),
+        result => frames.flush().map_err(Failure::from).and(result).map(|()| frames.outcome(&args.read)),
+    };
+    Ok((frames.counts, outcome))
+}
+
+fn in_order(inputs: Vec<Input>, frames: &mut Frames<'_>) -> Result<(), Failure> {
+    for mut input in inputs {
         while !frames.is_full() && input.read_on(&mut |file, event| frames.take(file, event))? {
             // The next read may wait for a pipe.
             frames.flush()?;
         }
         frames.is_damaged |= input.is_damaged;
     }
-    frames.flush()?;
-    Ok(frames)
+    Ok(())
 }
 
 /// Reads frames from each direction in turn, as their real order is unknown.

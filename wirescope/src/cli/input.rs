@@ -119,6 +119,8 @@ pub(super) struct Input {
     /// True if the current file was detected as a dump.
     is_dump: bool,
     lines: VecDeque<(Facts, Line)>,
+    /// The first error of reading a file. The other files are read before it is returned.
+    failure: Option<Failure>,
 }
 
 impl Input {
@@ -181,6 +183,7 @@ impl Input {
             is_damaged: false,
             is_dump: false,
             lines: VecDeque::new(),
+            failure: None,
         };
         input.next_file()?;
         Ok(input)
@@ -211,7 +214,7 @@ impl Input {
         give: &mut dyn FnMut(&str, Event<'_>) -> Option<Note>,
     ) -> Result<bool, Failure> {
         if self.has_ended {
-            return Ok(false);
+            return self.failure.take().map_or(Ok(false), Err);
         }
         let wanted = self.session.wanted_file();
         let len = match wanted {
@@ -219,18 +222,13 @@ impl Input {
             None => self.read(),
         };
         if interrupt::is_requested() {
-            // Whole frames may still wait for a missing packet. Unfinished ones are not malformed.
-            let mut whole = |event: Event<'_>| {
-                if !matches!(event, Event::Frame(frame) if frame.facts.is_unframed) {
-                    give(&self.name, event);
-                }
-            };
-            self.session.read(&self.buffer[..len.unwrap_or(0)], &mut whole);
-            self.session.end(&mut whole);
-            self.has_ended = true;
+            self.end_early(len.unwrap_or(0), give);
             return Ok(false);
         }
-        let len = len?;
+        let len = len.unwrap_or_else(|failure| {
+            self.failure.get_or_insert(failure);
+            0
+        });
         let Self {
             name,
             buffer,
@@ -283,17 +281,39 @@ impl Input {
                 (false, _) => "",
             };
             let text = format!("cannot detect the protocol of {name}: {}{advice}", note.text);
-            return Err(Failure::Usage(text));
+            self.stop(Failure::Usage(text), give);
         }
         match &self.progress {
             Some(progress) if len == 0 => progress.finish_and_clear(),
             Some(progress) => progress.inc(len as u64),
             None => {}
         }
-        if len == 0 {
-            self.next_file()?;
+        if len == 0
+            && !self.has_ended
+            && let Err(failure) = self.next_file()
+        {
+            self.stop(failure, give);
         }
         Ok(true)
+    }
+
+    /// Ends the input because of an error.
+    fn stop(&mut self, failure: Failure, give: &mut dyn FnMut(&str, Event<'_>) -> Option<Note>) {
+        self.failure.get_or_insert(failure);
+        self.end_early(0, give);
+    }
+
+    /// Passes on the whole frames that wait for a missing packet, or are in the first `len` bytes of the buffer.
+    /// Unfinished ones are not malformed.
+    fn end_early(&mut self, len: usize, give: &mut dyn FnMut(&str, Event<'_>) -> Option<Note>) {
+        let mut whole = |event: Event<'_>| {
+            if !matches!(event, Event::Frame(frame) if frame.facts.is_unframed) {
+                give(&self.name, event);
+            }
+        };
+        self.session.read(&self.buffer[..len], &mut whole);
+        self.session.end(&mut whole);
+        self.has_ended = true;
     }
 
     /// Returns the next line, or `None` at the end.

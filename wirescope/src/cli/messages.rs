@@ -5,13 +5,14 @@ use super::frames::Frames;
 use super::input::Input;
 use super::output::{self, plain};
 use super::{Failure, Outcome, interrupt};
-use crate::Options;
 use crate::filter::MessageFilter;
+use crate::messages::client_table::client_tables;
 use crate::messages::select::Wanted;
-use crate::messages::table::{PREVIEW, client_tables, message_table};
-use crate::messages::{Ledger, Message};
+use crate::messages::table::{PREVIEW, message_table};
+use crate::messages::{Ledger, Message, STOPPED};
 use crate::sink::JsonText;
 use crate::text::table::Table;
+use crate::{NoteKind, Options};
 use clap::Args;
 use serde_json::Value;
 use std::io::{self, BufWriter, IsTerminal, StdoutLock, Write};
@@ -20,8 +21,15 @@ use std::time::Duration;
 /// The number of rows that are aligned with each other. Later ones get wider columns if they need them.
 const ALIGNED: u64 = 4096;
 
+/// Members whose values are easy to get wrong, and advice for a filter that selects nothing.
+const HINTS: [(&str, &str); 2] = [
+    ("address", "an address includes its port, so try `address starts with \"127.0.0.1:\"`"),
+    ("status", "a status is SUCCESS or the name of an error, and `status != SUCCESS` selects all errors"),
+];
+
 #[derive(Debug, Args)]
 #[command(mut_arg("limit", |limit| limit.value_name("ROWS").help("Show only this many rows")))]
+#[command(mut_arg("names", |arg| arg.hide(true)), mut_arg("max_pending", |arg| arg.hide(true)))]
 pub(super) struct ClientsArgs {
     #[command(flatten)]
     input: InputArgs,
@@ -35,7 +43,7 @@ pub(super) struct ClientsArgs {
     #[arg(short, long = "conn", value_name = "NUMBER", value_delimiter = ',')]
     conns: Vec<u64>,
     /// The memory for messages. At this limit, older messages are completed early
-    #[arg(long, value_name = "BYTES", default_value_t = Ledger::MAX_MEMORY, hide_short_help = true)]
+    #[arg(long, value_name = "BYTES", default_value_t = Ledger::MAX_MEMORY)]
     max_memory: usize,
 }
 
@@ -75,7 +83,9 @@ pub(super) fn messages(args: &MessagesArgs) -> Result<Outcome, Failure> {
         say!("the properties of a message are members with their own names, as in `properties.region = eu`");
     }
     let mut watches_queues = !read.quiet && (!args.rows.queues.is_empty() || tests("queue"));
-    record(&args.rows.input, &mut ledger, &mut |ledger, messages| {
+    let mut has_messages = false;
+    let outcome = record(&args.rows.input, &mut ledger, &mut |ledger, messages| {
+        has_messages |= !messages.is_empty();
         for message in &messages {
             if read.limit.is_some_and(|limit| rows.count >= limit) {
                 break;
@@ -91,25 +101,34 @@ pub(super) fn messages(args: &MessagesArgs) -> Result<Outcome, Failure> {
             }
         }
         rows.flush()
-    })
+    });
+    if has_messages && rows.count == 0 && !read.quiet {
+        for (_, hint) in HINTS.iter().filter(|(name, _)| tests(name)) {
+            say!("no message matches; {hint}");
+        }
+    }
+    outcome
 }
 
 pub(super) fn clients(args: &ClientsArgs) -> Result<Outcome, Failure> {
     let mut ledger = Ledger::with_max_memory(args.max_memory);
     ledger.max_payload = 0;
-    let outcome = record(&args.input, &mut ledger, &mut |_, _| Ok(()))?;
+    let outcome = record(&args.input, &mut ledger, &mut |_, _| Ok(()));
     let most = args.input.read.limit.and_then(|limit| limit.try_into().ok()).unwrap_or(usize::MAX);
     let mut rows: Vec<_> = ledger.clients().into_iter().map(Value::Object).collect();
+    let mut consumers = rows.iter().filter_map(|client| client["consumers"].as_array()).flatten();
+    if !args.queues.is_empty() && !args.input.read.quiet && consumers.any(|one| one["queue"].is_null()) {
+        say!("the input does not name the queue of some consumers; leave out --queue to see them");
+    }
     rows.retain_mut(|client| args.wanted().select_client(client));
-    rows.truncate(most);
     let mut out = plain();
     if args.json {
-        rows.iter().try_for_each(|row| output::json(row, &mut out))?;
+        rows.iter().take(most).try_for_each(|row| output::json(row, &mut out))?;
     } else {
-        out.write_all(client_tables(&rows).as_bytes())?;
+        out.write_all(client_tables(&rows, most).as_bytes())?;
     }
     out.flush()?;
-    Ok(outcome)
+    outcome
 }
 
 type Show<'s> = &'s mut dyn FnMut(&Ledger, Vec<Message>) -> io::Result<()>;
@@ -123,12 +142,13 @@ fn record(args: &InputArgs, ledger: &mut Ledger, show: Show<'_>) -> Result<Outco
     let mut inputs = Input::all(args, &Options { raw: false, ..args.options() })?;
     let mut frames = Frames::new(&args.read, Default::default(), None);
     let mut failed = Ok(());
+    let mut unread = Ok(());
     let mut has_more = true;
     while std::mem::take(&mut has_more) {
         for input in &mut inputs {
-            has_more |= input.read_on(&mut |_, event| {
+            let result = input.read_on(&mut |_, event| {
                 // A limit changes the result, so it is reported even with --quiet.
-                if let Some(note) = ledger.event(&event) {
+                if let Some(note) = ledger.event(&event).filter(|_| !ledger.is_stopped) {
                     say!("{note}");
                 }
                 // One chunk of compressed messages can be far above the limit.
@@ -136,18 +156,29 @@ fn record(args: &InputArgs, ledger: &mut Ledger, show: Show<'_>) -> Result<Outco
                 if !messages.is_empty() && failed.is_ok() {
                     failed = show(ledger, messages);
                 }
-                frames.check_only(event)
-            })?;
+                let note = frames.check_only(event)?;
+                frames.is_damaged |= note.kind == NoteKind::Limit;
+                Some(note)
+            });
+            has_more |= matches!(result, Ok(true)) && !ledger.is_stopped;
+            unread = unread.and(result.map(drop));
             std::mem::replace(&mut failed, Ok(()))?;
         }
     }
     if interrupt::is_requested() && !args.follow {
         say!("interrupted; the rows cover the input so far");
     }
-    ledger.finish();
+    let doubts = ledger.finish();
     let messages = ledger.take_messages();
     show(ledger, messages)?;
-    frames.is_damaged = inputs.iter().any(|input| input.is_damaged);
+    if let Some(note) = doubts.filter(|_| !args.read.quiet) {
+        say!("{note}");
+    }
+    unread?;
+    if ledger.is_stopped {
+        return Err(Failure::Usage(STOPPED.into()));
+    }
+    frames.is_damaged |= inputs.iter().any(|input| input.is_damaged);
     Ok(frames.outcome(&args.read))
 }
 

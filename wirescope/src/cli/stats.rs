@@ -20,7 +20,7 @@ pub(super) fn run(args: &StatsArgs) -> Result<Outcome, Failure> {
         say!("interrupted; the numbers cover the input so far");
     }
     write(&stats, args.json)?;
-    Ok(outcome)
+    outcome
 }
 
 fn write(stats: &Stats, json: bool) -> io::Result<()> {

@@ -28,6 +28,8 @@ pub(crate) struct Connection {
     /// The address of the server in the other direction, if it differs.
     pub(super) other_server: Option<SocketAddr>,
     pub(super) ending: Option<Ending>,
+    /// The end of its captures, once that is known.
+    pub(super) seen_until: Option<Time>,
 }
 
 /// The bytes that one side sent.
@@ -187,7 +189,9 @@ impl Connection {
 
     fn report_link(&self, cx: &mut Context<'_>) {
         if let (Some(conn), Some(ends)) = (self.origin().conn, self.ends) {
-            cx.link(Link { conn, ends, ending: self.ending });
+            let Self { ending, seen_until, is_server_guessed, .. } = *self;
+            let is_seen = [0, 1].map(|side| self.sides[side].is_seen);
+            cx.link(Link { conn, ends, is_server_guessed, is_seen, ending, seen_until });
         }
     }
 

@@ -2,7 +2,7 @@
 
 use super::Ledger;
 use super::clients::Client;
-use super::record::NEAR;
+use super::record::{Message, NEAR};
 use crate::Direction::{ClientToServer, ServerToClient};
 use crate::model::Protocol;
 use crate::time::Time;
@@ -17,6 +17,10 @@ pub(super) struct Blind {
     pub(super) unplaced: HashMap<Protocol, Unseen>,
     /// Those to any consumer.
     pub(super) all: HashMap<Protocol, Unseen>,
+    /// The root of each queue that is the same as another one.
+    roots: HashMap<usize, usize>,
+    /// The nanoseconds by which the clock of a consumer's capture is at least behind that of a producer's.
+    skew: u64,
 }
 
 /// The time until which a delivery may be missing, and that until which its settlement may be missing too.
@@ -41,8 +45,14 @@ impl Blind {
         Some(unseen)
     }
 
-    pub(super) fn apps(&self, queue: Option<usize>) -> &[(Box<str>, Unseen)] {
-        queue.and_then(|queue| self.by_queue.get(&queue)).map_or(&[], Vec::as_slice)
+    pub(super) fn apps(&self, message: &Message) -> impl Iterator<Item = &(Box<str>, Unseen)> {
+        let queue = message.queue.map(|queue| self.roots.get(&queue).copied().unwrap_or(queue));
+        queue.and_then(|queue| self.by_queue.get(&queue)).into_iter().flatten()
+    }
+
+    /// Returns true if `until` is known, and may be as late as `time`, which another clock may have measured.
+    pub(super) fn reaches(&self, until: Option<Time>, time: Option<Time>) -> bool {
+        until.is_some_and(|until| Some(Time(until.0.saturating_add(self.skew))) >= time)
     }
 }
 
@@ -54,13 +64,20 @@ impl Unseen {
 }
 
 impl Ledger {
-    pub(super) fn blind(&self) -> Blind {
+    pub(super) fn blind(&self, messages: &[Message]) -> Blind {
         let mut blind = Blind::default();
+        for message in messages {
+            let delivered = message.deliveries.first().and_then(|one| one.at.time);
+            let early = message.published().zip(delivered).map_or(0, |(sent, got)| sent.since(got));
+            blind.skew = blind.skew.max(early);
+            let pair = message.queue.map(|queue| (queue, self.clients.queues.root(queue)));
+            blind.roots.extend(pair.filter(|(queue, root)| queue != root));
+        }
         for consumer in &self.clients.consumers {
             let is_placed = self.queue_name(Some(consumer.queue)).is_some();
             let Some(unseen) = blind.add(&self.clients.all[consumer.client], is_placed) else { continue };
             let app = consumer.app.as_deref().unwrap_or_default();
-            let apps = blind.by_queue.entry(consumer.queue).or_default();
+            let apps = blind.by_queue.entry(self.clients.queues.root(consumer.queue)).or_default();
             match apps.iter().position(|(known, _)| **known == *app).or((apps.len() >= NEAR).then_some(0)) {
                 Some(at) => apps[at].1.add(unseen),
                 None => apps.push((app.into(), unseen)),

@@ -23,18 +23,23 @@ impl Ledger {
             "PUT" | "CONFIRM" | "REJECT" => ClientToServer,
             "ACK" | "PUSH" => ServerToClient,
             "CONTROL" | "AUTHENTICATION" => return self.bmq_control(at, frame),
-            "STORAGE"
-            | "ELECTOR"
-            | "CLUSTER_STATE"
-            | "RECOVERY"
-            | "PARTITION_SYNC"
-            | "REPLICATION_RECEIPT" => {
+            "STORAGE" => {
+                for guid in Entries::of(frame, 0).deleted {
+                    if let Some(message) = self.records.find(&Id::Guid(guid)) {
+                        message.deletions = message.deletions.saturating_add(1);
+                    }
+                }
+                return self.clients.all[client].is_broker = true;
+            }
+            "ELECTOR" | "CLUSTER_STATE" | "RECOVERY" | "PARTITION_SYNC" | "REPLICATION_RECEIPT" => {
                 return self.clients.all[client].is_broker = true;
             }
             _ => return,
         };
         let sides = self.sides(at, frame, usual);
-        let is_between_brokers = self.clients.all[client].is_broker || sides[1] != usual;
+        // Only a broker gets a PUT or a CONFIRM on a connection that it has made.
+        let own = &mut self.clients.all[client];
+        own.is_broker |= sides[1] != usual && !own.has_identity;
         let has_content = matches!(&*facts.kind, "PUT" | "PUSH");
         let entries = if has_content { Entries::of(frame, self.max_payload).all } else { Vec::new() };
         let mut entries = entries.into_iter();
@@ -50,12 +55,13 @@ impl Ledger {
             match &*facts.kind {
                 "PUT" => self.put(at, queue, item, entry.content),
                 "ACK" => self.ack(at, queue, item, item.status.map_or("", |status| &facts[status])),
-                _ if is_between_brokers => {}
                 "PUSH" => self.push(at, queue, guid, entry),
                 kind => {
                     self.clients.queues[queue].is_broadcast.get_or_insert(false);
                     let outcome = if kind == "CONFIRM" { Fate::Confirmed } else { Fate::Rejected };
-                    let settlement = Settlement { at, queue, via: Via::SubQueue(item.sub_queue_id), outcome };
+                    let via = Via::SubQueue(item.sub_queue_id);
+                    let consumer = self.clients.route(client, queue, via, false);
+                    let settlement = Settlement { consumer, ..Settlement::new(at, queue, via, outcome) };
                     self.update((Bmq, queue, Id::Guid(guid)), at.time, |message| message.settle(settlement));
                 }
             }
@@ -64,8 +70,7 @@ impl Ledger {
 
     /// Returns the side that opened the queues of a frame, and its sender. Between brokers, both sides open queues.
     fn sides(&mut self, at: Place, frame: &ReadFrame<'_>, usual: Direction) -> [Direction; 2] {
-        let sender = frame.facts.origin.dir.unwrap_or(usual);
-        self.clients.all[at.client].sides[sender as usize].is_seen = true;
+        let sender = self.clients.all[at.client].sent(frame.facts.origin.dir, usual);
         [if sender == usual { ClientToServer } else { ServerToClient }, sender]
     }
 
@@ -95,12 +100,20 @@ impl Ledger {
 
     fn push(&mut self, at: Place, queue: usize, guid: MessageGuid, entry: Entry) {
         let ids = if entry.subscriptions.is_empty() { &[0] } else { &entry.subscriptions[..] };
+        let delivery = |(position, id): (u32, &u32)| {
+            let via = Via::Subscription(*id);
+            Delivery {
+                position: (ids.len() > 1).then_some(position),
+                has_infos: entry.has_infos,
+                // A later application may get the same id.
+                consumer: self.clients.route(at.client, queue, via, false),
+                ..Delivery::new(at, queue, via)
+            }
+        };
+        let deliveries: Vec<_> = (0..).zip(ids).map(delivery).collect();
         self.update((Bmq, queue, Id::Guid(guid)), at.time, |message| {
             message.fill(entry.content);
-            for (position, id) in (0..).zip(ids) {
-                let position = (ids.len() > 1).then_some(position);
-                message.deliver(Delivery { position, ..Delivery::new(at, queue, Via::Subscription(*id)) });
-            }
+            deliveries.into_iter().for_each(|delivery| message.deliver(delivery));
         });
     }
 
@@ -110,7 +123,7 @@ impl Ledger {
         let line = Value::Object(Values::collect(|sink| decoded.write(sink)));
         let control = &line["message"]["control"];
         let body = &control[name];
-        let has_requests = self.clients.all[at.client].sides[ClientToServer as usize].is_seen;
+        let has_requests = self.clients.all[at.client].is_seen(ClientToServer);
         let sides = self.sides(at, frame, if is_answer(name) { ServerToClient } else { ClientToServer });
         let client = &mut self.clients.all[at.client];
         let text =
@@ -121,6 +134,7 @@ impl Ledger {
         client.is_broker |= control.get("clusterMessage").is_some();
         match name {
             "clientIdentity" => {
+                client.has_identity = true;
                 client.is_broker = body["clientType"] == "E_TCPBROKER";
                 client.process = text(&body["processName"]);
                 client.host = text(&body["hostName"]);
@@ -136,11 +150,16 @@ impl Ledger {
         let Some((number, uri)) = facts.opened else { return };
         let queue = self.clients.queue(Bmq, &facts[uri]);
         self.clients.open(at.client, sides, number, queue);
-        if name == "openQueueResponse" {
+        let is_response = name == "openQueueResponse";
+        if is_response {
             self.clients.queues[queue].is_broadcast = Some(facts.is_broadcast);
-            let handle = &body["originalRequest"]["handleParameters"];
-            if handle["readCount"].as_u64() > Some(0) && !self.clients.all[at.client].is_broker {
-                let consumer = self.clients.consumer(at.client, queue, Some(app(&handle["subIdInfo"])));
+        }
+        let handle = &(if is_response { &body["originalRequest"] } else { body })["handleParameters"];
+        if handle["readCount"].as_u64() > Some(0) {
+            let consumer = self.clients.consumer(at.client, queue, Some(app(&handle["subIdInfo"])));
+            self.clients.consumers[consumer].is_granted |= is_response;
+            // Without times, one direction may be read far ahead. So it must not change the ids of the other one.
+            if !is_response || at.time.is_some() {
                 self.clients.add_route(Via::SubQueue(id(&handle["subIdInfo"]["subId"])), consumer);
             }
         }
@@ -149,23 +168,26 @@ impl Ledger {
     /// Learns the subscriptions of a consumer, and with `sets_window` its limits.
     fn configure(&mut self, at: Place, sides: [Direction; 2], request: &Value, sets_window: bool) {
         let Some(number) = request["qId"].as_u64() else { return };
-        if self.clients.all[at.client].is_broker {
-            return;
-        }
         let queue = self.clients.numbered(at.client, sides, number);
         let stream = &request["streamParameters"];
         // The older request has one set of limits, and its subscription has the id of the sub-queue.
         let is_old = stream.get("maxUnconfirmedMessages").is_some();
         let app = app(if is_old { &stream["subIdInfo"] } else { stream });
         let consumer = self.clients.consumer(at.client, queue, Some(app));
+        self.clients.consumers[consumer].is_granted = true;
         let mut limits = Vec::new();
+        let mut ids = Vec::new();
         if is_old {
-            self.clients.add_route(Via::Subscription(id(&stream["subIdInfo"]["subId"])), consumer);
+            ids.push(id(&stream["subIdInfo"]["subId"]));
             limits.extend((stream["consumerPriorityCount"] != 0).then_some(stream));
         }
         for subscription in stream["subscriptions"].as_array().into_iter().flatten() {
-            self.clients.add_route(Via::Subscription(id(&subscription["sId"])), consumer);
+            ids.push(id(&subscription["sId"]));
             limits.extend(subscription["consumers"].as_array().into_iter().flatten());
+        }
+        let is_response = sides[0] != sides[1];
+        if is_response || at.time.is_some() {
+            ids.into_iter().for_each(|id| self.clients.add_route(Via::Subscription(id), consumer));
         }
         let sum =
             |name: &str| limits.iter().filter_map(|limit| limit[name].as_u64()).fold(0, u64::saturating_add);

@@ -1,7 +1,8 @@
 //! The connections of an input with their queues and consumers, and what the input lacks of each.
 
 use super::consumer::Consumer;
-use super::record::Via;
+use super::queues::Queues;
+use super::record::{Delivery, Via};
 use crate::model::{Ending, Link, Protocol};
 use crate::protocol::ReadFrame;
 use crate::text::names::cut;
@@ -21,6 +22,11 @@ pub(super) struct Client {
     pub(super) conn: Option<u64>,
     pub(super) protocol: Option<Protocol>,
     pub(super) ends: Option<[SocketAddr; 2]>,
+    /// True until a frame shows whether the guess of the server was right, and true if it was wrong.
+    is_guessed: bool,
+    is_reversed: bool,
+    /// The end of its captures.
+    pub(super) seen_until: Option<Time>,
     /// The address of the client as text, which each row repeats.
     pub(super) address: Option<Box<str>>,
     pub(super) ending: Option<Ending>,
@@ -31,8 +37,8 @@ pub(super) struct Client {
     /// True if it repeats the packets of another connection.
     pub(super) is_copy: bool,
     pub(super) has_disconnected: bool,
-    /// Fila: true if the handshake shows that the results of an `Ack` are right.
-    pub(super) has_true_results: bool,
+    /// Fila: whether the results of an `Ack` are right, if the handshake was captured.
+    pub(super) has_true_results: Option<bool>,
     /// Fila: whether it sends settlements, and whether it gets deliveries.
     pub(super) settles: bool,
     pub(super) consumes: bool,
@@ -40,16 +46,19 @@ pub(super) struct Client {
     pub(super) unplaced_until: Option<Time>,
     /// True if its start is missing, or any frame of the client is damaged.
     is_patchy: bool,
+    /// BlazingMQ: true if its `clientIdentity` was captured.
+    pub(super) has_identity: bool,
     pub(super) published: u64,
     pub(super) refused: u64,
     pub(super) refused_requests: u64,
-    pub(super) sides: [Side; 2],
+    /// By the directions of the frames, even if those are reversed.
+    sides: [Side; 2],
 }
 
 /// What the input has of one direction.
 #[derive(Default)]
-pub(super) struct Side {
-    pub(super) is_seen: bool,
+struct Side {
+    is_seen: bool,
     /// The offsets after the last frame, and after the last bytes that were lost.
     next: u64,
     lost_to: u64,
@@ -58,9 +67,44 @@ pub(super) struct Side {
 }
 
 impl Client {
+    fn side(&self, direction: Direction) -> &Side {
+        &self.sides[usize::from(self.is_reversed) ^ direction as usize]
+    }
+
+    /// Records a frame that usually has this direction, and returns its real one.
+    pub(super) fn sent(&mut self, seen: Option<Direction>, usual: Direction) -> Direction {
+        let seen = seen.unwrap_or(usual);
+        self.sides[seen as usize].is_seen = true;
+        if std::mem::take(&mut self.is_guessed) && seen != usual {
+            self.is_reversed = true;
+            self.set_ends(self.ends, self.ending);
+        }
+        if self.is_reversed { seen.other() } else { seen }
+    }
+
+    fn set_ends(&mut self, ends: Option<[SocketAddr; 2]>, ending: Option<Ending>) {
+        self.ends = ends;
+        self.ending = ending;
+        if self.is_reversed {
+            self.ends.iter_mut().for_each(|ends| ends.reverse());
+            self.ending.iter_mut().for_each(|ending| ending.by = ending.by.other());
+        }
+        self.address = self.ends.map(|[client, _]| client.to_string().into());
+    }
+
+    pub(super) fn is_seen(&self, direction: Direction) -> bool {
+        self.side(direction).is_seen
+    }
+
+    /// Returns true if the server may have sent results that the input lacks. They can be very short.
+    pub(super) fn lacks_results(&self) -> bool {
+        self.side(Direction::ServerToClient).lost_to > 0
+            || self.lacks_until(Direction::ServerToClient).is_some()
+    }
+
     /// Returns the latest time at which a settlement or a delivery may be missing in this direction.
     pub(super) fn lacks_until(&self, direction: Direction) -> Option<Time> {
-        let side = &self.sides[direction as usize];
+        let side = self.side(direction);
         let lacks_end = side.lost_to >= side.next + shortest(self.protocol);
         if !side.is_seen || lacks_end { Some(END) } else { side.lacks_until }
     }
@@ -71,18 +115,10 @@ impl Client {
     }
 }
 
-pub(super) struct Queue {
-    /// The name or URI. If it is unknown, the queue belongs to one connection, and has a number there.
-    pub(super) name: Option<Box<str>>,
-    pub(super) number: Option<u64>,
-    /// Whether its messages need no settlement, if that is known.
-    pub(super) is_broadcast: Option<bool>,
-}
-
 #[derive(Default)]
 pub(super) struct Clients {
     pub(super) all: Vec<Client>,
-    pub(super) queues: Vec<Queue>,
+    pub(super) queues: Queues,
     pub(super) consumers: Vec<Consumer>,
     by_conn: HashMap<Option<u64>, usize>,
     by_name: HashMap<(Protocol, Box<str>), usize>,
@@ -94,6 +130,8 @@ pub(super) struct Clients {
     routes: HashMap<(usize, usize, Via), Option<usize>>,
     /// Fila: the queue of each subscription, by its connection and request id.
     subscriptions: HashMap<(usize, i64), usize>,
+    /// True if frames may be in the wrong connection.
+    pub(super) is_mixed: bool,
     pub(super) cost: usize,
 }
 
@@ -108,12 +146,19 @@ impl Clients {
 
     pub(super) fn link(&mut self, link: &Link) {
         let index = self.client(Some(link.conn));
-        self.all[index].ends = Some(link.ends);
-        self.all[index].address = Some(link.ends[0].to_string().into());
-        self.all[index].ending = link.ending;
+        let client = &mut self.all[index];
+        if client.ends.is_none() {
+            client.is_guessed = link.is_server_guessed;
+        } else {
+            // The connection has ended, and its gaps are known. So a side with only acknowledgements was silent.
+            client.sides.iter_mut().zip(link.is_seen).for_each(|(side, is_seen)| side.is_seen |= is_seen);
+        }
+        client.seen_until = link.seen_until;
+        client.set_ends(Some(link.ends), link.ending);
     }
 
     pub(super) fn note(&mut self, note: &Note) {
+        self.is_mixed |= note.kind == NoteKind::Ambiguous;
         if !matches!(note.kind, NoteKind::Duplicate | NoteKind::MidStream | NoteKind::Gap | NoteKind::Lost) {
             return;
         }
@@ -155,10 +200,8 @@ impl Clients {
     /// Returns the queue with this name.
     pub(super) fn queue(&mut self, protocol: Protocol, name: &str) -> usize {
         *self.by_name.entry((protocol, name.into())).or_insert_with(|| {
-            self.cost += ENTRY + 2 * name.len();
-            let is_broadcast = (protocol != Protocol::Bmq).then_some(false);
-            self.queues.push(Queue { name: Some(name.into()), number: None, is_broadcast });
-            self.queues.len() - 1
+            self.cost += ENTRY + 3 * name.len();
+            self.queues.named(name, (protocol != Protocol::Bmq).then_some(false))
         })
     }
 
@@ -175,9 +218,9 @@ impl Clients {
         if let Some(queue) = known(user).or_else(|| known(user.other())) {
             return queue;
         }
-        self.queues.push(Queue { name: None, number: Some(number), is_broadcast: None });
-        self.open(client, [opener, user], number, self.queues.len() - 1);
-        self.queues.len() - 1
+        let queue = self.queues.numbered(client, number);
+        self.open(client, [opener, user], number, queue);
+        queue
     }
 
     /// Returns the consumer of an application, whose name is empty in a queue that has only one.
@@ -195,6 +238,11 @@ impl Clients {
             self.consumers.push(Consumer::new(client, queue, app));
             index
         })
+    }
+
+    /// Returns the application that got a delivery, if it is known.
+    pub(super) fn app(&self, delivery: &Delivery) -> Option<&str> {
+        self.consumers.get(delivery.consumer?)?.app.as_deref()
     }
 
     pub(super) fn subscribe(&mut self, client: usize, request: i64, queue: usize) {

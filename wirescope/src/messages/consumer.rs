@@ -6,6 +6,9 @@ use crate::time::Time;
 /// The maximum number of windows of a consumer that are listed.
 const WINDOWS: usize = 16;
 
+/// The nanoseconds after which a message is stuck at the earliest, and at the latest if others are confirmed fast.
+const PATIENCE: [u64; 2] = [100_000_000, 1_000_000_000];
+
 /// The limits on the unconfirmed messages of a consumer.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(super) struct Window {
@@ -29,10 +32,10 @@ pub(super) enum Change {
 pub(super) struct Consumer {
     pub(super) client: usize,
     pub(super) queue: usize,
-    /// The queue of its messages, if any connection names it. Its own may show only a number.
-    pub(super) named_queue: Option<usize>,
     /// The application, if known.
     pub(super) app: Option<Box<str>>,
+    /// True if it is known to exist. A request alone may be refused.
+    pub(super) is_granted: bool,
     /// The latest windows, in order.
     pub(super) windows: Vec<Window>,
     pub(super) deliveries: u64,
@@ -45,6 +48,15 @@ pub(super) struct Consumer {
     pub(super) most_unconfirmed: u64,
     /// The nanoseconds with a full window.
     pub(super) full: u64,
+    /// The nanoseconds during which the window kept the broker from sending.
+    pub(super) held_back: u64,
+    is_held_back: bool,
+    /// The number of unconfirmed deliveries that are not merely in flight.
+    pub(super) stuck: u64,
+    /// The age of the oldest unconfirmed delivery at the end, in nanoseconds.
+    pub(super) oldest: Option<u64>,
+    /// The times of the deliveries that are unconfirmed, and were not repeated.
+    open: Vec<Time>,
     /// The time up to which the changes are applied.
     pub(super) now: Option<Time>,
     /// The changes that are not applied yet, in any order.
@@ -84,6 +96,11 @@ impl Consumer {
         if is_released {
             self.change(delivery.until.max(delivery.at.time), Change::Released(size));
         }
+        match delivery.at.time {
+            _ if delivery.is_settled() => {}
+            Some(time) if !is_released => self.open.push(time),
+            _ => self.stuck += 1,
+        }
     }
 
     /// Applies the changes up to a time.
@@ -107,18 +124,42 @@ impl Consumer {
         end.into_iter().for_each(|end| self.wait(end));
     }
 
-    fn wait(&mut self, until: Time) {
-        let is_full = match (self.credit, self.window) {
+    /// Counts the deliveries that are stuck when it has finished. `usual` is the longest time to confirm in its queue.
+    pub(super) fn find_stuck(&mut self, has_ended: bool, usual: Option<u64>) {
+        let [least, most] = PATIENCE;
+        let usual = if self.latency.0 > 0 { Some(self.latency.2) } else { usual };
+        let patience = usual
+            .map_or(most, |usual| usual.saturating_mul(10).clamp(least, most).max(usual.saturating_mul(2)));
+        for time in std::mem::take(&mut self.open) {
+            let age = self.now.map_or(0, |now| now.since(time));
+            self.oldest = self.oldest.max(Some(age));
+            self.stuck += u64::from(has_ended || age > patience);
+        }
+    }
+
+    fn is_full(&self) -> bool {
+        match (self.credit, self.window) {
             (_, None) => false,
             (Some(credit), _) => credit == 0,
             (None, Some(Window { messages, bytes })) => {
                 self.unconfirmed > 0
                     && (self.unconfirmed >= messages || bytes.is_some_and(|most| self.bytes >= most))
             }
-        };
-        if let (true, Some(now)) = (is_full, self.now) {
-            self.full += until.since(now);
         }
+    }
+
+    /// Returns true if BlazingMQ would not resume yet. It waits until 80 % of both limits are left in use.
+    fn is_nearly_full(&self) -> bool {
+        let is_above = |used: u64, limit: u64| used.saturating_mul(5) > limit.saturating_mul(4);
+        // Only BlazingMQ has a limit on bytes.
+        let Some(Window { messages, bytes: Some(bytes) }) = self.window else { return false };
+        is_above(self.unconfirmed, messages) || is_above(self.bytes, bytes)
+    }
+
+    fn wait(&mut self, until: Time) {
+        let nanos = self.now.map_or(0, |now| until.since(now));
+        self.full += if self.is_full() { nanos } else { 0 };
+        self.held_back += if self.is_held_back { nanos } else { 0 };
         self.now = self.now.max(Some(until));
     }
 
@@ -144,5 +185,8 @@ impl Consumer {
             }
             Change::Credit(more) => self.credit = Some(self.credit.unwrap_or(0) + u64::from(more)),
         }
+        // A delivery shows that the broker has resumed.
+        let still_waits = self.is_held_back && matches!(change, Change::Released(_)) && self.is_nearly_full();
+        self.is_held_back = self.is_full() || still_waits;
     }
 }

@@ -18,6 +18,8 @@ pub(super) struct Entry {
     pub(super) id: Box<str>,
     pub(super) content: Content,
     pub(super) subscriptions: Vec<u32>,
+    /// True if it has the option SUB_QUEUE_INFOS.
+    pub(super) has_infos: bool,
 }
 
 #[derive(Default)]
@@ -25,6 +27,9 @@ pub(super) struct Entries {
     pub(super) all: Vec<Entry>,
     /// Fila: the credit that the frame grants.
     pub(super) credit: u32,
+    /// The messages that the records of a STORAGE event delete.
+    pub(super) deleted: Vec<MessageGuid>,
+    is_deletion: bool,
     max_payload: usize,
     depth: usize,
     list: List,
@@ -105,6 +110,10 @@ impl Sink for Entries {
             self.property(&text.into());
         } else if let (Some(entry), "message_id") = (self.all.last_mut(), name) {
             entry.id = text.into();
+        } else if let (Some(entry), List::Options, "type") = (self.all.last_mut(), self.list, name) {
+            entry.has_infos |= text == "SUB_QUEUE_INFOS";
+        } else if name == "recordType" {
+            self.is_deletion = text == "DELETION";
         }
     }
 
@@ -126,7 +135,9 @@ impl Sink for Entries {
         }
     }
 
-    fn guid(&mut self, _: &str, _: MessageGuid) {}
+    fn guid(&mut self, _: &str, guid: MessageGuid) {
+        self.deleted.extend(self.is_deletion.then_some(guid));
+    }
 
     fn value(&mut self, _: &str, value: Value) {
         if self.is_property() {

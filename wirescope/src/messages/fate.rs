@@ -1,13 +1,14 @@
-//! Decides the fate of each message.
+//! Decides the fate of each message. Each fate needs its evidence, as the table in `docs/messages.md` lists it.
 
+use super::Ledger;
 use super::blind::{Blind, Unseen};
+use super::doubt::Doubt;
 use super::record::{Delivery, Fate, Message, NEAR, Via};
-use super::{Ledger, mx};
 use crate::time::Time;
 
 /// An application, or what tells it from others if its name is unknown.
 #[derive(Clone, Copy, PartialEq)]
-enum App<'a> {
+pub(super) enum App<'a> {
     Named(&'a str),
     /// The position in a PUSH to several applications.
     Position(u32),
@@ -16,81 +17,105 @@ enum App<'a> {
 }
 
 /// What one application did with a message.
-struct Verdict<'a> {
+struct History<'a> {
     app: App<'a>,
-    /// Its last settlement, with the time.
-    settled: Option<(Option<Time>, Fate)>,
-    /// The outcome of its unsettled deliveries. It is unknown if any of them is.
-    open: Option<Fate>,
+    is_confirmed: bool,
+    is_rejected: bool,
+    is_broadcast: bool,
+    /// The reason why one of its deliveries may have been settled unseen.
+    doubt: Option<Doubt>,
     last_delivery: Option<Time>,
 }
 
+/// Returns the doubt unless the evidence is there.
+fn need(has_evidence: bool, doubt: Doubt) -> Result<(), Doubt> {
+    if has_evidence { Ok(()) } else { Err(doubt) }
+}
+
 impl Ledger {
-    /// Removes all messages, and returns them with their fates so far, in the order of their times.
-    pub(super) fn judged(&mut self) -> Vec<Message> {
-        let mut messages = self.records.take();
-        sort(&mut messages);
-        mx::connect(&mut messages);
-        self.place_settlements(&mut messages);
-        let elsewhere = self.clients.lacks_elsewhere();
-        messages.retain_mut(|message| {
-            self.clients.settle(message, elsewhere);
-            // Other brokers get only copies.
-            message.producer.is_some() || message.answer.is_some() || !message.deliveries.is_empty()
-        });
-        let blind = self.blind();
-        messages.iter_mut().for_each(|message| message.fate = self.fate(message, &blind));
-        sort(&mut messages);
-        messages
+    /// Returns the fate that the input proves, or the reason why it proves none.
+    pub(super) fn fate(&self, message: &Message, blind: &Blind) -> Result<Fate, Doubt> {
+        let histories = self.histories(message, blind);
+        if histories.is_empty() {
+            return self.undelivered(message, blind);
+        }
+        let fates = histories.iter().map(|history| self.fate_for(history, &histories, message, blind));
+        let unseen = need(!self.may_lack_app(&histories, message, blind), Doubt::Gap).err().map(Err);
+        let rank = |fate: &Result<Fate, Doubt>| match fate {
+            Ok(Fate::Unconfirmed) => 0,
+            Err(_) => 1,
+            Ok(Fate::Rejected) => 2,
+            Ok(Fate::Confirmed) => 3,
+            Ok(_) => 4,
+        };
+        fates.chain(unseen).min_by_key(rank).unwrap_or(Err(Doubt::Gap))
     }
 
-    /// Counts a message for its clients, and hands it out. `is_early` means that later frames may concern it.
-    pub(super) fn complete(&mut self, mut message: Message, is_early: bool) {
-        if is_early && !message.fate.is_final() {
-            message.fate = Fate::Unknown;
-            let open = message.deliveries.iter_mut().filter(|one| one.outcome == Fate::Unconfirmed);
-            open.for_each(|one| one.outcome = Fate::Unknown);
+    /// `refused` needs the broker's error. `accepted` needs its success, and a view of every way out of the queue.
+    fn undelivered(&self, message: &Message, blind: &Blind) -> Result<Fate, Doubt> {
+        need(message.answer.is_some(), Doubt::NoAnswer)?;
+        if !message.is_accepted() {
+            return Ok(Fate::Refused);
         }
-        let is_copy = message.content.route.as_ref().is_some_and(|route| !route.seen.is_empty());
-        if !is_copy && let Some(at) = message.producer.or(message.answer.as_ref().map(|answer| answer.at)) {
-            self.clients.all[at.client].published += 1;
-            self.clients.all[at.client].refused += u64::from(message.fate == Fate::Refused);
-        }
-        if self.measures_consumers {
-            self.measure(&mut message);
-        }
-        match self.other_queues(&message) {
-            Some(queues) => {
-                let copy = |queue| Message { queue: Some(queue), ..message.clone() };
-                self.done.extend(queues.into_iter().map(copy));
-            }
-            None => self.done.push(message),
-        }
+        let known = blind.apps(message).map(|(_, unseen)| unseen.delivery);
+        let until = known.fold(self.strangers(message, blind).delivery, Option::max);
+        need(!blind.reaches(until, message.published()), Doubt::Gap)?;
+        need(!message.is_gone_elsewhere(), Doubt::OtherBroker)?;
+        need(!message.may_be_delivered, Doubt::EqualContents)?;
+        Ok(Fate::Accepted)
     }
 
-    /// Counts the deliveries of a message for their consumers.
-    fn measure(&mut self, message: &mut Message) {
-        let is_fan_out = message.is_fan_out;
-        let named = message.queue.filter(|queue| self.clients.queues[*queue].name.is_some());
-        let mut rest = &mut message.deliveries[..];
-        while let Some((delivery, later)) = rest.split_first_mut() {
-            let mut is_released = delivery.is_settled();
-            let app = self.app(delivery, is_fan_out);
-            if !is_released
-                && let Some(next) = later.iter().take(NEAR).find(|one| self.app(one, is_fan_out) == app)
-            {
-                delivery.until = next.at.time;
-                is_released = true;
-            }
-            let consumer = &mut self.clients.consumers[delivery.consumer];
-            consumer.named_queue = consumer.named_queue.or(named);
-            consumer.count(delivery, message.content.size.unwrap_or(0), is_released);
-            rest = later;
+    /// `confirmed` needs a confirmation. `rejected` and `unconfirmed` say that none has followed, so they need a view
+    /// of every way that it could have taken.
+    fn fate_for(
+        &self,
+        history: &History<'_>,
+        all: &[History<'_>],
+        message: &Message,
+        blind: &Blind,
+    ) -> Result<Fate, Doubt> {
+        if history.is_confirmed {
+            return Ok(Fate::Confirmed);
         }
+        if history.is_broadcast {
+            return Ok(Fate::Delivered);
+        }
+        history.doubt.map_or(Ok(()), Err)?;
+        let own = blind.apps(message).find(|(app, _)| App::Named(app) == history.app);
+        let until = own.and_then(|(_, unseen)| unseen.both).max(self.strangers(message, blind).both);
+        // An earlier rejection would change the fate too.
+        let earlier = if history.is_rejected { None } else { message.published() };
+        need(!blind.reaches(until, earlier.or(history.last_delivery)), Doubt::Gap)?;
+        need(!message.is_gone_elsewhere(), Doubt::OtherBroker)?;
+        // A consumer whose application is unknown may have confirmed it for this one, or the other way round.
+        let may_be_same = |other: &History<'_>| match (history.app, other.app) {
+            (App::Position(_), App::Position(_)) => false,
+            (App::Named(one), App::Named(other)) => one.is_empty() != other.is_empty(),
+            _ => true,
+        };
+        let mut confirmations = all.iter().take(NEAR).filter(|other| other.is_confirmed);
+        need(!confirmations.any(may_be_same), Doubt::LateStart)?;
+        Ok(if history.is_rejected { Fate::Rejected } else { Fate::Unconfirmed })
     }
 
-    fn app(&self, delivery: &Delivery, is_fan_out: bool) -> App<'_> {
-        match (&self.clients.consumers[delivery.consumer].app, delivery.position) {
+    /// Returns true if a gap may hide the delivery to another application of a fan-out queue.
+    fn may_lack_app(&self, histories: &[History<'_>], message: &Message, blind: &Blind) -> bool {
+        let is_seen = |app: &str| histories.iter().take(NEAR).any(|one| one.app == App::Named(app));
+        let others = blind.apps(message).filter(|(app, _)| app.is_empty() || !is_seen(app));
+        let until = others
+            .map(|(_, unseen)| unseen.delivery)
+            .fold(self.strangers(message, blind).delivery, Option::max);
+        message.is_fan_out && blind.reaches(until, message.published())
+    }
+
+    /// Returns what the input lacks of consumers that may or may not belong to the queue of a message.
+    fn strangers(&self, message: &Message, blind: &Blind) -> Unseen {
+        let all = if self.queue_name(message.queue).is_some() { &blind.unplaced } else { &blind.all };
+        all.get(&message.protocol).copied().unwrap_or_default()
+    }
+
+    pub(super) fn app(&self, delivery: &Delivery, is_fan_out: bool) -> App<'_> {
+        match (self.clients.app(delivery), delivery.position) {
             (Some(name), _) => App::Named(name),
             (None, Some(position)) => App::Position(position),
             (None, None) if is_fan_out => App::Subscription(delivery.at.client, delivery.via),
@@ -98,76 +123,44 @@ impl Ledger {
         }
     }
 
-    fn verdicts(&self, message: &Message) -> Vec<Verdict<'_>> {
-        let mut all: Vec<Verdict<'_>> = Vec::new();
-        for one in &message.deliveries {
+    fn histories(&self, message: &Message, blind: &Blind) -> Vec<History<'_>> {
+        // A copy to another broker is evidence, unless the input shows the delivery that it has led to.
+        let has_led_to = |copy: &Delivery, one: &Delivery| {
+            let apps = self.clients.app(copy).zip(self.clients.app(one));
+            let is_same = apps.map_or(one.outcome != Fate::Confirmed, |(one, other)| one == other);
+            is_same && (copy.at.time.is_none() || blind.reaches(one.at.time, copy.at.time))
+        };
+        let copies = message.copies.iter().filter(|copy| {
+            let mut deliveries = message.deliveries.iter().rev().take(NEAR);
+            copy.outcome == Fate::Confirmed || !deliveries.any(|one| has_led_to(copy, one))
+        });
+        let mut all: Vec<History<'_>> = Vec::new();
+        for (one, is_copy) in
+            message.deliveries.iter().map(|one| (one, false)).chain(copies.map(|one| (one, true)))
+        {
             let app = self.app(one, message.is_fan_out);
-            let known = all.iter().rev().take(NEAR).position(|verdict| verdict.app == app);
+            let known = all.iter().rev().take(NEAR).position(|history| history.app == app);
             if known.is_none() {
-                all.push(Verdict { app, settled: None, open: None, last_delivery: None });
+                all.push(History {
+                    app,
+                    is_confirmed: false,
+                    is_rejected: false,
+                    is_broadcast: false,
+                    doubt: None,
+                    last_delivery: None,
+                });
             }
             let at = all.len() - 1 - known.unwrap_or(0);
-            let verdict = &mut all[at];
-            verdict.last_delivery = one.at.time;
-            if !one.is_settled() {
-                verdict.open =
-                    if verdict.open == Some(Fate::Unknown) { verdict.open } else { Some(one.outcome) };
-            } else if verdict.settled.is_none_or(|(time, _)| time <= one.until) {
-                verdict.settled = Some((one.until, one.outcome));
+            let history = &mut all[at];
+            history.last_delivery = history.last_delivery.max(one.at.time);
+            match one.outcome {
+                Fate::Confirmed => history.is_confirmed = true,
+                _ if is_copy => history.doubt = Some(Doubt::OtherBroker),
+                Fate::Rejected => history.is_rejected = true,
+                Fate::Delivered => history.is_broadcast = true,
+                _ => history.doubt = history.doubt.or(one.doubt),
             }
         }
         all
-    }
-
-    fn fate(&self, message: &Message, blind: &Blind) -> Fate {
-        // The consumer's connection may know the queue only by its number.
-        let alias = message.deliveries.first().map(|one| one.queue);
-        let apps = || blind.apps(message.queue).iter().chain(blind.apps(alias));
-        // If the name of its queue is unknown, any consumer may have got it.
-        let strangers = if self.queue_name(message.queue).is_some() { &blind.unplaced } else { &blind.all };
-        let strangers = strangers.get(&message.protocol).copied().unwrap_or_default();
-        let is_after = |until: Option<Time>, time: Option<Time>| until.is_some() && until >= time;
-        // A delivery can precede the answer to the producer.
-        let published = message.producer.and_then(|at| at.time);
-        if message.deliveries.is_empty() {
-            let until = apps().map(|(_, unseen)| unseen.delivery).fold(strangers.delivery, Option::max);
-            return match message.answer {
-                Some(_) if !message.is_accepted() => Fate::Refused,
-                Some(_) if !is_after(until, published) => Fate::Accepted,
-                _ => Fate::Unknown,
-            };
-        }
-        let verdicts = self.verdicts(message);
-        let is_guessed = |one: &Delivery| self.clients.consumers[one.consumer].app.is_none();
-        // A consumer whose application is unknown may have settled it for another one, or the other way round.
-        let is_mixed = message.deliveries.iter().any(is_guessed)
-            && verdicts.iter().any(|one| one.settled.is_some())
-            && verdicts.iter().any(|one| !matches!(one.app, App::Named("") | App::Position(_)));
-        let of_app = |verdict: &Verdict<'_>| {
-            let own = apps().find(|(app, _)| App::Named(app) == verdict.app);
-            let until = own.and_then(|(_, unseen)| unseen.both).max(strangers.both);
-            match (verdict.settled, verdict.open) {
-                (Some((_, Fate::Confirmed)), _) => Fate::Confirmed,
-                (_, Some(open @ (Fate::Unknown | Fate::Delivered))) => open,
-                _ if is_after(until, verdict.last_delivery) => Fate::Unknown,
-                (Some((_, settled)), _) => settled,
-                (None, _) if is_mixed => Fate::Unknown,
-                (None, _) => Fate::Unconfirmed,
-            }
-        };
-        let may_have_got = |(app, unseen): &(Box<str>, Unseen)| {
-            let is_seen = verdicts.iter().take(NEAR).any(|verdict| verdict.app == App::Named(app));
-            !app.is_empty() && !is_seen && is_after(unseen.delivery, published)
-        };
-        let fates = verdicts.iter().map(of_app).chain(apps().any(may_have_got).then_some(Fate::Unknown));
-        let worst = [Fate::Unconfirmed, Fate::Unknown, Fate::Rejected, Fate::Confirmed, Fate::Delivered];
-        fates.min_by_key(|fate| worst.iter().position(|known| known == fate)).unwrap_or(Fate::Unknown)
-    }
-}
-
-fn sort(messages: &mut [Message]) {
-    // Records are large, and usually in order.
-    if !messages.is_sorted_by_key(|message| message.time) {
-        messages.sort_by_cached_key(|message| message.time);
     }
 }

@@ -2,6 +2,7 @@
 
 use super::Ledger;
 use super::consumer::Change;
+use super::doubt::Doubt;
 use super::entries::Entries;
 use super::record::{Delivery, Fate, Id, Message, Place, SUCCESS, Settlement, Via};
 use super::requests::{Half, Key, Outcome, Request};
@@ -25,13 +26,13 @@ impl Ledger {
             "HandshakeOk" => {
                 let line = Value::Object(frame.line().json);
                 let is_cluster = line["layout"] == "deployed" && line["message"]["node_id"] != 0;
-                return self.clients.all[client].has_true_results = !is_cluster;
+                return self.clients.all[client].has_true_results = Some(!is_cluster);
             }
             "Disconnect" => return self.clients.all[client].has_disconnected = true,
             _ => return,
         };
         let own = &mut self.clients.all[client];
-        own.sides[sender as usize].is_seen = true;
+        own.sent(facts.origin.dir, sender);
         own.settles |= matches!(kind, "Ack" | "Nack" | "AckResult" | "NackResult");
         own.consumes |= matches!(kind, "Consume" | "Delivery");
         let Entries { all, credit, .. } = Entries::of(frame, self.max_payload);
@@ -42,15 +43,15 @@ impl Ledger {
         for item in &facts.items {
             let entry = entries.next().unwrap_or_default();
             let Some(QueueRef::Name(name)) = item.queue else {
-                let outcome = Outcome::new(match item.status.map_or("", |status| &facts[status]) {
-                    // The leader of a cluster gives this answer although it deletes the message.
-                    "MessageNotFound"
-                        if kind == "AckResult" && !self.clients.all[client].has_true_results =>
-                    {
-                        SUCCESS
+                let status = item.status.map_or("", |status| &facts[status]);
+                // The leader of a cluster gives this answer although it deletes the message.
+                let outcome = match (kind, status, self.clients.all[client].has_true_results) {
+                    ("AckResult", "MessageNotFound", Some(false)) => Outcome::new(SUCCESS),
+                    ("AckResult", "MessageNotFound", None) => {
+                        Outcome { doubt: Some(Doubt::LateStart), ..Outcome::new(SUCCESS) }
                     }
-                    status => status,
-                });
+                    _ => Outcome::new(status),
+                };
                 let has_id = outcome.status == SUCCESS && !entry.id.is_empty();
                 outcomes.push(Outcome { id: has_id.then_some(Id::Text(entry.id)), ..outcome });
                 continue;
@@ -72,7 +73,7 @@ impl Ledger {
                 }),
                 _ => {
                     let outcome = if kind == "Ack" { Fate::Confirmed } else { Fate::Rejected };
-                    let settlement = Settlement { at, queue, via: Via::Queue, outcome };
+                    let settlement = Settlement::new(at, queue, Via::Queue, outcome);
                     requests.push(Request::Settle(Some(Id::Text(entry.id)), settlement));
                 }
             }

@@ -17,15 +17,22 @@
 
 mod blind;
 mod bmq;
+#[cfg(feature = "cli")]
+pub(crate) mod client_table;
 mod clients;
+mod complete;
 mod consumer;
+mod doubt;
 mod entries;
 mod fate;
 mod fila;
 mod mx;
+mod outline;
 pub(crate) mod payload;
+mod queues;
 mod record;
 mod requests;
+mod routing;
 mod row;
 #[cfg(feature = "cli")]
 pub(crate) mod select;
@@ -33,6 +40,8 @@ mod settle;
 #[cfg(feature = "cli")]
 pub(crate) mod table;
 
+#[doc(hidden)]
+pub use outline::{Outline, Outlined};
 pub use record::{Fate, Message};
 
 use crate::input::Event;
@@ -43,6 +52,11 @@ use crate::{Given, Note, NoteKind, Session};
 use clients::Clients;
 use record::{Id, Records, Settlement};
 use requests::Requests;
+use std::collections::HashMap;
+
+/// The text of the note, and of the program's error, when the rest of the input is ignored.
+pub(crate) const STOPPED: &str =
+    "too many connections and queues for the limit on memory (--max-memory): later frames are ignored";
 
 /// The messages and the clients of an input.
 pub struct Ledger {
@@ -51,13 +65,14 @@ pub struct Ledger {
     requests: Requests,
     /// MessageX: settlements, which name a delivery instead of a message.
     tagged: Vec<Settlement>,
-    bindings: mx::Bindings,
+    exchanges: HashMap<Box<str>, routing::Exchange>,
+    doubts: doubt::Doubts,
     /// The messages that are complete, and were not taken yet.
     done: Vec<Message>,
     max_memory: usize,
     is_limited: bool,
     /// True if clients and queues alone use too much memory. Later frames are ignored.
-    is_stopped: bool,
+    pub(crate) is_stopped: bool,
     last_time: Option<Time>,
     /// The number of bytes of a payload that are needed. With 0, properties are not kept either.
     pub(crate) max_payload: usize,
@@ -97,7 +112,8 @@ impl Ledger {
             records: Records::default(),
             requests: Requests::default(),
             tagged: Vec::new(),
-            bindings: mx::Bindings::default(),
+            exchanges: HashMap::new(),
+            doubts: doubt::Doubts::default(),
             done: Vec::new(),
             max_memory: bytes,
             is_limited: false,
@@ -125,7 +141,7 @@ impl Ledger {
         }
         let text = if self.clients.cost > (self.max_memory / 4).max(1 << 16) {
             self.is_stopped = true;
-            "too many connections and queues for the limit on memory (--max-memory): later frames are ignored"
+            STOPPED
         } else if self.records.cost + self.requests.cost + size_of_val(&self.tagged[..]) > self.max_memory {
             self.make_room();
             if std::mem::replace(&mut self.is_limited, true) {
@@ -154,21 +170,29 @@ impl Ledger {
 
     /// Changes the record of a message, which may be new.
     fn update(&mut self, key: (Protocol, usize, Id), time: Option<Time>, change: impl FnOnce(&mut Message)) {
-        self.records.change(key, time, &self.clients.queues, change);
+        self.records.change(key, time, &mut self.clients.queues, change);
     }
 
-    /// Completes all messages, because the input has ended.
-    pub(crate) fn finish(&mut self) {
+    /// Completes all messages, because the input has ended. Returns a note if some fates are unknown.
+    pub(crate) fn finish(&mut self) -> Option<Note> {
         self.give_up_requests();
         // Without times, a settlement may have been read long before its delivery, and be forgotten.
         let is_early = self.is_stopped || self.is_limited && self.last_time.is_none();
         for message in self.judged() {
             self.complete(message, is_early);
         }
-        for consumer in &mut self.clients.consumers {
-            let ending = self.clients.all[consumer.client].ending;
-            consumer.finish(ending.map_or(self.last_time, |ending| ending.time));
+        let Clients { all, consumers, queues, .. } = &mut self.clients;
+        let mut usual = HashMap::new();
+        for consumer in consumers.iter().filter(|consumer| consumer.latency.0 > 0) {
+            let longest = usual.entry(queues.root(consumer.queue)).or_insert(0);
+            *longest = consumer.latency.2.max(*longest);
         }
+        for consumer in consumers {
+            let client = &all[consumer.client];
+            consumer.finish(client.ending.map_or(client.seen_until.or(self.last_time), |ending| ending.time));
+            consumer.find_stuck(client.ending.is_some(), usual.get(&queues.root(consumer.queue)).copied());
+        }
+        self.doubts.note()
     }
 
     /// Frees half of the memory. The newest messages stay, and as many as possible of those that are still open.
@@ -182,7 +206,7 @@ impl Ledger {
         let mut stays = vec![false; all.len()];
         for (message, stays) in all.iter().zip(&mut stays).rev() {
             let is_new = kept + message.cost() <= self.max_memory / 4;
-            *stays = is_new || !message.fate.is_final() && kept + message.cost() <= self.max_memory / 2;
+            *stays = is_new || !message.fate().is_final() && kept + message.cost() <= self.max_memory / 2;
             kept += if *stays { message.cost() } else { 0 };
             newest = if is_new { message.time } else { newest };
         }
@@ -202,7 +226,7 @@ impl Session {
     /// Like [`finish`](Self::finish), and also completes the ledger.
     pub fn finish_record(&mut self, ledger: &mut Ledger, give: &mut dyn FnMut(Given)) {
         self.end(&mut |event| pass(event, ledger, give));
-        ledger.finish();
+        ledger.finish().into_iter().for_each(|note| give(Given::Note(note)));
     }
 }
 

@@ -1,6 +1,7 @@
 //! The record of a message, and the index that finds it.
 
-use super::clients::Queue;
+use super::doubt::Doubt;
+use super::queues::Queues;
 use crate::model::Protocol;
 use crate::time::Time;
 use bmq_codec::MessageGuid;
@@ -67,17 +68,25 @@ pub struct Message {
     pub(super) answer: Option<Answer>,
     pub(super) content: Content,
     pub(super) deliveries: Vec<Delivery>,
+    /// The PUSHes to other brokers.
+    pub(super) copies: Vec<Delivery>,
     /// The settlements that were not assigned to their deliveries yet.
     pub(super) settlements: Vec<Settlement>,
-    /// True if a settlement names a sub-queue, which only a fan-out queue has.
+    /// True if a delivery or a settlement shows that its queue has several applications.
     pub(super) is_fan_out: bool,
-    pub(super) fate: Fate,
+    /// True if its PUT has passed between brokers.
+    pub(super) is_relayed: bool,
+    /// The number of brokers that were told to delete it.
+    pub(super) deletions: u8,
+    /// MessageX: true if a delivered message with the same contents may be this one.
+    pub(super) may_be_delivered: bool,
+    pub(super) fate: Result<Fate, Doubt>,
 }
 
 // `Debug` must not show the payload.
 impl std::fmt::Debug for Message {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        f.debug_struct("Message").field("id", &self.id).field("fate", &self.fate).finish_non_exhaustive()
+        f.debug_struct("Message").field("id", &self.id).field("fate", &self.fate()).finish_non_exhaustive()
     }
 }
 
@@ -120,6 +129,10 @@ pub(super) struct Route {
     pub(super) key: Box<str>,
     /// The number of queues that got a copy, if known.
     pub(super) copies: Option<usize>,
+    /// These queues, if the bindings show them.
+    pub(super) queues: Vec<usize>,
+    /// The time at which the broker has made a delivered copy, by its own clock.
+    pub(super) created: Option<Time>,
     /// The queues whose copies have other records, which came first.
     pub(super) seen: Vec<usize>,
 }
@@ -145,8 +158,13 @@ pub(super) struct Delivery {
     pub(super) position: Option<u32>,
     /// False if only its settlement was captured.
     pub(super) is_seen: bool,
-    pub(super) consumer: usize,
+    /// True if its PUSH has the option SUB_QUEUE_INFOS.
+    pub(super) has_infos: bool,
+    /// Its consumer. If the frames before it do not show that, it is found when the input has ended.
+    pub(super) consumer: Option<usize>,
     pub(super) outcome: Fate,
+    /// The reason why its outcome is unknown.
+    pub(super) doubt: Option<Doubt>,
     /// The time of its settlement, or else of the next delivery to the same application.
     pub(super) until: Option<Time>,
 }
@@ -156,14 +174,35 @@ pub(super) struct Settlement {
     pub(super) at: Place,
     pub(super) queue: usize,
     pub(super) via: Via,
+    /// Its consumer, if the frames before it show that.
+    pub(super) consumer: Option<usize>,
     /// Confirmed or rejected.
     pub(super) outcome: Fate,
+    /// The reason why the broker may have refused it.
+    pub(super) doubt: Option<Doubt>,
+}
+
+impl Settlement {
+    pub(super) const fn new(at: Place, queue: usize, via: Via, outcome: Fate) -> Self {
+        Self { at, queue, via, consumer: None, outcome, doubt: None }
+    }
 }
 
 impl Delivery {
     pub(super) const fn new(at: Place, queue: usize, via: Via) -> Self {
         let outcome = Fate::Unconfirmed;
-        Self { at, queue, via, position: None, is_seen: true, consumer: 0, outcome, until: None }
+        Self {
+            at,
+            queue,
+            via,
+            position: None,
+            is_seen: true,
+            has_infos: false,
+            consumer: None,
+            outcome,
+            doubt: None,
+            until: None,
+        }
     }
 
     pub(super) const fn is_settled(&self) -> bool {
@@ -179,7 +218,10 @@ impl Delivery {
 impl Content {
     fn cost(&self) -> usize {
         let route = self.route.as_ref().map_or(0, |route| {
-            size_of::<Route>() + route.key.len() + route.exchange.as_ref().map_or(0, |name| name.len())
+            size_of::<Route>()
+                + size_of_val(&route.queues[..])
+                + route.key.len()
+                + route.exchange.as_ref().map_or(0, |name| name.len())
         });
         self.payload.len() + self.properties.len() + route
     }
@@ -196,16 +238,20 @@ impl Message {
             answer: None,
             content: Content::default(),
             deliveries: Vec::new(),
+            copies: Vec::new(),
             settlements: Vec::new(),
             is_fan_out: false,
-            fate: Fate::Unknown,
+            is_relayed: false,
+            deletions: 0,
+            may_be_delivered: false,
+            fate: Err(Doubt::NoAnswer),
         }
     }
 
     /// Returns what became of it.
     #[must_use]
     pub const fn fate(&self) -> Fate {
-        self.fate
+        if let Ok(fate) = self.fate { fate } else { Fate::Unknown }
     }
 
     /// Returns the time of its first frame.
@@ -223,12 +269,25 @@ impl Message {
     /// Returns the approximate memory used, with its entry in the index.
     pub(super) fn cost(&self) -> usize {
         const OVERHEAD: usize = 160;
-        let parts = size_of_val(&self.deliveries[..]) + size_of_val(&self.settlements[..]);
+        let parts = size_of_val(&self.deliveries[..])
+            + size_of_val(&self.copies[..])
+            + size_of_val(&self.settlements[..]);
         size_of::<Self>() + OVERHEAD + self.content.cost() + parts
     }
 
     pub(super) fn is_accepted(&self) -> bool {
         self.answer.as_ref().is_some_and(|answer| answer.status == SUCCESS)
+    }
+
+    /// Returns the time of its PUT. A delivery can precede the answer to the producer.
+    pub(super) fn published(&self) -> Option<Time> {
+        self.producer?.time
+    }
+
+    /// Returns true if another node has deleted it, perhaps after a confirmation that the input lacks. A capture of
+    /// that node itself shows the deletion once for each replica.
+    pub(super) fn is_gone_elsewhere(&self) -> bool {
+        self.deletions == 1 && (self.is_relayed || !self.copies.is_empty())
     }
 
     /// Keeps the first content that has a payload.
@@ -265,22 +324,20 @@ pub(super) struct Records {
 }
 
 impl Records {
-    /// Changes the message with this id, or a new one. A queue without a name may be any other queue.
+    /// Changes the message with this id, or a new one. Queues that share an id are one, unless they are known to differ.
     pub(super) fn change(
         &mut self,
         (protocol, queue, id): (Protocol, usize, Id),
         time: Option<Time>,
-        queues: &[Queue],
+        queues: &mut Queues,
         change: impl FnOnce(&mut Message),
     ) {
         let next = self.all.len();
         let mut index = *self.first.entry(id.clone()).or_insert(next);
-        if let Some(known) = self.all.get_mut(index).and_then(|message| message.queue.as_mut()) {
-            if queues[*known].name.is_none() {
-                *known = if queues[queue].name.is_some() { queue } else { *known };
-            } else if *known != queue && queues[queue].name.is_some() {
-                index = *self.others.entry((id.clone(), Some(queue))).or_insert(next);
-            }
+        if let Some(known) = self.all.get(index).and_then(|message| message.queue)
+            && !queues.unite(known, queue)
+        {
+            index = *self.others.entry((id.clone(), Some(queues.root(queue)))).or_insert(next);
         }
         if index == next {
             self.all.push(Message { id: Some(id), ..Message::new(protocol, Some(queue), time) });
@@ -291,6 +348,11 @@ impl Records {
         message.time = message.time.min(time).or(message.time).or(time);
         change(message);
         self.cost += message.cost();
+    }
+
+    /// Returns the first message with this id.
+    pub(super) fn find(&mut self, id: &Id) -> Option<&mut Message> {
+        self.all.get_mut(*self.first.get(id)?)
     }
 
     /// Adds a message that is not known yet.

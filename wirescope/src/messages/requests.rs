@@ -2,9 +2,12 @@
 //! took effect. Either may be read first.
 
 use super::Ledger;
+use super::clients::Clients;
 use super::consumer::{Change, Window};
+use super::doubt::Doubt;
 use super::record::{Answer, Id, Message, Place, SUCCESS, Settlement};
 use crate::model::Protocol;
+use crate::text::names::cut;
 use std::borrow::Cow;
 use std::collections::hash_map::Entry;
 use std::collections::{HashMap, VecDeque};
@@ -28,6 +31,8 @@ pub(super) enum Request {
     Settle(Option<Id>, Settlement),
     /// A subscription to a queue, with Fila's credit.
     Consume(usize, u32),
+    /// MessageX: an exchange, a routing key with a queue, and whether they are bound or unbound.
+    Bind(Box<str>, (Box<str>, usize), bool),
 }
 
 /// The result of an item.
@@ -37,14 +42,15 @@ pub(super) struct Outcome {
     pub(super) id: Option<Id>,
     /// MessageX: the number of queues that got a copy, or the window of a subscription.
     pub(super) count: Option<u64>,
+    /// The reason why a success may be none.
+    pub(super) doubt: Option<Doubt>,
 }
 
 impl Outcome {
     pub(super) fn new(status: &str) -> Self {
         let is_success = matches!(status, SUCCESS | "Ok" | "success");
-        let status =
-            if is_success { SUCCESS.into() } else { crate::text::names::cut(status).to_owned().into() };
-        Self { status, id: None, count: None }
+        let status = if is_success { SUCCESS.into() } else { cut(status).to_owned().into() };
+        Self { status, id: None, count: None, doubt: None }
     }
 }
 
@@ -69,7 +75,9 @@ impl Half {
 /// The requests and results whose counterpart was not read yet. Those of one key are all of the same kind.
 #[derive(Default)]
 pub(super) struct Requests {
-    waiting: HashMap<(usize, Key), VecDeque<(Place, Half)>>,
+    waiting: HashMap<(usize, Key), VecDeque<(u64, Place, Half)>>,
+    /// The number of halves so far. It keeps those of one frame in order.
+    count: u64,
     pub(super) cost: usize,
 }
 
@@ -87,8 +95,8 @@ impl Ledger {
         let waiting = entry.get_mut();
         let mut other = None;
         while other.is_none()
-            && waiting.front().is_some_and(|(_, first)| matches!(first, Half::Asked(_)) != is_request)
-            && let Some((then, first)) = waiting.pop_front()
+            && waiting.front().is_some_and(|(_, _, first)| matches!(first, Half::Asked(_)) != is_request)
+            && let Some((_, then, first)) = waiting.pop_front()
         {
             self.requests.cost -= first.cost() + key_cost;
             let is_stale = may_be_stale && then.time.is_some() && then.time < at.time;
@@ -96,7 +104,8 @@ impl Ledger {
         }
         let Some(other) = other else {
             self.requests.cost += half.cost() + key_cost;
-            return waiting.push_back((at, half));
+            self.requests.count += 1;
+            return waiting.push_back((self.requests.count, at, half));
         };
         if waiting.is_empty() {
             entry.remove();
@@ -119,8 +128,8 @@ impl Ledger {
     /// Stops waiting for all counterparts.
     pub(super) fn give_up_requests(&mut self) {
         let mut all: Vec<_> = std::mem::take(&mut self.requests).waiting.into_values().flatten().collect();
-        all.sort_by_key(|(at, _)| (at.client, at.offset));
-        all.into_iter().for_each(|(at, half)| self.give_up(at, half));
+        all.sort_by_key(|(number, ..)| *number);
+        all.into_iter().for_each(|(_, at, half)| self.give_up(at, half));
     }
 
     pub(super) fn give_up(&mut self, at: Place, half: Half) {
@@ -132,6 +141,11 @@ impl Ledger {
     fn carry_out(&mut self, request: Request, at: Place, result: Option<(Outcome, Place)>) {
         let is_refused = result.as_ref().is_some_and(|(outcome, _)| outcome.status != SUCCESS);
         let count = result.as_ref().and_then(|(outcome, _)| outcome.count);
+        let client = &self.clients.all[at.client];
+        let doubt = match &result {
+            Some((outcome, _)) => outcome.doubt,
+            None => client.lacks_results().then_some(Doubt::Gap),
+        };
         match request {
             Request::Publish(mut message) => {
                 if let Some((Outcome { status, id, .. }, at)) = result {
@@ -141,18 +155,27 @@ impl Ledger {
                 if let Some(route) = &mut message.content.route {
                     route.copies =
                         if is_refused { Some(0) } else { count.and_then(|count| count.try_into().ok()) };
+                    if let Some(exchange) =
+                        route.exchange.as_ref().and_then(|name| self.exchanges.get(cut(name)))
+                    {
+                        route.queues = exchange.queues(route, message.time, !client.lacks_requests());
+                    }
                 }
                 self.publish(*message);
             }
             _ if is_refused => {}
-            Request::Settle(None, settlement) => self.tagged.push(settlement),
+            Request::Bind(exchange, binding, is_bound) => {
+                self.exchanges.entry(exchange).or_default().bind(binding, is_bound, at.time);
+            }
+            Request::Settle(None, settlement) => self.tagged.push(Settlement { doubt, ..settlement }),
             Request::Settle(Some(id), settlement) => {
                 self.update((Protocol::Fila, settlement.queue, id), at.time, |message| {
-                    message.settle(settlement)
+                    message.settle(Settlement { doubt, ..settlement })
                 });
             }
             Request::Consume(queue, credit) => {
                 let consumer = self.clients.consumer(at.client, queue, Some(""));
+                self.clients.consumers[consumer].is_granted = true;
                 let messages = count.or((credit > 0).then_some(credit.into()));
                 let window = messages.map(|messages| Window { messages, bytes: None });
                 self.change(consumer, at, Change::Window(window));
@@ -174,10 +197,14 @@ impl Ledger {
     /// one success more than the refusals of other attempts.
     pub(super) fn publish(&mut self, new: Message) {
         let (Some(id), Some(queue)) = (new.id.clone(), new.queue) else { return self.records.push(new) };
-        let clients = &self.clients;
-        let is_direct = |at: &Place| !clients.all[at.client].is_broker;
+        let Clients { all, queues, .. } = &mut self.clients;
+        let mut resent = None;
+        let is_direct = |at: &Place| !all[at.client].is_broker;
         let rank = |answer: &Answer| (is_direct(&answer.at), answer.status == SUCCESS);
-        self.records.change((new.protocol, queue, id), new.time, &clients.queues, |message| {
+        self.records.change((new.protocol, queue, id), new.time, queues, |message| {
+            message.is_relayed |= new.producer.is_some_and(|at| !is_direct(&at));
+            resent =
+                new.producer.filter(|at| is_direct(at) && message.producer.as_ref().is_some_and(is_direct));
             if new.producer.as_ref().map(is_direct) > message.producer.as_ref().map(is_direct) {
                 message.producer = new.producer;
             }
@@ -189,5 +216,6 @@ impl Ledger {
                 message.content = new.content;
             }
         });
+        resent.into_iter().for_each(|at| all[at.client].published += 1);
     }
 }

@@ -39,7 +39,7 @@ impl Ledger {
     #[must_use]
     pub fn matches(&self, message: &Message, filter: &MessageFilter) -> bool {
         let row = Row {
-            fate: message.fate.name(),
+            fate: message.fate().name(),
             queue: self.queue_name(message.queue),
             payload: message.payload(),
         };
@@ -52,7 +52,10 @@ impl Ledger {
     pub fn clients(&self) -> Vec<Map<String, Value>> {
         let mut all: Vec<_> = self.clients.all.iter().map(|client| (client, Vec::new())).collect();
         // A consumer whose application was learnt later is the same as another one.
-        let consumers = self.clients.consumers.iter().filter(|one| one.app.is_some() || one.deliveries > 0);
+        let consumers =
+            self.clients.consumers.iter().filter(|one| {
+                (one.is_granted && !self.clients.all[one.client].is_broker) || one.deliveries > 0
+            });
         consumers.for_each(|consumer| all[consumer.client].1.push(consumer));
         all.retain(|(client, _)| client.protocol.is_some() && !client.is_copy);
         all.sort_by_key(|(client, _)| client.conn);
@@ -60,7 +63,8 @@ impl Ledger {
     }
 
     pub(super) fn queue_name(&self, queue: Option<usize>) -> Option<&str> {
-        self.clients.queues.get(queue?)?.name.as_deref()
+        self.clients.queues.get(queue)?;
+        self.clients.queues[queue?].name.as_deref()
     }
 
     pub(crate) fn write(&self, message: &Message, has_payload: bool, sink: &mut dyn Sink) {
@@ -72,7 +76,7 @@ impl Ledger {
             Some(Id::Text(id)) => sink.text("id", id),
             None => sink.value("id", Value::Null),
         }
-        sink.text("fate", message.fate.name());
+        sink.text("fate", message.fate().name());
         if let Some(route) = &message.content.route {
             route.exchange.iter().for_each(|exchange| sink.text("exchange", exchange));
             sink.text("routingKey", &route.key);
@@ -91,7 +95,7 @@ impl Ledger {
         for delivery in &message.deliveries {
             sink.object("");
             self.place(delivery.at, delivery.is_seen, sink);
-            app(self.clients.consumers.get(delivery.consumer), sink);
+            app(self.clients.app(delivery), sink);
             sink.text("outcome", delivery.outcome.name());
             delivery.latency().iter().for_each(|nanos| sink.value("latency", seconds(*nanos)));
             sink.end();
@@ -116,11 +120,11 @@ impl Ledger {
     }
 
     fn queue(&self, queue: Option<usize>, sink: &mut dyn Sink) {
-        match self.queue_name(queue) {
-            Some(name) => sink.text("queue", name),
-            None => sink.value("queue", Value::Null),
+        if let Some(name) = self.queue_name(queue) {
+            return sink.text("queue", name);
         }
-        let number = queue.and_then(|queue| self.clients.queues.get(queue)?.number);
+        sink.value("queue", Value::Null);
+        let number = self.clients.queues.get(queue).and_then(|queue| queue.number);
         number.iter().for_each(|number| sink.number("queueId", *number));
     }
 
@@ -148,8 +152,8 @@ impl Ledger {
         sink.list("consumers");
         for consumer in consumers {
             sink.object("");
-            self.queue(consumer.named_queue.or(Some(consumer.queue)), sink);
-            app(Some(consumer), sink);
+            self.queue(Some(consumer.queue), sink);
+            app(consumer.app.as_deref(), sink);
             consumer.windows.last().iter().for_each(|window| sink.number("window", window.messages));
             sink.list("windows");
             for window in &consumer.windows {
@@ -164,9 +168,12 @@ impl Ledger {
             sink.number("rejected", consumer.rejected);
             sink.number("unknown", consumer.unknown);
             sink.number("lastUnconfirmed", consumer.unconfirmed);
+            sink.number("stuck", consumer.stuck);
+            consumer.oldest.iter().for_each(|nanos| sink.value("oldestUnconfirmed", seconds(*nanos)));
             if consumer.now.is_some() {
                 sink.number("mostUnconfirmed", consumer.most_unconfirmed);
                 sink.value("fullWindow", seconds(consumer.full));
+                sink.value("heldBack", seconds(consumer.held_back));
             }
             if let (count @ 1.., sum, max) = consumer.latency {
                 sink.object("latency");
@@ -201,9 +208,8 @@ fn identity(client: &Client, sink: &mut dyn Sink) {
     client.process.iter().for_each(|process| sink.text("process", process));
 }
 
-fn app(consumer: Option<&Consumer>, sink: &mut dyn Sink) {
-    let app = consumer.and_then(|consumer| consumer.app.as_deref()).filter(|app| !app.is_empty());
-    app.iter().for_each(|app| sink.text("app", app));
+fn app(app: Option<&str>, sink: &mut dyn Sink) {
+    app.iter().filter(|app| !app.is_empty()).for_each(|app| sink.text("app", app));
 }
 
 fn time(name: &str, time: Option<Time>, sink: &mut dyn Sink) {

@@ -1,6 +1,7 @@
 //! Assigns each settlement of a message to one of its deliveries.
 
 use super::clients::Clients;
+use super::doubt::Doubt;
 use super::record::{Delivery, Fate, Message, NEAR, Settlement, Via};
 use crate::Direction::ClientToServer;
 use crate::model::Protocol;
@@ -14,58 +15,87 @@ impl Clients {
         helpers.filter_map(|client| client.lacks_until(ClientToServer)).max()
     }
 
-    /// Finds the consumer and the outcome of each delivery, and sorts them by time. `elsewhere` is the result of
-    /// [`lacks_elsewhere`](Self::lacks_elsewhere).
-    pub(super) fn settle(&mut self, message: &mut Message, elsewhere: Option<Time>) {
-        let mut settlements = std::mem::take(&mut message.settlements);
-        let deliveries = &mut message.deliveries;
-        // A connection may have shown only later that it is between brokers.
-        settlements.retain(|one| !self.all[one.at.client].is_broker);
-        deliveries.retain(|one| !self.all[one.at.client].is_broker);
-        for one in deliveries.iter_mut() {
-            one.consumer = self.find(one.at.client, one.queue, one.via, one.position.is_none());
+    /// Recognises a proxy whose handshake is missing. The real broker sends SUB_QUEUE_INFOS only to brokers, but
+    /// other servers send it to all. So it counts only if another connection gets the message without it.
+    pub(super) fn find_proxies(&mut self, message: &Message) {
+        if message.deliveries.iter().any(|one| one.is_seen && !one.has_infos) {
+            for one in message.deliveries.iter().filter(|one| one.has_infos) {
+                let client = &mut self.all[one.at.client];
+                client.is_broker |= !client.has_identity;
+            }
         }
+    }
+
+    /// Finds the consumer and the outcome of each delivery, sorts them by time, and sets the copies to other brokers
+    /// apart. `elsewhere` is the result of [`lacks_elsewhere`](Self::lacks_elsewhere).
+    pub(super) fn settle(&mut self, message: &mut Message, elsewhere: Option<Time>) {
+        // A name is better than a number, and a number is only valid on its own connection.
+        message.queue = message
+            .queue
+            .map(|queue| if self.queues[queue].name.is_some() { self.queues.root(queue) } else { queue });
+        let deliveries = &mut message.deliveries;
+        deliveries.append(&mut message.copies);
+        for one in deliveries.iter_mut().filter(|one| one.consumer.is_none()) {
+            one.consumer = Some(self.find(one.at.client, one.queue, one.via, one.position.is_none()));
+        }
+        self.assign(std::mem::take(&mut message.settlements), deliveries);
+        message.is_fan_out |= deliveries.iter().any(|one| self.app(one).is_some_and(|app| !app.is_empty()));
+        let elsewhere = if message.protocol == Protocol::Fila { elsewhere } else { None };
+        for one in deliveries.iter_mut() {
+            let is_broadcast = self.queues[one.queue].is_broadcast;
+            if is_broadcast == Some(true) {
+                one.outcome = Fate::Delivered;
+            } else if !one.is_settled() {
+                let lacks_until = self.all[one.at.client].lacks_until(ClientToServer).max(elsewhere);
+                let doubts = [
+                    (self.is_mixed, Doubt::MixedDump),
+                    (lacks_until >= one.at.time.or(Some(Time(0))), Doubt::Gap),
+                    (is_broadcast.is_none(), Doubt::LateStart),
+                ];
+                one.doubt =
+                    one.doubt.or(doubts.into_iter().find(|(applies, _)| *applies).map(|(_, doubt)| doubt));
+                one.outcome = if one.doubt.is_some() { Fate::Unknown } else { Fate::Unconfirmed };
+            }
+        }
+        message.copies = deliveries.extract_if(.., |one| self.all[one.at.client].is_broker).collect();
+    }
+
+    /// Gives each settlement a delivery, which is a new one if it was not captured. Sorts the deliveries by time.
+    fn assign(&mut self, mut settlements: Vec<Settlement>, deliveries: &mut Vec<Delivery>) {
         deliveries.sort_by_key(|one| (one.at.client, one.at.time));
         // A settlement of an unknown application gets a delivery that the others leave open.
-        settlements.sort_by_cached_key(|one| self.sender(one).is_none());
+        settlements.sort_by_cached_key(|one| (self.sender(one).is_none(), one.at.time));
         let mut unseen: Vec<Delivery> = Vec::new();
         let mut first_open = 0;
         for settlement in settlements {
-            let Settlement { at, queue, via, outcome } = settlement;
+            let Settlement { at, queue, via, doubt, .. } = settlement;
+            let outcome = if doubt.is_some() { Fate::Unknown } else { settlement.outcome };
             let is_repeated =
                 |last: &Delivery| last.outcome == outcome && last.at.client == at.client && last.via == via;
             if let Some(index) = self.delivery_of(&settlement, deliveries, &mut first_open) {
-                // A repetition changes nothing, not even the time.
-                if deliveries[index].outcome != outcome {
-                    deliveries[index].outcome = outcome;
-                    deliveries[index].until = at.time;
+                let delivery = &mut deliveries[index];
+                // A repetition changes nothing, not even the time. Nor does anything after a confirmation.
+                if delivery.outcome != outcome && delivery.outcome != Fate::Confirmed {
+                    delivery.outcome = outcome;
+                    delivery.doubt = doubt;
+                    delivery.until = at.time;
                 }
             } else if outcome == Fate::Rejected || !unseen.last().is_some_and(is_repeated) {
-                let consumer = self.find(at.client, queue, via, true);
+                let consumer =
+                    self.sender(&settlement).or_else(|| Some(self.find(at.client, queue, via, true)));
                 let new = Delivery::new(at, queue, via);
-                unseen.push(Delivery { is_seen: false, consumer, outcome, until: at.time, ..new });
+                unseen.push(Delivery { is_seen: false, consumer, outcome, doubt, until: at.time, ..new });
             }
         }
         deliveries.append(&mut unseen);
         deliveries.sort_by_key(|one| one.at.time);
-        let elsewhere = if message.protocol == Protocol::Fila { elsewhere } else { None };
-        // Nobody settles a broadcast.
-        let is_broadcast = message.queue.and_then(|queue| self.queues[queue].is_broadcast);
-        let by_settlement = deliveries.iter().any(Delivery::is_settled).then_some(false);
-        for one in deliveries {
-            let lacks_until = self.all[one.at.client].lacks_until(ClientToServer).max(elsewhere);
-            one.outcome = match is_broadcast.or(self.queues[one.queue].is_broadcast).or(by_settlement) {
-                Some(true) => Fate::Delivered,
-                _ if one.is_settled() => one.outcome,
-                Some(false) if lacks_until < one.at.time.or(Some(Time(0))) => Fate::Unconfirmed,
-                _ => Fate::Unknown,
-            };
-        }
     }
 
     /// Returns the consumer that sent a settlement, if its application is known.
     fn sender(&self, settlement: &Settlement) -> Option<usize> {
-        self.route(settlement.at.client, settlement.queue, settlement.via, true)
+        settlement
+            .consumer
+            .or_else(|| self.route(settlement.at.client, settlement.queue, settlement.via, true))
     }
 
     /// Returns the position of the delivery that a settlement means. The deliveries are sorted by connection and
@@ -88,11 +118,11 @@ impl Clients {
         let candidates = (start..start + earlier).rev().take(NEAR).chain((*first_open..end).take(NEAR));
         let is_open = |index: &usize| !all[*index].is_settled();
         let sender = self.sender(settlement);
-        let is_own = |index: &usize| Some(all[*index].consumer) == sender;
-        let may_be_own =
-            |index: &usize| sender.is_none() || self.consumers[all[*index].consumer].app.is_none();
+        let is_own = |index: &usize| all[*index].consumer == sender;
+        let may_be_own = |index: &usize| sender.is_none() || self.app(&all[*index]).is_none();
         // In Fila, any connection can settle a message.
-        let mut anywhere = (0..all.len()).rev().take(if settlement.via == Via::Queue { NEAR } else { 0 });
+        let is_anywhere = settlement.via == Via::Queue || self.is_mixed;
+        let mut anywhere = (0..all.len()).rev().take(if is_anywhere { NEAR } else { 0 });
         let mut repeated = (start..end).rev().take(NEAR);
         let mut open = candidates.filter(is_open);
         open.clone()

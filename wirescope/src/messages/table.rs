@@ -1,4 +1,4 @@
-//! Messages and clients as text for people.
+//! Messages as text for people.
 
 use super::payload::{Payload, compact};
 use super::record::{Delivery, Fate, Id, Place};
@@ -7,7 +7,6 @@ use crate::model::control::short_queue;
 use crate::text::plain::{Plain, count};
 use crate::text::table::Table;
 use crate::time::span;
-use serde_json::Value;
 use std::fmt::Write as _;
 
 /// The maximum number of deliveries in a row.
@@ -34,7 +33,7 @@ impl Ledger {
         table.text(&id(message));
         table.text(&message.producer.map_or_else(|| "-".into(), |at| self.party(at)));
         table.text(message.answer.as_ref().map_or("-", |answer| &answer.status));
-        table.text(message.fate.name());
+        table.text(message.fate().name());
         let mut deliveries: Vec<_> =
             message.deliveries.iter().take(DELIVERIES).map(|one| self.delivery(one)).collect();
         if let more @ 1.. = message.deliveries.len().saturating_sub(DELIVERIES) {
@@ -48,7 +47,7 @@ impl Ledger {
 
     /// Describes a message on several lines, with its whole payload.
     pub(crate) fn details(&self, message: &Message) -> String {
-        let mut text = format!("{}  {}\n", Plain(id(message)), message.fate.name());
+        let mut text = format!("{}  {}\n", Plain(id(message)), message.fate().name());
         let mut line = |name: &str, value: &str| _ = writeln!(text, "  {name:10}  {}", Plain(value));
         let at = |at: Place| {
             let client = &self.clients.all[at.client];
@@ -79,11 +78,11 @@ impl Ledger {
 
     fn queue_label(&self, message: &Message) -> String {
         let exchange = || message.content.route.as_ref()?.exchange.as_ref();
-        match message.queue.map(|queue| &self.clients.queues[queue]).map(|queue| (&queue.name, queue.number))
-        {
-            Some((Some(name), _)) if name.starts_with("bmq://") => short_queue(name).into(),
-            Some((Some(name), _)) => name.to_string(),
-            Some((None, Some(number))) => format!("queue {number}"),
+        let queue = self.clients.queues.get(message.queue);
+        match queue.map(|queue| (&queue.name, queue.number, queue.has_namesake)) {
+            Some((Some(name), _, false)) if name.starts_with("bmq://") => short_queue(name).into(),
+            Some((Some(name), ..)) => name.to_string(),
+            Some((None, Some(number), _)) => format!("queue {number}"),
             _ => exchange().map_or_else(|| "-".into(), |name| format!("exchange {name}")),
         }
     }
@@ -95,7 +94,7 @@ impl Ledger {
     fn delivery(&self, delivery: &Delivery) -> String {
         let mut text = self.party(delivery.at);
         let mut add = |word: &str| text.extend([if word.is_empty() { "" } else { " " }, word]);
-        add(self.clients.consumers[delivery.consumer].app.as_deref().unwrap_or_default());
+        add(self.clients.app(delivery).unwrap_or_default());
         match (delivery.outcome, delivery.latency()) {
             (Fate::Delivered, _) | (Fate::Confirmed, Some(_)) => {}
             (outcome, _) => add(outcome.name()),
@@ -124,67 +123,6 @@ fn preview(payload: &[u8], size: usize) -> String {
         Payload::Text(text) => format!("\"{text}\""),
         Payload::Binary(_) => count(size as u64, "byte", "bytes"),
     }
-}
-
-/// Returns the tables of connections and of consumers for rows of [`Ledger::clients`].
-pub(crate) fn client_tables(rows: &[Value]) -> String {
-    let mut clients =
-        Table::new(5, &["conn", "protocol", "address", "process", "end", "published", "refused"]);
-    let head =
-        "conn,queue,app,window,deliveries,most unconfirmed,last unconfirmed,window full,mean to confirm,max";
-    let mut consumers = Table::new(4, &head.split(',').collect::<Vec<_>>());
-    let duration = |seconds: &Value| seconds.as_f64().map(|seconds| span((seconds * 1e9).round() as u64));
-    let cells = |all: &[Option<String>]| -> Vec<_> {
-        all.iter().map(|one| one.as_deref().unwrap_or("-").into()).collect()
-    };
-    for client in rows {
-        let of = |name: &str| text(&client[name]);
-        let process = [
-            of("process"),
-            of("pid").map(|pid| format!("pid {pid}")),
-            of("host").map(|host| format!("on {host}")),
-            (client["isBroker"] == true).then(|| "(broker)".into()),
-        ];
-        let process = process.into_iter().flatten().reduce(|all, part| all + " " + &part);
-        clients.row(&cells(&[
-            of("conn"),
-            of("protocol"),
-            of("address"),
-            process,
-            of("end"),
-            of("published"),
-            of("refused"),
-        ]));
-        for consumer in client["consumers"].as_array().into_iter().flatten() {
-            let of = |name: &str| text(&consumer[name]);
-            let windows = consumer["windows"].as_array().into_iter().flatten();
-            let mut windows: Vec<_> = windows.filter_map(|window| text(&window["messages"])).collect();
-            windows.dedup();
-            let unknown = if consumer["unknown"] == 0 {
-                String::new()
-            } else {
-                format!(" ({} unknown)", consumer["unknown"])
-            };
-            consumers.row(&cells(&[
-                text(&client["conn"]),
-                of("queue").or(of("queueId").map(|id| format!("queue {id}"))),
-                of("app"),
-                (!windows.is_empty()).then(|| windows.join(", ")),
-                of("deliveries"),
-                of("mostUnconfirmed"),
-                of("lastUnconfirmed").map(|last| last + &unknown),
-                if consumer["fullWindow"] == 0.0 { None } else { duration(&consumer["fullWindow"]) },
-                duration(&consumer["latency"]["mean"]),
-                duration(&consumer["latency"]["max"]),
-            ]));
-        }
-    }
-    let between = if consumers.has_rows() { "\n" } else { "" };
-    clients.take() + between + &consumers.take()
-}
-
-fn text(value: &Value) -> Option<String> {
-    value.as_str().map(str::to_owned).or(value.as_u64().map(|number| number.to_string()))
 }
 
 fn id(message: &Message) -> String {

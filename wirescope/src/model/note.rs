@@ -85,10 +85,14 @@ pub enum NoteKind {
     NoTimes,
     /// A limit was reached.
     Limit,
-    /// Captures that are not in the order of their times.
+    /// Captures that are not in the order of their times, or whose clocks differ.
     Order,
     /// A connection that repeats the packets of another one.
     Duplicate,
+    /// A dump of several connections that cannot be told apart.
+    Ambiguous,
+    /// The reasons why the fates of some messages are unknown.
+    UnknownFates,
 }
 
 impl NoteKind {
@@ -120,6 +124,8 @@ impl NoteKind {
             Self::Limit => "limit",
             Self::Order => "order",
             Self::Duplicate => "duplicate",
+            Self::Ambiguous => "ambiguous",
+            Self::UnknownFates => "unknown_fates",
         }
     }
 }

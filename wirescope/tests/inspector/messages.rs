@@ -8,12 +8,12 @@ use std::collections::BTreeMap;
 use wirescope::messages::Ledger;
 use wirescope::{Layout, Options, Session, hex};
 
-fn rows(args: &[&str], input: &[u8]) -> Vec<Value> {
+pub fn rows(args: &[&str], input: &[u8]) -> Vec<Value> {
     run(&[&["messages", "--json"], args].concat(), input).lines()
 }
 
 /// Returns the number of rows for each fate and number of deliveries, such as `8 confirmed/1`.
-fn fates(rows: &[Value]) -> String {
+pub fn fates(rows: &[Value]) -> String {
     let mut counts = BTreeMap::<String, usize>::new();
     for row in rows {
         let key =
@@ -36,13 +36,13 @@ fn packets(capture: &[u8]) -> (&[u8], Vec<&[u8]>) {
 }
 
 /// Moves a frame from connection 0 to another one.
-fn on(conn: u64, (dir, mut frame): (&'static str, Value)) -> (&'static str, Value) {
+pub fn on(conn: u64, (dir, mut frame): (&'static str, Value)) -> (&'static str, Value) {
     frame["conn"] = conn.into();
     (dir, frame)
 }
 
 /// Removes the first packet that contains these bytes from a pcapng file.
-fn without(mut capture: &[u8], bytes: &[u8]) -> Vec<u8> {
+pub fn without(mut capture: &[u8], bytes: &[u8]) -> Vec<u8> {
     let mut blocks = Vec::new();
     while !capture.is_empty() {
         blocks.push(
@@ -56,12 +56,12 @@ fn without(mut capture: &[u8], bytes: &[u8]) -> Vec<u8> {
 }
 
 /// Returns a capture with a second between its frames.
-fn capture(frames: &[(&str, Value)]) -> Vec<u8> {
+pub fn capture(frames: &[(&str, Value)]) -> Vec<u8> {
     let line = |(second, (dir, frame)): (usize, &(&str, Value))| {
         let mut line = frame.clone();
         line["conn"] = frame["conn"].as_u64().unwrap_or(0).into();
         line["dir"] = (*dir).into();
-        line["time"] = format!("2026-03-01T12:00:{second:02}.000000000Z").into();
+        line["time"] = format!("2026-03-01T12:{:02}:{:02}.000000000Z", second / 60, second % 60).into();
         format!("{line}\n")
     };
     let done = run(&["encode"], frames.iter().enumerate().map(line).collect::<String>());
@@ -95,7 +95,7 @@ fn copies_between_brokers_are_not_deliveries() {
 }
 
 /// Reads a capture with the library.
-fn record(capture: &[u8]) -> (Vec<Value>, Ledger) {
+pub fn record(capture: &[u8]) -> (Vec<Value>, Ledger) {
     let mut session = Session::new(&Options::default());
     let mut ledger = Ledger::new();
     session.record(capture, &mut ledger, &mut drop);
@@ -209,8 +209,8 @@ fn the_list_of_frames_describes_each_queue_and_the_message_that_matched() {
     assert!(found.text().contains("\"m2\", and 3 more"), "{}", found.text());
 }
 
-fn fila(kind: &str, id: u32, message: Value) -> (&'static str, Value) {
-    let is_request = matches!(kind, "Handshake" | "Enqueue" | "Ack" | "Nack" | "Consume");
+pub fn fila(kind: &str, id: u32, message: Value) -> (&'static str, Value) {
+    let is_request = matches!(kind, "Handshake" | "Enqueue" | "Ack" | "Nack" | "Consume" | "Ping");
     let opcode =
         (0..=u8::MAX).find(|code| Layout::DEPLOYED.info(Opcode(*code)).is_some_and(|row| row.name == kind));
     let opcode = format!("{:#04x}", opcode.unwrap());
@@ -218,7 +218,7 @@ fn fila(kind: &str, id: u32, message: Value) -> (&'static str, Value) {
     (if is_request { "c2s" } else { "s2c" }, line)
 }
 
-fn fila_delivery(id: &str, payload: &str) -> (&'static str, Value) {
+pub fn fila_delivery(id: &str, payload: &str) -> (&'static str, Value) {
     let message = json!({
         "message_id": id, "queue": "jobs", "headers": [], "payload": payload, "fairness_key": "", "weight": 1,
         "throttle_keys": [], "attempt_count": 0, "enqueued_at": 0, "leased_at": 0,
@@ -227,7 +227,7 @@ fn fila_delivery(id: &str, payload: &str) -> (&'static str, Value) {
 }
 
 /// Returns a session with four messages: retried, refused, rejected, and acknowledged too late.
-fn fila_session(payload: &[u8]) -> Vec<u8> {
+pub fn fila_session(payload: &[u8]) -> Vec<u8> {
     fila_session_with_node(0, payload)
 }
 
@@ -295,15 +295,15 @@ fn two_files_without_times_give_the_fates_of_the_capture() {
     assert_eq!(fates(&done.lines()), fates(&rows(&["-"], &capture)));
 }
 
-fn mx(dir: &'static str, kind: &str, message: Value) -> (&'static str, Value) {
+pub fn mx(dir: &'static str, kind: &str, message: Value) -> (&'static str, Value) {
     (dir, json!({"protocol": "mx", "type": kind, "message": message}))
 }
 
-fn command(id: &str, name: &str, payload: Value) -> (&'static str, Value) {
+pub fn command(id: &str, name: &str, payload: Value) -> (&'static str, Value) {
     mx("c2s", "COMMAND", json!({"version": 1, "command": name, "requestId": id, "payload": payload}))
 }
 
-fn response(id: &str, payload: Value) -> (&'static str, Value) {
+pub fn response(id: &str, payload: Value) -> (&'static str, Value) {
     mx("s2c", "RESPONSE", json!({"version": 1, "requestId": id, "success": true, "payload": payload}))
 }
 

@@ -1,5 +1,6 @@
 //! Reads several captures as one, in the order of the times of their packets.
 
+use super::ahead::Ahead;
 use super::source::Source;
 use super::tracker::Tracker;
 use crate::input::{Context, format};
@@ -10,6 +11,7 @@ use std::collections::BinaryHeap;
 
 /// Several captures. Only one at a time needs more bytes.
 pub(crate) struct Merge {
+    ahead: Ahead,
     tracker: Tracker,
     files: Vec<File>,
     /// The files that have not ended, by the time of their next packet.
@@ -29,7 +31,7 @@ impl Merge {
     pub(crate) fn new(starts: &[Time]) -> Self {
         let files = starts.iter().map(|_| File::Unread(Vec::new())).collect();
         let due = starts.iter().enumerate().map(|(file, start)| Reverse((*start, file))).collect();
-        Self { tracker: Tracker::default(), files, due }
+        Self { ahead: Ahead::default(), tracker: Tracker::default(), files, due }
     }
 
     /// Returns the file whose bytes are needed next.
@@ -50,16 +52,18 @@ impl Merge {
             let mut next = None;
             if let File::Open(source) = &mut self.files[index] {
                 cx.file(index);
-                next = source.read(until, &mut self.tracker, cx);
+                next = source.read(until, &mut |packet, _| self.ahead.push(index, packet), cx);
             }
             self.due.push(Reverse((next.unwrap_or(time), index)));
             if next.is_none() {
-                return;
+                break;
             }
         }
+        self.ahead.release(cx.options.max_unordered, &mut self.tracker, cx);
     }
 
     pub(crate) fn finish(&mut self, cx: &mut Context<'_>) {
+        self.ahead.release(0, &mut self.tracker, cx);
         self.tracker.finish(cx);
     }
 }

@@ -1,5 +1,6 @@
 //! Reads packet captures: files to packets, packets to TCP segments, segments to streams of bytes and gaps.
 
+mod ahead;
 mod copies;
 mod file;
 mod fragments;
@@ -8,6 +9,7 @@ mod link;
 mod merge;
 mod order;
 mod packet;
+mod periods;
 mod pieces;
 mod redirects;
 mod source;
@@ -50,13 +52,13 @@ impl Capture {
     pub(crate) fn feed(&mut self, chunk: &[u8], cx: &mut Context<'_>) {
         if let Some(source) = &mut self.source {
             source.push(chunk);
-            source.read(Time(u64::MAX), &mut self.tracker, cx);
+            source.read(Time(u64::MAX), &mut |packet, cx| self.tracker.packet(0, packet, cx), cx);
         }
     }
 
     /// Reads a packet that is not from a file.
     pub(super) fn ip_packet(&mut self, data: &[u8], time: Option<Time>, cx: &mut Context<'_>) {
-        self.tracker.packet(&file::Packet { time, link: RAW_IP.into(), data, is_cut: false }, cx);
+        self.tracker.packet(0, &file::Packet { time, link: RAW_IP.into(), data, is_cut: false }, cx);
     }
 
     /// Ends the file, but not its connections.

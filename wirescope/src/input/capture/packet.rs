@@ -21,6 +21,13 @@ pub(crate) struct Segment<'a> {
     pub(super) cut: usize,
 }
 
+impl Segment<'_> {
+    /// Returns both ends of its connection, the lower address first.
+    pub(super) fn ends(&self) -> (SocketAddr, SocketAddr) {
+        (self.from.min(self.to), self.from.max(self.to))
+    }
+}
+
 /// A fragment of an IP packet.
 #[derive(Debug)]
 pub(super) struct Fragment<'a> {

@@ -1,10 +1,12 @@
 //! Reads the packets of one file that arrives in chunks.
 
-use super::file::{Reader, Step};
-use super::tracker::Tracker;
+use super::file::{Packet, Reader, Step};
 use crate::input::Context;
 use crate::time::Time;
 use crate::{Format, Note, NoteKind};
+
+/// Receives the packets of a file.
+type Take<'t> = &'t mut dyn FnMut(&Packet<'_>, &mut Context<'_>);
 
 /// A file of packets.
 pub(super) struct Source {
@@ -38,7 +40,7 @@ impl Source {
     }
 
     /// Passes on the packets up to a time. Returns the time of the next one, or `None` if it needs more bytes.
-    pub(super) fn read(&mut self, until: Time, tracker: &mut Tracker, cx: &mut Context<'_>) -> Option<Time> {
+    pub(super) fn read(&mut self, until: Time, take: Take<'_>, cx: &mut Context<'_>) -> Option<Time> {
         while !self.is_broken {
             let skipped = (self.buffer.len() - self.at).min(usize::try_from(self.skip).unwrap_or(usize::MAX));
             self.skip -= skipped as u64;
@@ -54,7 +56,7 @@ impl Source {
                         }
                         self.start = packet.time;
                     }
-                    tracker.packet(&packet, cx);
+                    take(&packet, cx);
                     self.at += len;
                 }
                 Step::Other(len) => self.at += len,

@@ -4,6 +4,7 @@ use super::copies::Copies;
 use super::file::Packet;
 use super::fragments::Fragments;
 use super::packet::{self, Content, MAX_TUNNELS, Segment};
+use super::periods::Periods;
 use super::redirects::Redirects;
 use super::tcp::Tcp;
 use crate::input::Context;
@@ -43,6 +44,9 @@ pub(super) struct Tracker {
     fragments: Fragments,
     copies: Copies,
     redirects: Redirects,
+    periods: Periods,
+    /// The merged file of the current packet.
+    file: usize,
     /// The memory used for data that is out of order, for all connections.
     cost: usize,
     counts: Counts,
@@ -54,6 +58,8 @@ struct Followed {
     connection: Connection,
     number: u64,
     last_packet: u64,
+    /// The merged file that had its last bytes.
+    file: usize,
     is_ended: bool,
     /// True if the limit on out-of-order data was reported.
     is_limited: bool,
@@ -85,7 +91,9 @@ struct Counts {
 
 impl Tracker {
     /// Handles the next packet.
-    pub(super) fn packet(&mut self, packet: &Packet<'_>, cx: &mut Context<'_>) {
+    pub(super) fn packet(&mut self, file: usize, packet: &Packet<'_>, cx: &mut Context<'_>) {
+        self.file = file;
+        self.periods.add(file, packet.time);
         let counts = &mut self.counts;
         counts.packets += 1;
         counts.untimed += u64::from(packet.time.is_none());
@@ -116,6 +124,7 @@ impl Tracker {
             self.open.iter().map(|(ends, followed)| Reverse((followed.number, *ends))).collect();
         while let Some(Reverse((_, ends))) = ends.pop() {
             let Some(mut followed) = self.open.remove(&ends) else { continue };
+            followed.connection.seen_until = self.periods.end(followed.file);
             followed.finish(cx);
             self.counts.ended(&followed);
         }
@@ -126,7 +135,7 @@ impl Tracker {
     }
 
     fn segment(&mut self, segment: &Segment<'_>, time: Option<Time>, cx: &mut Context<'_>) {
-        let own = (segment.from.min(segment.to), segment.from.max(segment.to));
+        let own = segment.ends();
         let mut ends = own;
         let known = self.open.get(&own).or_else(|| {
             ends = self.redirects.find(own, segment)?;
@@ -144,7 +153,7 @@ impl Tracker {
             }
             let number = self.counts.connections;
             self.counts.connections += 1;
-            self.open.insert(ends, Followed::new(number, segment, cx.options));
+            self.open.insert(ends, Followed::new(number, self.file, segment, cx.options));
         }
         let packet = self.counts.packets;
         self.aged(packet, ends);
@@ -158,7 +167,11 @@ impl Tracker {
         if ends != own {
             followed.connection.other_server = Some(if own.0 == client { own.1 } else { own.0 });
         }
+        let bytes = followed.connection.bytes();
         followed.segment(segment, time, cx);
+        if followed.file != self.file && followed.connection.bytes() > bytes {
+            self.periods.join(std::mem::replace(&mut followed.file, self.file), self.file);
+        }
         if followed.connection.is_one_sided() {
             self.redirects.offer(ends, client, segment);
         } else if was_one_sided {
@@ -207,7 +220,7 @@ impl Tracker {
 }
 
 impl Followed {
-    fn new(number: u64, first: &Segment<'_>, options: &Options) -> Self {
+    fn new(number: u64, file: usize, first: &Segment<'_>, options: &Options) -> Self {
         // Without a SYN, the server has a port that the user named, or a default one, or else the lower one.
         let rank = |end: SocketAddr| {
             (options.ports.iter().any(|(port, _)| *port == end.port()), BROKER_PORTS.contains(&end.port()))
@@ -218,7 +231,7 @@ impl Followed {
         let tcp = Tcp::new(if is_from_client { [from, to] } else { [to, from] });
         let mut connection = Connection::captured(number, tcp.ends);
         connection.is_server_guessed = !syn && rank(from) == rank(to);
-        Self { tcp, connection, number, last_packet: 0, is_ended: false, is_limited: false }
+        Self { tcp, connection, number, file, last_packet: 0, is_ended: false, is_limited: false }
     }
 
     fn cost(&self) -> usize {

@@ -19,6 +19,9 @@ const LONGEST_PACKET: usize = 1 << 20;
 /// The lengths of headers before an IP packet: none, Ethernet, Linux cooked in two versions, Ethernet with a VLAN, loopback.
 const LINK_HEADERS: [usize; 6] = [0, 14, 16, 20, 18, 4];
 
+const AMBIGUOUS: &str = "several connections of socat have the same offset and cannot be told apart, so frames \
+    may be in the wrong connection; record with tcpdump or `wirescope proxy` instead";
+
 /// Passes the bytes of a dump to their reader.
 pub(super) struct Contents {
     direction: Option<Direction>,
@@ -30,6 +33,9 @@ pub(super) struct Contents {
     reader: Option<Reader>,
     /// The time of the next table or transfer.
     time: Option<Time>,
+    /// The number of the current connection of `tshark -z follow`.
+    conn: u64,
+    is_ambiguous: bool,
 }
 
 /// Consecutive bytes of a table with the same indentation.
@@ -53,7 +59,16 @@ enum Reader {
 
 impl Contents {
     pub(super) fn new(direction: Option<Direction>, needs_note: bool) -> Self {
-        Self { direction, needs_note, held: Vec::new(), size: 0, reader: None, time: None }
+        Self {
+            direction,
+            needs_note,
+            held: Vec::new(),
+            size: 0,
+            reader: None,
+            time: None,
+            conn: 0,
+            is_ambiguous: false,
+        }
     }
 
     pub(super) fn is_empty(&self) -> bool {
@@ -64,6 +79,17 @@ impl Contents {
         let mut time = None;
         match piece {
             Piece::Time(time) => return self.time = time,
+            Piece::Ambiguous => {
+                if !std::mem::replace(&mut self.is_ambiguous, true) {
+                    cx.note(Note::new(NoteKind::Ambiguous, AMBIGUOUS));
+                }
+                return;
+            }
+            Piece::Connection => {
+                self.finish(cx);
+                self.conn += u64::from(self.reader.take().is_some());
+                return;
+            }
             Piece::Start => time = self.time.take(),
             Piece::Transfer(conn, direction) => {
                 time = self.time.take();
@@ -119,8 +145,8 @@ impl Contents {
             return;
         }
         let reader = self.reader.insert(match (begins_input(&first.bytes), ip_packet(&first.bytes)) {
-            _ if first.indent.is_some() && has_both => {
-                let connection = Connection::followed(0, cx.options);
+            _ if first.indent.is_some() && (has_both || self.conn > 0) => {
+                let connection = Connection::followed(self.conn, cx.options);
                 Reader::Both(connection, first.indent.min(last.indent.or(first.indent)))
             }
             (false, Some(_)) if self.direction.is_none() => Reader::Packets(Box::default(), Vec::new(), None),

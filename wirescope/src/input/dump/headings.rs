@@ -42,6 +42,9 @@ impl Socat {
                 None if from == 0 || self.next.is_empty() => self.next.len(),
                 None => self.next.iter().rposition(|next| next[side] < from).unwrap_or(self.next.len()),
             };
+            if self.next.iter().filter(|next| next[side] == from).count() > 1 {
+                out(Piece::Ambiguous);
+            }
             if conn >= MAX_CONNECTIONS {
                 return Err("too many connections");
             }

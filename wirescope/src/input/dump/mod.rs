@@ -48,6 +48,10 @@ enum Piece<'b> {
     Time(Option<Time>),
     /// The next bytes belong to this connection and direction.
     Transfer(usize, Direction),
+    /// The next transfer may as well belong to another connection.
+    Ambiguous,
+    /// The next bytes belong to a new connection.
+    Connection,
 }
 
 type Output<'o> = &'o mut dyn FnMut(Piece<'_>);
@@ -202,7 +206,10 @@ impl Lines {
         }
         // A dump that the user announced, and that has no other text so far, must not continue with words.
         let is_strict = self.is_chosen && self.skipped == 0 && line.starts_with(char::is_alphabetic);
-        self.has_directions |= line.starts_with("Follow: ");
+        if line.starts_with("Follow: ") && std::mem::replace(&mut self.has_directions, true) {
+            std::mem::take(&mut self.table).flush(out);
+            out(Piece::Connection);
+        }
         if self.digits.is_some() {
             let digits = || line.bytes().filter(|byte| byte.is_ascii_hexdigit() || *byte == b' ').count();
             let is_read = self.read_digits(line, out);

@@ -1,0 +1,190 @@
+//! Orders the packets of a connection that several captures contain. Their clocks may differ, so only the sequence
+//! numbers show which packet comes first. Otherwise bytes that one capture has would count as missing, or twice.
+
+use super::file::Packet;
+use super::packet::{self, Content};
+use super::tracker::{Ends, Tracker};
+use crate::input::Context;
+use crate::time::{Time, span};
+use crate::{Note, NoteKind};
+use std::collections::{HashMap, VecDeque};
+
+/// The approximate memory of a waiting packet, without its bytes.
+const OVERHEAD: usize = 256;
+
+/// The nanoseconds by which the times of a packet may differ without a note.
+const SAME_CLOCK: u64 = 1_000_000;
+
+/// The packets that were read, and not passed on yet.
+#[derive(Default)]
+pub(super) struct Ahead {
+    /// In the order of their times. A packet that was passed on early leaves `None`.
+    packets: VecDeque<Option<Waiting>>,
+    /// The number of the first of them.
+    first: usize,
+    connections: HashMap<Ends, Copies>,
+    /// The number of packets of each file so far.
+    sizes: Vec<u64>,
+    cost: usize,
+    has_told: bool,
+}
+
+struct Waiting {
+    file: usize,
+    time: Option<Time>,
+    link: i32,
+    data: Box<[u8]>,
+    is_cut: bool,
+    ends: Option<Ends>,
+}
+
+/// The waiting segments of a connection.
+#[derive(Default)]
+struct Copies {
+    /// Once two files have the same bytes, the one whose copy counts. Equal addresses alone may be another connection.
+    leader: Option<usize>,
+    /// A queue for each file and direction. None is empty.
+    queues: Vec<VecDeque<Position>>,
+}
+
+/// The place of a segment in its connection.
+#[derive(Clone, Copy)]
+struct Position {
+    packet: usize,
+    file: usize,
+    is_from_lower: bool,
+    seq: u32,
+    ack: Option<u32>,
+    /// False for a mere acknowledgement.
+    has_length: bool,
+}
+
+impl Position {
+    /// Returns by how many bytes its sequence number and its acknowledgement are ahead of another segment.
+    fn after(&self, other: &Self) -> [Option<i32>; 2] {
+        let mut others = [Some(other.seq), other.ack];
+        if self.is_from_lower != other.is_from_lower {
+            others.reverse();
+        }
+        let distance = |own: Option<u32>, other: Option<u32>| Some(own?.wrapping_sub(other?).cast_signed());
+        [distance(Some(self.seq), others[0]), distance(self.ack, others[1])]
+    }
+
+    /// Returns true if it was sent before another segment, or is the same one.
+    fn precedes(&self, other: &Self) -> bool {
+        match self.after(other) {
+            [Some(0), _] if self.has_length => other.has_length && self.is_from_lower == other.is_from_lower,
+            [Some(0), ack] => ack <= Some(0),
+            [seq, _] => seq.is_some_and(|seq| seq < 0),
+        }
+    }
+}
+
+impl Copies {
+    /// Removes the first segment of a queue and those of other files that precede it. Returns them in order.
+    fn take(&mut self, packet: usize, sizes: &[u64]) -> Vec<Position> {
+        let is_due = |queue: &&mut VecDeque<Position>| queue[0].packet == packet;
+        let Some(due) = self.queues.iter_mut().find(is_due).and_then(VecDeque::pop_front) else {
+            return Vec::new();
+        };
+        let is_other = |queue: &VecDeque<Position>| queue.front().is_some_and(|first| first.file != due.file);
+        let is_shared = self.queues.iter().filter(|queue| is_other(queue)).any(|queue| {
+            let last = &queue[queue.len() - 1];
+            let reaches = last.after(&due)[0] >= Some(0);
+            last.is_from_lower == due.is_from_lower && due.has_length && queue[0].precedes(&due) && reaches
+        });
+        if is_shared && self.leader.is_none() {
+            // The largest file leads, so that as many connections as possible have the same clock.
+            let files = self.queues.iter().filter_map(VecDeque::front).map(|first| first.file);
+            self.leader = files.chain([due.file]).max_by_key(|file| (sizes[*file], *file));
+        }
+        let mut all = vec![due];
+        for queue in self.queues.iter_mut().filter(|queue| self.leader.is_some() && is_other(queue)) {
+            let count = queue.iter().take_while(|one| one.precedes(&due)).count();
+            all.extend(queue.drain(..count));
+        }
+        self.queues.retain(|queue| !queue.is_empty());
+        all.sort_by_key(|one| {
+            let progress: i64 = one.after(&due).into_iter().flatten().map(i64::from).sum();
+            (one.ack.is_some(), progress, Some(one.file) != self.leader)
+        });
+        all
+    }
+}
+
+impl Ahead {
+    pub(super) fn push(&mut self, file: usize, packet: &Packet<'_>) {
+        self.sizes.resize(self.sizes.len().max(file + 1), 0);
+        self.sizes[file] += 1;
+        let mut ends = None;
+        if let Content::Segment(segment) = packet::parse(packet) {
+            let position = Position {
+                packet: self.first.wrapping_add(self.packets.len()),
+                file,
+                is_from_lower: segment.from < segment.to,
+                seq: segment.seq,
+                ack: segment.ack,
+                has_length: segment.syn || segment.fin || segment.payload.len() + segment.cut > 0,
+            };
+            let queues = &mut self.connections.entry(*ends.insert(segment.ends())).or_default().queues;
+            let is_own =
+                |first: &Position| first.file == file && first.is_from_lower == position.is_from_lower;
+            match queues.iter_mut().find(|queue| is_own(&queue[0])) {
+                Some(queue) => queue.push_back(position),
+                None => queues.push([position].into()),
+            }
+        }
+        let Packet { time, link, data, is_cut } = *packet;
+        self.cost += OVERHEAD + data.len();
+        self.packets.push_back(Some(Waiting { file, time, link, data: data.into(), is_cut, ends }));
+    }
+
+    /// Passes on packets until the others take at most this much memory.
+    pub(super) fn release(&mut self, room: usize, tracker: &mut Tracker, cx: &mut Context<'_>) {
+        while self.cost > room
+            && let Some(due) = self.packets.front()
+        {
+            if let Some(Waiting { ends: Some(ends), time, file, .. }) = *due
+                && let Some(copies) = self.connections.get_mut(&ends)
+            {
+                let all = copies.take(self.first, &self.sizes);
+                if copies.queues.is_empty() {
+                    self.connections.remove(&ends);
+                }
+                let own = all.iter().find(|one| one.file == file).copied();
+                for one in all {
+                    let other = self.pass(one.packet, tracker, cx);
+                    if own.is_some_and(|own| one.has_length && one.after(&own) == [Some(0); 2]) {
+                        self.compare_clocks(time.zip(other), cx);
+                    }
+                }
+            }
+            self.pass(self.first, tracker, cx);
+            self.packets.pop_front();
+            self.first = self.first.wrapping_add(1);
+            self.cost -= OVERHEAD;
+        }
+    }
+
+    /// Passes on a packet unless it has been, and returns its time.
+    fn pass(&mut self, packet: usize, tracker: &mut Tracker, cx: &mut Context<'_>) -> Option<Time> {
+        let Waiting { file, time, link, data, is_cut, .. } =
+            self.packets.get_mut(packet.wrapping_sub(self.first))?.take()?;
+        self.cost -= data.len();
+        cx.file(file);
+        tracker.packet(file, &Packet { time, link, data: &data, is_cut }, cx);
+        time
+    }
+
+    fn compare_clocks(&mut self, times: Option<(Time, Time)>, cx: &mut Context<'_>) {
+        let difference = times.map_or(0, |(one, other)| one.0.abs_diff(other.0));
+        if difference > SAME_CLOCK && !std::mem::replace(&mut self.has_told, true) {
+            let text = format!(
+                "two captures have the same packet with times {} apart, so their clocks may differ; \
+                 `editcap -t` corrects a clock",
+                span(difference)
+            );
+            cx.note(Note::new(NoteKind::Order, text));
+        }
+    }
+}

@@ -1,0 +1,91 @@
+//! The queues of an input. BlazingMQ's frames name a queue by a number, which each connection chooses. If the input
+//! lacks its `openQueue`, only the messages show which numbers mean the same queue.
+
+use crate::model::control::short_queue;
+use std::collections::HashMap;
+use std::ops::{Index, IndexMut};
+
+#[derive(Default)]
+pub(super) struct Queue {
+    /// The name or URI. If it is unknown, the queue belongs to one connection, and has a number there.
+    pub(super) name: Option<Box<str>>,
+    pub(super) number: Option<u64>,
+    pub(super) client: Option<usize>,
+    /// Whether its messages need no settlement, if that is known.
+    pub(super) is_broadcast: Option<bool>,
+    /// True if another URI ends with the same name.
+    pub(super) has_namesake: bool,
+    /// The queue that it has turned out to be, and the length of the longest chain that leads to it.
+    same_as: Option<usize>,
+    depth: u8,
+}
+
+#[derive(Default)]
+pub(super) struct Queues {
+    all: Vec<Queue>,
+    by_short_name: HashMap<Box<str>, usize>,
+}
+
+impl Queues {
+    pub(super) fn named(&mut self, name: &str, is_broadcast: Option<bool>) -> usize {
+        let index = self.all.len();
+        let first = *self.by_short_name.entry(short_queue(name).into()).or_insert(index);
+        self.all.push(Queue { name: Some(name.into()), is_broadcast, ..Queue::default() });
+        for queue in [first, index] {
+            self.all[queue].has_namesake = first != index;
+        }
+        index
+    }
+
+    pub(super) fn numbered(&mut self, client: usize, number: u64) -> usize {
+        self.all.push(Queue { number: Some(number), client: Some(client), ..Queue::default() });
+        self.all.len() - 1
+    }
+
+    /// Returns the queue that represents all that are the same as this one. It has their name.
+    pub(super) fn root(&self, mut queue: usize) -> usize {
+        while let Some(same) = self.all[queue].same_as {
+            queue = same;
+        }
+        queue
+    }
+
+    /// Makes two queues one. Returns false if their names, or their numbers on one connection, differ.
+    pub(super) fn unite(&mut self, one: usize, other: usize) -> bool {
+        let mut roots = [one, other].map(|queue| self.root(queue));
+        if roots[0] == roots[1] {
+            return true;
+        }
+        roots.sort_by_key(|root| (self.all[*root].name.is_some(), self.all[*root].depth));
+        let [child, root] = roots;
+        let differ = |one: &Queue, other: &Queue| one.client == other.client && one.number != other.number;
+        if self.all[child].name.is_some() || differ(&self.all[one], &self.all[other]) {
+            return false;
+        }
+        self.all[child].same_as = Some(root);
+        self.all[root].depth = self.all[root].depth.max(self.all[child].depth + 1);
+        self.all[root].is_broadcast = self.all[root].is_broadcast.or(self.all[child].is_broadcast);
+        true
+    }
+
+    /// Returns a queue itself instead of its root.
+    pub(super) fn get(&self, queue: Option<usize>) -> Option<&Queue> {
+        self.all.get(queue?)
+    }
+}
+
+/// An index returns the [root](Queues::root) of a queue.
+impl Index<usize> for Queues {
+    type Output = Queue;
+
+    fn index(&self, queue: usize) -> &Queue {
+        &self.all[self.root(queue)]
+    }
+}
+
+impl IndexMut<usize> for Queues {
+    fn index_mut(&mut self, queue: usize) -> &mut Queue {
+        let root = self.root(queue);
+        &mut self.all[root]
+    }
+}

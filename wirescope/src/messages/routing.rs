@@ -1,0 +1,200 @@
+//! Follows a MessageX message from its exchange to queues.
+//!
+//! A producer never learns the id of its message, so only the contents connect a PUBLISH with its deliveries.
+
+use super::mx::hash;
+use super::record::{Content, Message, NEAR, Route};
+use crate::model::Protocol::Mx;
+use crate::time::Time;
+use serde_json::Value;
+use std::collections::HashMap;
+
+/// The maximum number of bindings of an exchange that are kept.
+const BINDINGS: usize = 64;
+
+/// The nanoseconds by which the clocks of a producer's and a consumer's capture may differ.
+const SKEW: u64 = 1_000_000_000;
+
+/// The nanoseconds by which `createdAt` may be too early, because it has only milliseconds.
+const ROUNDING: u64 = 2_000_000;
+
+/// What the input has shown of an exchange so far.
+#[derive(Default)]
+pub(super) struct Exchange {
+    /// Whether its type is `direct`, if that is known.
+    pub(super) is_direct: Option<bool>,
+    /// Routing keys and queues.
+    bindings: Vec<(Box<str>, usize)>,
+    changed: Option<Time>,
+}
+
+impl Exchange {
+    pub(super) fn bind(&mut self, binding: (Box<str>, usize), is_bound: bool, time: Option<Time>) {
+        self.changed = self.changed.max(time);
+        self.bindings.retain(|known| *known != binding);
+        if is_bound && self.bindings.len() < BINDINGS {
+            self.bindings.push(binding);
+        }
+    }
+
+    /// Returns the queues of a message, or none unless the bindings agree with the broker's count. `is_whole` means
+    /// that the input is not known to lack bindings.
+    pub(super) fn queues(&self, route: &Route, time: Option<Time>, is_whole: bool) -> Vec<usize> {
+        let bound = |by_key: bool| {
+            let matching = self.bindings.iter().filter(|(key, _)| !by_key || *key == route.key);
+            let mut queues: Vec<_> = matching.map(|(_, queue)| *queue).collect();
+            queues.sort_unstable();
+            queues.dedup();
+            (Some(queues.len()) == route.copies && self.changed <= time).then_some(queues)
+        };
+        let may_ignore_keys = self.is_direct.map_or(is_whole, |is_direct| !is_direct);
+        bound(true).or_else(|| if may_ignore_keys { bound(false) } else { None }).unwrap_or_default()
+    }
+}
+
+/// Returns the queues whose copy of a published message was not seen, if the bindings show them.
+pub(super) fn other_queues(message: &Message) -> Option<Vec<usize>> {
+    let route = message.content.route.as_ref().filter(|_| message.queue.is_none())?;
+    let queues: Vec<_> = route.queues.iter().copied().filter(|queue| !route.seen.contains(queue)).collect();
+    (!queues.is_empty()).then_some(queues)
+}
+
+/// The positions of the PUBLISHes with the same contents, and of the delivered messages with these contents by queue.
+#[derive(Default)]
+struct Equals {
+    published: Vec<usize>,
+    delivered: Vec<(usize, usize)>,
+}
+
+/// Gives each delivered message its PUBLISH. Removes those whose copies were all seen.
+pub(super) fn connect(messages: &mut Vec<Message>) {
+    let is_publish = |message: &Message| message.protocol == Mx && message.id.is_none();
+    let is_open = |message: &Message| is_publish(message) && route(message).is_some_and(Route::has_copies);
+    let lacks_publish = |message: &Message| message.protocol == Mx && message.producer.is_none();
+    // The broker writes the JSON anew, so it may differ in spaces, escapes and order. Comparing that is slow,
+    // so it is left to a second round, which also allows for different clocks.
+    for is_exact in [true, false] {
+        if !messages.iter().any(lacks_publish) || !messages.iter().any(is_open) {
+            break;
+        }
+        let mut groups = HashMap::<u64, Equals>::new();
+        for (index, message) in
+            messages.iter().enumerate().filter(|(_, one)| is_open(one) || lacks_publish(one))
+        {
+            let group = groups.entry(fingerprint(&message.content, is_exact)).or_default();
+            match message.queue {
+                Some(queue) => group.delivered.push((queue, index)),
+                None => group.published.push(index),
+            }
+        }
+        // Unique contents show by how much the broker's clock is behind that of the capture.
+        let lag = |group: &Equals| match (&group.published[..], &group.delivered[..]) {
+            ([publish], [(_, copy)]) => {
+                Some(messages[*publish].time?.since(route(&messages[*copy])?.created?))
+            }
+            _ => None,
+        };
+        let lag = groups.values().filter_map(lag).max().unwrap_or(0).saturating_add(ROUNDING);
+        for mut group in groups.into_values() {
+            group.delivered.sort_unstable();
+            // The limit keeps the time linear. The PUBLISHes of further queues remain in doubt.
+            let mut queues = group.delivered.chunk_by(|one, other| one.0 == other.0);
+            for copies in queues.by_ref().take(NEAR) {
+                connect_queue(messages, &group.published, copies, lag, if is_exact { 0 } else { SKEW });
+            }
+            if queues.next().is_some() {
+                group.published.iter().for_each(|at| messages[*at].may_be_delivered = true);
+            }
+        }
+    }
+    messages.retain(|message| {
+        let is_left = |route: &Route| route.seen.is_empty() || route.copies > Some(route.seen.len());
+        !is_publish(message) || route(message).is_none_or(is_left)
+    });
+}
+
+/// Gives the equal messages of one queue the oldest equal PUBLISHes that can have reached it.
+fn connect_queue(
+    messages: &mut [Message],
+    published: &[usize],
+    copies: &[(usize, usize)],
+    lag: u64,
+    skew: u64,
+) {
+    let queue = copies[0].0;
+    let may_reach = |at: &usize| route(&messages[*at]).is_some_and(|route| route.may_reach(queue));
+    let sources: Vec<_> = published.iter().copied().filter(may_reach).collect();
+    let routes = || sources.iter().filter_map(|at| route(&messages[*at]));
+    let exchange = routes().next().map(|route| &route.exchange);
+    let is_ambiguous = routes().any(|route| route.queues.is_empty())
+        && routes().any(|route| Some(&route.exchange) != exchange);
+    let mut rest = &sources[..];
+    let mut has_doubt = false;
+    for (_, index) in copies {
+        let Some(Ok([publish, copy])) = rest.first().map(|at| messages.get_disjoint_mut([*at, *index]))
+        else {
+            break;
+        };
+        let is_sent_after = |time: Option<Time>, slack: u64| {
+            publish.time.zip(time).is_some_and(|(sent, time)| sent.since(time) > slack)
+        };
+        if is_sent_after(copy.time, skew) {
+            // The clocks may differ by more.
+            has_doubt |= skew > 0;
+            continue;
+        }
+        if is_ambiguous || is_sent_after(route(copy).and_then(|route| route.created), lag) {
+            has_doubt = true;
+            continue;
+        }
+        copy.time = publish.time;
+        copy.producer = publish.producer;
+        copy.answer.clone_from(&publish.answer);
+        copy.content.route.clone_from(&publish.content.route);
+        publish.content.route.iter_mut().for_each(|route| route.seen.push(queue));
+        rest = &rest[1..];
+    }
+    rest.iter().for_each(|at| messages[*at].may_be_delivered |= has_doubt);
+}
+
+fn route(message: &Message) -> Option<&Route> {
+    message.content.route.as_deref()
+}
+
+impl Route {
+    /// Returns true if a published message may have a copy that was not seen yet.
+    fn has_copies(&self) -> bool {
+        self.copies.is_none_or(|copies| copies > self.seen.len())
+    }
+
+    fn may_reach(&self, queue: usize) -> bool {
+        self.has_copies()
+            && !self.seen.contains(&queue)
+            && (self.queues.is_empty() || self.queues.contains(&queue))
+    }
+}
+
+fn fingerprint(content: &Content, is_exact: bool) -> u64 {
+    let key = content.route.as_ref().map(|route| &route.key);
+    let parts = [&*content.payload, content.properties.as_bytes()];
+    if is_exact {
+        return hash(&(key, parts));
+    }
+    hash(&(
+        key,
+        parts.map(|part| serde_json::from_slice(part).map_or_else(|_| hash(&part), |json| meaning(&json))),
+    ))
+}
+
+/// Hashes a value as JavaScript reads it.
+fn meaning(json: &Value) -> u64 {
+    match json {
+        Value::Object(members) => {
+            members.iter().map(|(name, value)| hash(&(name, meaning(value)))).fold(1, u64::wrapping_add)
+        }
+        Value::Array(items) => items.iter().fold(2, |all, item| hash(&(all, meaning(item)))),
+        // Adding zero removes the sign of zero.
+        Value::Number(number) => hash(&number.as_f64().map(|number| (number + 0.0).to_bits())),
+        other => hash(&(other.as_str(), other.as_bool())),
+    }
+}

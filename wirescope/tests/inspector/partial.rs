@@ -1,0 +1,282 @@
+//! `messages` and `clients` for captures of one node, with a late start, or with several clocks.
+
+use crate::messages::{
+    capture, command, fates, fila, fila_delivery, mx, on, record, response, rows, without,
+};
+use crate::program::run;
+use crate::views::{Frame, Packet, bmq_client, event, file, packets, read};
+use codec_testkit::fixtures::read_testdata;
+use serde_json::{Value, json};
+
+fn testdata(name: &str) -> Vec<Packet> {
+    packets(&read_testdata(name))
+}
+
+fn all_on(conn: u64, frames: Vec<Frame>) -> Vec<Frame> {
+    frames.into_iter().map(|frame| on(conn, frame)).collect()
+}
+
+fn push(number: usize) -> Frame {
+    event("PUSH", number, json!({"payload": "00"}))
+}
+
+fn confirm(number: usize) -> Frame {
+    event("CONFIRM", number, json!({"subQueueId": 0}))
+}
+
+#[test]
+fn partial_captures_keep_the_fates_that_they_prove() {
+    for (files, expected) in [
+        (&["leader.pcapng"][..], "1 confirmed/0, 1 confirmed/1"),
+        (&["broker-host.pcap", "consumer-host-behind.pcap"], "70 confirmed/1"),
+        (&["late-two-consumers.pcap"], "5 confirmed/1, 5 unconfirmed/1"),
+        (&["fila-late-ack.pcap"], "1 unknown/1"),
+    ] {
+        let paths: Vec<_> = files.iter().map(|name| format!("partial/{name}")).collect();
+        assert_eq!(
+            fates(&rows(&paths.iter().map(String::as_str).collect::<Vec<_>>(), b"")),
+            expected,
+            "{files:?}"
+        );
+    }
+}
+
+#[test]
+fn a_copy_to_another_node_without_its_confirmation_is_unknown() {
+    let mut all = testdata("partial/leader.pcapng");
+    let second_confirm = wirescope::time::Time::parse("2026-12-26T06:46:03.313376000Z").unwrap();
+    all.retain(|packet| packet.time < second_confirm.0);
+    let done = run(&["messages", "--json", "-"], file(&all));
+    assert_eq!(fates(&done.lines()), "1 confirmed/1, 1 unknown/0");
+    assert!(done.err.contains("1 message is unknown: 1 with a way through another broker"), "{}", done.err);
+}
+
+#[test]
+fn an_id_that_is_used_again_names_the_application_of_its_time() {
+    for row in rows(&["partial/two-apps-in-turn.pcapng"], b"") {
+        let outcomes =
+            [0, 1].map(|at| json!([row["deliveries"][at]["app"], row["deliveries"][at]["outcome"]]));
+        assert_eq!(json!(outcomes), json!([["foo", "confirmed"], ["bar", "unconfirmed"]]));
+    }
+}
+
+#[test]
+fn the_frames_correct_a_wrong_guess_of_the_server() {
+    let mut all = testdata("partial/late-two-consumers.pcap");
+    all.iter_mut().for_each(|packet| packet.replace_port(31410, 60000));
+    let (messages, clients) = read(&[&all]);
+    assert_eq!(fates(&messages), "5 confirmed/1, 5 unconfirmed/1");
+    assert!(clients.iter().all(|client| client["server"] == "127.0.0.1:60000"), "{clients:?}");
+}
+
+#[test]
+fn a_push_to_a_proxy_is_no_delivery() {
+    let option = json!({"type": "SUB_QUEUE_INFOS", "infos": [{"id": 0, "rda": "unlimited"}]});
+    let to_proxy = event("PUSH", 1, json!({"payload": "00", "options": [option]}));
+    let frames = [to_proxy, on(1, push(1)), on(1, confirm(1)), confirm(1)];
+    assert_eq!(fates(&record(&capture(&frames)).0), "1 confirmed/1");
+}
+
+#[test]
+fn a_confirmation_does_not_hide_the_rejection_of_another_application() {
+    let settle = |kind| event(kind, 1, json!({"subQueueId": 1}));
+    let mut frames = [bmq_client("bmq://d/q", "a", 1), all_on(1, bmq_client("bmq://d/q", "b", 1))].concat();
+    frames.extend([push(1), on(1, push(1)), settle("REJECT"), on(1, settle("CONFIRM"))]);
+    assert_eq!(fates(&record(&capture(&frames)).0), "1 rejected/2");
+}
+
+#[test]
+fn a_gap_in_a_closed_connection_does_not_concern_later_messages() {
+    // The first consumer of this capture dies, and nothing that the broker sent to it is captured.
+    let mut all = testdata("bmq/broker/poison.pcap");
+    let first = read(&[&all]).1.into_iter().find(|client| client["consumers"][0].is_object()).unwrap();
+    let port: u16 = first["address"].as_str().unwrap()[10..].parse().unwrap();
+    all.retain(|packet| packet.ports()[1] != port);
+    let put = [event("PUT", 1, json!({"payload": "00"})), event("ACK", 1, json!({"status": "SUCCESS"}))];
+    let mut later = packets(&capture(&put));
+    later.iter_mut().for_each(|packet| packet.time += all[0].time);
+    assert_eq!(read(&[&all, &later]).0.last().unwrap()["fate"], "accepted");
+}
+
+#[test]
+fn the_numbers_of_connections_do_not_decide_between_settlements() {
+    let nack = json!({"items": [{"queue": "jobs", "message_id": "a", "error": ""}]});
+    let ack = json!({"items": [{"queue": "jobs", "message_id": "a"}]});
+    for (first, second) in [(0, 1), (1, 0)] {
+        let whole = capture(&[
+            on(first, fila_delivery("a", "00")),
+            on(first, fila("Ping", 77, json!({}))),
+            on(first, fila("Nack", 3, nack.clone())),
+            on(first, fila("NackResult", 3, json!({"results": [0]}))),
+            on(second, fila_delivery("a", "ABCDEF")),
+            on(second, fila("Ack", 3, ack.clone())),
+            on(second, fila("AckResult", 3, json!({"results": [0]}))),
+        ]);
+        let part = without(&without(&whole, &[0xAB, 0xCD, 0xEF]), &[0, 0, 0, 0, 77]);
+        assert_eq!(record(&part).0[0]["fate"], "confirmed");
+    }
+}
+
+fn publish(id: &str) -> [Frame; 2] {
+    let payload = json!({"exchangeName": "e", "routingKey": "k", "message": {}});
+    [command(id, "PUBLISH", payload), response(id, json!({"routedQueues": 1}))]
+}
+
+#[test]
+fn messagex_uses_the_bindings_at_the_time_of_the_publish() {
+    let us = rows(&["partial/mx-two-exchanges.pcap"], b"");
+    let queues: Value = us.iter().map(|row| json!([row["exchange"], row["queue"], row["fate"]])).collect();
+    assert_eq!(queues, json!([["eu", "orders-eu", "accepted"], ["us", "orders-us", "confirmed"]]));
+    let bind = |name: &str, queue: &str| {
+        let payload = json!({"exchangeName": "e", "queueName": queue, "routingKey": "k"});
+        [command("b", name, payload), response("b", json!({}))]
+    };
+    let frames = [bind("BIND", "old"), publish("1"), bind("UNBIND", "old"), bind("BIND", "new")].concat();
+    assert_eq!(record(&capture(&frames)).0[0]["queue"], "old");
+}
+
+#[test]
+fn an_older_messagex_message_is_not_taken_for_an_equal_new_one() {
+    let mut frames = publish("1").to_vec();
+    for id in ["a", "b", "c"] {
+        let payload = json!({"queueName": "q", "messageId": id, "deliveryTag": id, "body": {}, "routingKey": "k", "createdAt": "2026-03-01T11:59:59.900Z"});
+        frames.push(mx(
+            "s2c",
+            "EVENT",
+            json!({"version": 1, "event": "MESSAGE_DELIVERED", "payload": payload}),
+        ));
+    }
+    assert_eq!(fates(&record(&capture(&frames)).0), "3 unconfirmed/1, 1 unknown/0");
+}
+
+#[test]
+fn says_that_the_connections_of_socat_cannot_be_told_apart() {
+    let done = run(&["messages", "--json", "partial/workers-socat-fork.txt"], b"");
+    assert!(done.err.contains("cannot be told apart"), "{}", done.err);
+    assert!(done.lines().iter().all(|row| row["fate"] != "unconfirmed"));
+}
+
+#[test]
+fn each_stream_that_tshark_follows_is_a_connection() {
+    let digits = |frame: Frame| wirescope::hex::encode(&run(&["encode", "--raw"], frame.1.to_string()).out);
+    let stream = |number| {
+        format!(
+            "===\nFollow: tcp,raw\nFilter: tcp.stream eq {number}\n\t{}\n{}\n===\n",
+            digits(push(number)),
+            digits(confirm(number))
+        )
+    };
+    let all = rows(&["-"], [1, 2, 3].map(stream).concat().as_bytes());
+    assert_eq!(fates(&all), "3 confirmed/1");
+    assert_eq!(all.iter().map(|row| &row["deliveries"][0]["conn"]).collect::<Vec<_>>(), [0, 1, 2]);
+}
+
+#[test]
+fn a_connection_is_observed_only_until_its_files_end() {
+    let beats = vec![on(1, ("c2s", json!({"protocol": "bmq", "type": "HEARTBEAT_RSP", "message": {}}))); 30];
+    let all = packets(&capture(&[&beats[..1], &bmq_client("bmq://d/q", "", 1), &[push(1)], &beats].concat()));
+    let (consumer, other): (Vec<_>, Vec<_>) = all
+        .iter()
+        .cloned()
+        .partition(|packet| (all[0].time + 1..all[0].time + 4_500_000_000).contains(&packet.time));
+    let age = |captures: &[&[Packet]]| {
+        read(captures).1.iter().find_map(|client| client["consumers"][0]["oldestUnconfirmed"].as_f64())
+    };
+    assert_eq!(age(&[&consumer, &other]), Some(0.0));
+    let rotated = all.split_at(all.len() - 10);
+    assert_eq!(age(&[rotated.0, rotated.1]), Some(30.0));
+}
+
+#[test]
+fn writes_the_rows_before_an_error() {
+    for command in ["messages", "clients", "stats"] {
+        let done = run(&[command, "--json", "partial/cut.pcap.gz"], b"");
+        assert!(
+            done.status == 2 && !done.out.is_empty() && done.err.contains("cannot read"),
+            "{command}: {}",
+            done.err
+        );
+    }
+    let done = run(&["messages", "--json", "partial/cut.pcap.gz", "bmq/broker/flow.pcap"], b"");
+    assert_eq!(
+        (
+            done.status,
+            done.lines().iter().filter(|row| row["queue"] == "bmq://bmq.test.mem.priority/fl").count()
+        ),
+        (2, 12)
+    );
+    let many: Vec<_> = (0..100).map(|conn| on(conn, push(conn as usize))).collect();
+    let done = run(&["clients", "--json", "--max-memory", "1000", "-"], capture(&many));
+    assert!(
+        done.status == 2 && !done.out.is_empty() && done.err.contains("later frames are ignored"),
+        "{}",
+        done.err
+    );
+}
+
+#[test]
+fn messages_of_one_event_keep_the_order_of_the_wire() {
+    let put =
+        |number: u8| json!({"queueId": 0, "correlationId": 99 - number, "payload": format!("3{number}")});
+    let frame = (
+        "c2s",
+        json!({"protocol": "bmq", "type": "PUT", "message": {"messages": (0..9).map(put).collect::<Value>()}}),
+    );
+    let rows = record(&capture(&[frame])).0;
+    assert_eq!(rows.iter().map(|row| row["payload"].as_str().unwrap()).collect::<String>(), "012345678");
+}
+
+#[test]
+fn the_first_row_is_the_consumer_that_does_not_confirm() {
+    let mut frames = [bmq_client("bmq://d/q", "", 1), all_on(1, bmq_client("bmq://d/q", "", 1))].concat();
+    // The second consumer drops a message, which the first one gets again. Two others are merely in flight.
+    frames.extend([on(1, push(1)), push(1), confirm(1), push(2), push(3)]);
+    let capture = capture(&frames);
+    let clients = run(&["clients", "--json", "-"], &capture).lines();
+    let numbers = |conn: usize| {
+        ["stuck", "lastUnconfirmed", "oldestUnconfirmed"].map(|name| &clients[conn]["consumers"][0][name])
+    };
+    assert_eq!(json!([numbers(0), numbers(1)]), json!([[0, 2, 1.0], [1, 0, null]]));
+    assert!(run(&["clients", "-"], &capture).text().lines().nth(1).unwrap().starts_with("1 "));
+    assert!(run(&["clients", "bmq/broker/refusals.pcap"], b"").text().contains("refused requests"));
+}
+
+#[test]
+fn a_window_of_blazingmq_holds_messages_back_until_80_percent() {
+    let mut frames = bmq_client("bmq://d/q", "", 1);
+    frames.extend((1..=10).map(push).chain((1..=4).map(confirm)));
+    let consumer = &record(&capture(&frames)).1.clients()[0]["consumers"][0];
+    assert_eq!([&consumer["fullWindow"], &consumer["heldBack"]], [1.0, 2.0]);
+}
+
+#[test]
+fn a_resend_counts_as_published() {
+    let put = || event("PUT", 1, json!({"payload": "00"}));
+    let clients = record(&capture(&[put(), on(1, put())])).1.clients();
+    assert_eq!([&clients[0]["published"], &clients[1]["published"]], [1, 1]);
+}
+
+#[test]
+fn helps_a_newcomer() {
+    let help = run(&["messages", "--help"], b"");
+    assert!(
+        help.text().contains("delivered: ")
+            && !help.text().contains("--names")
+            && !help.text().contains("--max-pending")
+    );
+    for filter in ["address = \"127.0.0.1\"", "status = SUCESS"] {
+        assert!(
+            run(&["messages", "bmq/broker/flow.pcap", "--where", filter], b"")
+                .err
+                .contains("no message matches")
+        );
+    }
+    assert!(
+        run(&["clients", "--queue", "q", "partial/late-two-consumers.pcap"], b"")
+            .err
+            .contains("does not name the queue")
+    );
+    let frames =
+        [bmq_client("bmq://one/q", "", 1), all_on(1, bmq_client("bmq://two/q", "", 1)), vec![push(1)]];
+    assert!(run(&["messages", "-"], capture(&frames.concat())).text().contains("bmq://one/q"));
+}
