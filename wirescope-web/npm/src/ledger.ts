@@ -58,8 +58,14 @@ export interface ConsumerRow {
   rejected: number;
   unknown: number;
   lastUnconfirmed: number;
+  /** The unconfirmed deliveries that are not merely in flight. */
+  stuck?: number;
+  /** The age of the oldest message that was unconfirmed at the end. */
+  oldestUnconfirmed?: number;
   mostUnconfirmed?: number;
   fullWindow?: number;
+  /** The time during which the window kept the broker from sending. BlazingMQ resumes only at 80 % of it. */
+  heldBack?: number;
   /** The time to confirm. */
   latency?: { mean: number; max: number };
 }

@@ -19,6 +19,9 @@ const DUMPED = 1 << 15;
 /** The member of a frame that contains the id of a message. */
 const IDS = { bmq: "guid", fila: "message_id", mx: "payload.messageId" };
 
+/** The frames of producers. Their direction may be a wrong guess. */
+const SENT = { bmq: "type = PUT", fila: "type = Enqueue", mx: "type = COMMAND" };
+
 const EXTENSIONS = { json: "json", text: "txt", binary: "bin" };
 
 /** Returns the cells of a message in the list. */
@@ -86,7 +89,7 @@ function framesOf({ protocol, id, producer }: MessageRow): string {
   const tests = id === null ? [] : [`${IDS[protocol]} = ${literal(id)}`];
   // Only BlazingMQ's producers send the id.
   if (producer?.offset !== undefined && (id === null || protocol !== "bmq")) {
-    const stream = producer.conn === undefined ? "" : `${connection(producer.conn)} and dir = c2s and `;
+    const stream = producer.conn === undefined ? "" : `${connection(producer.conn)} and ${SENT[protocol]} and `;
     tests.push(`${stream}.offset = ${producer.offset}`);
   }
   return tests.join(" or ");

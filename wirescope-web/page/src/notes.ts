@@ -8,7 +8,7 @@ import { count } from "./text";
 const LISTED = 500;
 
 /** The kinds of notes that mean that frames or messages may be missing. */
-const LOSSES = new Set(["unrecognised", "gap", "lost", "truncated", "malformed", "unreadable", "snaplen", "fragments", "limit"]);
+const LOSSES = new Set(["unrecognised", "gap", "lost", "truncated", "malformed", "unreadable", "snaplen", "fragments", "limit", "ambiguous"]);
 
 export class Notes {
   /** The number of notes about data that is missing or was not read. */

@@ -11,7 +11,7 @@ import { count, duration, plain, queueName, shorten } from "./text";
 const ROWS = 200;
 
 /** The maximum number of characters of a name that a client has chosen. */
-const LONGEST = 160;
+const LONGEST = 240;
 
 const FATES: Record<Fate, string> = {
   confirmed: "Each application that got them has confirmed them",
@@ -20,7 +20,7 @@ const FATES: Record<Fate, string> = {
   unconfirmed: "An application that got them had not settled them when the capture ended",
   rejected: "An application rejected them",
   refused: "The broker answered the producer with an error",
-  unknown: "A fate is unknown if the capture lacks what would decide it, such as an answer or a whole direction.",
+  unknown: "A fate is unknown if the capture lacks what would prove it. The notes say what is missing.",
 };
 
 const PROTOCOLS = { bmq: "BlazingMQ", fila: "Fila", mx: "MessageX" };
@@ -45,9 +45,13 @@ const CONSUMER_COLUMNS: Column<Consumer>[] = [
   ["App", ({ app }) => app],
   ["Window", ({ windows }) => windows.map(({ messages }) => messages.toLocaleString("en")).join(" → ")],
   ["Deliveries", ({ deliveries }) => deliveries],
+  ["Confirmed", ({ confirmed }) => confirmed],
+  ["Stuck", ({ stuck }) => stuck],
+  ["Unknown", ({ unknown }) => (unknown > 0 ? unknown : undefined)],
   ["Most unconfirmed", ({ mostUnconfirmed }) => mostUnconfirmed],
   ["Last unconfirmed", ({ lastUnconfirmed }) => lastUnconfirmed],
-  ["Window full", ({ fullWindow }) => (fullWindow ? duration(fullWindow) : undefined)],
+  ["Oldest", ({ oldestUnconfirmed }) => (oldestUnconfirmed === undefined ? undefined : duration(oldestUnconfirmed))],
+  ["Held back", ({ heldBack }) => (heldBack ? duration(heldBack) : undefined)],
   ["Time to confirm", ({ latency }) => latency && `mean ${duration(latency.mean)}, max ${duration(latency.max)}`],
 ];
 
@@ -69,10 +73,9 @@ export function showOverview(summary: Summary, actions: Actions): void {
   });
   byId("problems").replaceChildren(...(items.length > 0 ? items : [make("li", "none", "None found.")]));
   showGraph(summary.overview.timeline);
-  // A table may be too long to show, so the rows with trouble are chosen first.
+  // The rows with trouble come first.
   const clients = summary.clients.toSorted((a, b) => b.refused + b.refusedRequests - a.refused - a.refusedRequests);
   const consumers = consumersOf(summary.clients);
-  consumers.sort((a, b) => b.lastUnconfirmed - a.lastUnconfirmed || (b.fullWindow ?? 0) - (a.fullWindow ?? 0));
   const showFrames = ({ conn }: ClientRow) => actions.frames(conn === undefined ? "" : connection(conn));
   table("clients", CLIENT_COLUMNS, clients, "frames", showFrames);
   table("consumers", CONSUMER_COLUMNS, consumers, "messages", (consumer) => actions.messages(deliveredTo(consumer)));
@@ -109,7 +112,7 @@ function table<Row extends ClientRow | Consumer>(
   show: (row: Row) => void,
 ): void {
   byId(`${id}-section`).hidden = rows.length === 0;
-  const shown = rows.slice(0, ROWS).sort((a, b) => (a.conn ?? 0) - (b.conn ?? 0));
+  const shown = rows.slice(0, ROWS);
   const columns = all.filter(([, cell]) => shown.some((row) => (cell(row) ?? "") !== ""));
   const element = byId<HTMLTableElement>(id);
   element.replaceChildren();

@@ -7,6 +7,9 @@ import { count, duration, queueName } from "./text";
 /** The maximum number of problems with single consumers. */
 const CONSUMERS = 5;
 
+/** The seconds for which a window may hold messages back without being a problem. */
+const HELD_BACK = 1;
+
 /** The frames that refuse a request. They test the type, so that the index skips most frames. */
 const REFUSALS: Record<ProtocolName, string> = {
   bmq: "(type = CONTROL or type = AUTHENTICATION) and category != E_SUCCESS",
@@ -38,13 +41,30 @@ export interface Problem {
   show(): void;
 }
 
-/** A consumer, with its connection and the process or address of its client. */
-export type Consumer = ConsumerRow & { conn: number | undefined; client: string | undefined };
+/** A consumer, with its connection and the process and address of its client. */
+export type Consumer = ConsumerRow & { conn: number | undefined; client: string };
 
+/** Ranks a consumer as `wirescope clients` does. */
+function trouble({ stuck = 0, confirmed, unknown, heldBack = 0, oldestUnconfirmed = -1 }: ConsumerRow): number[] {
+  // In a late capture, the deliveries of a consumer that confirms nothing may all be unknown.
+  return [stuck, confirmed === 0 ? unknown : 0, heldBack, oldestUnconfirmed];
+}
+
+/** Returns all consumers, those with the most trouble first. */
 export function consumersOf(clients: ClientRow[]): Consumer[] {
-  return clients.flatMap(({ conn, process, address, consumers }) =>
-    consumers.map((consumer) => ({ ...consumer, conn, client: process ?? address })),
-  );
+  const all = clients.flatMap(({ conn, process, host, address, consumers }) => {
+    const client = [process, host && `on ${host}`, address].filter(Boolean).join(" ");
+    return consumers.map((consumer) => ({ ...consumer, conn, client }));
+  });
+  return all.sort((a, b) => {
+    const first = trouble(a);
+    return trouble(b).map((value, at) => value - (first[at] ?? 0)).find(Boolean) ?? 0;
+  });
+}
+
+function nameOf(consumer: Consumer): string {
+  const { app, conn = 0, client } = consumer;
+  return `${queueName(consumer)}${app === undefined ? "" : ` (${app})`} on connection ${conn}${client && `, ${client}`}`;
 }
 
 /** Returns a filter for the messages that a consumer got. */
@@ -65,6 +85,14 @@ export function problemsOf({ overview: { fates }, clients, malformed, losses }: 
     const number = fates[fate];
     if (number) add(`${count(number, "message", "messages")} ${text}`, "messages", `fate = ${fate}`);
   };
+  const consumers = consumersOf(clients);
+  // Every busy consumer has unconfirmed messages, so only the stuck ones count.
+  for (const consumer of consumers.filter(({ stuck }) => stuck).slice(0, CONSUMERS)) {
+    const { stuck = 0, oldestUnconfirmed } = consumer;
+    const age = oldestUnconfirmed ? `, for up to ${duration(oldestUnconfirmed)}` : "";
+    const text = `${count(stuck, "message", "messages")} delivered but not confirmed${age}: ${nameOf(consumer)}`;
+    add(text, "messages", `${deliveredTo(consumer)} and outcome = unconfirmed`);
+  }
   addFate("refused", "refused by the broker");
   const refusing = clients.filter((client) => client.refusedRequests > 0);
   if (refusing.length > 0) {
@@ -72,14 +100,13 @@ export function problemsOf({ overview: { fates }, clients, malformed, losses }: 
     const filter = [...new Set(refusing.map((client) => REFUSALS[client.protocol]))].join(" or ");
     add(`${count(requests, "request", "requests")} refused by the broker`, "frames", filter);
   }
-  addFate("unconfirmed", "delivered but not confirmed");
   addFate("rejected", "rejected by a consumer");
-  const full = ({ fullWindow = 0 }: Consumer) => fullWindow;
-  const stalled = consumersOf(clients).filter(full).sort((a, b) => full(b) - full(a));
-  for (const consumer of stalled.slice(0, CONSUMERS)) {
-    const name = `${queueName(consumer)}${consumer.app === undefined ? "" : ` (${consumer.app})`}`;
-    const text = `Full window for ${duration(full(consumer))}: ${name} on connection ${consumer.conn ?? 0}`;
-    add(text, "messages", deliveredTo(consumer));
+  // A window of one message is full whenever its consumer works.
+  const slow = consumers.filter(({ heldBack = 0, window }) => heldBack >= HELD_BACK && window !== 1);
+  for (const consumer of slow.sort((a, b) => (b.heldBack ?? 0) - (a.heldBack ?? 0)).slice(0, CONSUMERS)) {
+    const { fullWindow = 0, heldBack = 0 } = consumer;
+    const held = heldBack > fullWindow ? `; it held messages back for ${duration(heldBack)}` : "";
+    add(`Full window for ${duration(fullWindow)}: ${nameOf(consumer)}${held}`, "messages", deliveredTo(consumer));
   }
   if (malformed > 0) add(count(malformed, "malformed or incomplete frame", "malformed or incomplete frames"), "frames", "", true);
   if (losses > 0) add(`${count(losses, "note", "notes")} about data that is missing or was not read`, "notes");

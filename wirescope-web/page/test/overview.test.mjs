@@ -49,6 +49,7 @@ test("the first sample opens with its problems, which set the filter", async () 
   await read(page, () => page.click("#sample-list .sample"));
   await shows("#overview-summary", "12 messages: 8 confirmed 4 unconfirmed");
   await shows("#problems", "Full window for 3.05 s: fl on connection 0");
+  await shows(".problem", /^4 messages delivered but not confirmed.*: fl on connection 0, 127\.0\.0\.1:36730/);
   await shows("#clients", "closed by client");
   await shows("#consumers", "127.0.0.1:36730");
   await shows("#consumers", "mean 1.60 s, max 2.55 s");
@@ -71,13 +72,24 @@ test("the keyboard leads from a problem to its message and its frames", async ()
   assert.equal(await focused(), "overview");
   for (const key of ["Tab", "Tab", "Enter"]) await page.keyboard.press(key);
   await shows("#message-facts", "Delivery 3");
-  assert.equal(await page.inputValue("#message-filter"), "fate = unconfirmed");
+  assert.match(await page.inputValue("#message-filter"), /outcome = unconfirmed$/);
   const steps = [["F6", "message-facts"], ["3", "payload"], ["/", "message-filter"], ["Enter", "message-list"], ["Enter", "list"]];
   for (const [key, id] of [...steps, ["v", "overview"], ["V", "list"], ["V", "message-list"]]) {
     await page.keyboard.press(key);
     assert.equal(await focused(), id, key);
   }
   assert.match(await page.inputValue("#filter"), /^guid = /);
+});
+
+test("the consumer that does not confirm comes first, and messages in flight are no problem", async () => {
+  await pick(page, "late.pcap", data("partial/late-two-consumers.pcap"));
+  await shows("#problems li:first-child", /not confirmed.*127\.0\.0\.1:51658/);
+  await pick(page, "restart.pcap", data("bmq/broker/restart.pcap"));
+  await shows("#problems", "2 messages delivered but not confirmed");
+  // This capture ends inside a packet, before the last confirmations.
+  await pick(page, "busy.pcap", data("partial/broker-host.pcap").subarray(0, 20_000));
+  await shows("#overview-summary", "confirmed");
+  assert.doesNotMatch(await page.textContent("#problems"), /not confirmed/);
 });
 
 test("each problem shows as many messages or frames as it counts", async () => {

@@ -1,13 +1,14 @@
 //! Finds the frames that match a filter.
 
 use super::Capture;
+use super::sieve::Sieve;
 use crate::Failure;
 use wirescope::Line;
 use wirescope::filter::Filter;
 
 /// A filter in the language of the option `--where` (docs/filters.md).
 #[derive(Debug)]
-pub struct Test(Filter);
+pub struct Test(Filter, Sieve);
 
 impl Test {
     /// Parses a filter.
@@ -16,7 +17,8 @@ impl Test {
     /// Returns the position of the error, and the expected input.
     pub fn parse(text: &str) -> Result<Self, Failure> {
         let filter = Filter::parse(text).map_err(|error| error.to_string())?;
-        filter.mistake().map(str::to_owned).map_or(Ok(Self(filter)), Err)
+        let sieve = Sieve::of(filter.expr());
+        filter.mistake().map(str::to_owned).map_or_else(|| Ok(Self(filter, sieve)), Err)
     }
 }
 
@@ -34,6 +36,7 @@ impl Capture {
             let kind = self.frames.types.get(index).filter(|_| self.edits.get(&index).is_none());
             let is_match = match kind.and_then(|kind| *by_type.get(usize::from(*kind))?) {
                 Some(is_match) => is_match,
+                None if kind.is_some() && !self.may_match(&test.1, index) => false,
                 None => self.satisfies(test, index, &self.line_of(index)?),
             };
             if is_match {

@@ -5,8 +5,9 @@ use super::operations::Operations;
 use super::sorted::Sorted;
 use crate::Failure;
 use crate::codec::text_of;
-use serde_json::{Map, Value};
+use serde_json::Value;
 use std::collections::HashMap;
+use wirescope::messages::Outline;
 use wirescope::protocol::Protocol;
 use wirescope::time::Time;
 use wirescope::{Direction, Layout, Line, Options, Stream};
@@ -52,20 +53,15 @@ struct Queue {
 /// A type of frame.
 #[derive(Debug, PartialEq)]
 pub(crate) struct Kind {
-    protocol: Option<Protocol>,
-    name: Value,
+    protocol: Protocol,
+    /// The name or the number of the type. Empty if it cannot be read.
+    name: String,
 }
 
 impl Kind {
-    /// Returns the names of the protocol and of the type. They are empty if unknown.
+    /// Returns the names of the protocol and of the type. The second is empty if unknown.
     pub(crate) fn names(&self) -> [String; 2] {
-        let protocol = self.protocol.map_or("", Protocol::name).to_owned();
-        let name = match &self.name {
-            Value::String(name) => name.clone(),
-            Value::Null => String::new(),
-            number => number.to_string(),
-        };
-        [protocol, name]
+        [self.protocol.name().to_owned(), self.name.clone()]
     }
 }
 
@@ -83,25 +79,24 @@ impl Frames {
         self.bytes.try_reserve_exact(bytes).map_err(|_| no_memory(bytes))
     }
 
-    /// Adds the frame of a line.
-    pub(super) fn push(&mut self, line: &Line) -> Result<(), Failure> {
-        let end = self.bytes.len() + line.bytes.len();
-        let room = self.bytes.try_reserve(line.bytes.len());
+    pub(super) fn push(&mut self, frame: &Outline<'_>) -> Result<(), Failure> {
+        let end = self.bytes.len() + frame.bytes.len();
+        let room = self.bytes.try_reserve(frame.bytes.len());
         let (Ok(()), Ok(end)) = (room, u32::try_from(end)) else { return Err(no_memory(end)) };
         let index = self.len();
-        let json = &line.json;
-        self.bytes.extend_from_slice(&line.bytes);
+        self.bytes.extend_from_slice(frame.bytes);
         self.ends.push(end);
-        self.offsets.push(json.get("offset").and_then(Value::as_f64).unwrap_or(0.0));
-        self.marks.push(marks(line));
-        let conn = json.get("conn").and_then(Value::as_u64).map_or(0, |conn| conn.saturating_add(1));
+        self.offsets.push(frame.offset as f64);
+        let direction = if frame.dir == Some(Direction::ServerToClient) { mark::SERVER_TO_CLIENT } else { 0 };
+        self.marks.push(frame.line.as_ref().map_or(direction, marks));
+        let conn = frame.conn.map_or(0, |conn| conn.saturating_add(1));
         self.conns.push(u32::try_from(conn).unwrap_or(u32::MAX));
-        let kind = self.kind_of(json);
+        let kind = self.kind_of(frame);
         self.types.push(kind);
-        let time = json.get("time").and_then(Value::as_str).and_then(Time::parse);
-        self.times.push(time.unwrap_or(Time(0)));
-        self.is_deployed.push(json.contains_key("layout"));
-        self.is_compressed.push(is_compressed(line));
+        self.times.push(frame.time.unwrap_or(Time(0)));
+        self.is_deployed.push(frame.is_deployed);
+        self.is_compressed.push(frame.is_compressed);
+        let Some(line) = &frame.line else { return Ok(()) };
         if self.operations.take(index, line) {
             self.kept.insert(index, text_of(line));
         }
@@ -112,13 +107,11 @@ impl Frames {
         Ok(())
     }
 
-    fn kind_of(&mut self, json: &Map<String, Value>) -> u16 {
-        let protocol = json.get("protocol").and_then(Value::as_str).and_then(Protocol::from_name);
-        let name = json.get("type").cloned().unwrap_or_default();
-        let kind = Kind { protocol, name };
+    fn kind_of(&mut self, frame: &Outline<'_>) -> u16 {
+        let is_same = |known: &Kind| known.protocol == frame.protocol && known.name == frame.kind;
         // A stream has only a few types, so a linear search is fast enough.
-        let index = self.kinds.iter().position(|known| *known == kind).unwrap_or_else(|| {
-            self.kinds.push(kind);
+        let index = self.kinds.iter().position(is_same).unwrap_or_else(|| {
+            self.kinds.push(Kind { protocol: frame.protocol, name: frame.kind.into() });
             self.kinds.len() - 1
         });
         u16::try_from(index).unwrap_or(u16::MAX)
@@ -153,7 +146,13 @@ impl Frames {
     pub(super) fn protocol(&self, index: usize) -> Option<Protocol> {
         let kind = self.kinds.get(usize::from(*self.types.get(index)?))?;
         // Bytes outside of frames have no type, and their line is kept.
-        kind.protocol.filter(|_| kind.name != Value::Null || self.kept.get(&index).is_none())
+        (!kind.name.is_empty() || self.kept.get(&index).is_none()).then_some(kind.protocol)
+    }
+
+    /// Returns true for the events of BlazingMQ that carry messages and their results.
+    pub(super) fn is_data(&self, index: usize) -> bool {
+        let kind = self.kinds.get(usize::from(self.types[index]));
+        kind.is_some_and(|kind| matches!(kind.name.as_str(), "PUT" | "ACK" | "PUSH" | "CONFIRM" | "REJECT"))
     }
 
     /// Returns the layout that a Fila frame had in its stream.

@@ -6,13 +6,9 @@ use serde_json::{Map, Value};
 use wirescope::filter::MessageFilter;
 use wirescope::messages::{Fate, Ledger, Message};
 use wirescope::time::Time;
-use wirescope::{Given, Session};
 
 /// The number of periods in the overview.
 const PERIODS: usize = 120;
-
-/// The number of bytes to read before complete messages are collected.
-const PIECE: usize = 1 << 20;
 
 /// The approximate memory of a message without its payload.
 const MESSAGE: usize = 512;
@@ -23,7 +19,7 @@ const MAX_MEMORY: usize = 512 << 20;
 
 /// The ledger, and the messages that it has completed.
 pub(super) struct Messages {
-    ledger: Ledger,
+    pub(super) ledger: Ledger,
     all: Vec<Message>,
     /// The number of messages with each fate, including those that are not kept.
     fates: Vec<(Fate, u64)>,
@@ -46,25 +42,9 @@ impl Default for Messages {
 }
 
 impl Messages {
-    /// Reads the next bytes, and records their messages.
-    pub(super) fn feed(&mut self, session: &mut Session, chunk: &[u8], give: &mut dyn FnMut(Given)) {
-        // The limit on memory applies only between pieces. A merge needs its chunk whole, even an empty one.
-        let size = if session.wanted_file().is_some() { usize::MAX } else { PIECE };
-        for piece in chunk.chunks(size).chain(chunk.is_empty().then_some(chunk)) {
-            session.record(piece, &mut self.ledger, give);
-            self.collect();
-        }
-    }
-
-    /// Ends the input, and completes all messages.
-    pub(super) fn finish(&mut self, session: &mut Session, give: &mut dyn FnMut(Given)) {
-        session.finish_record(&mut self.ledger, give);
-        self.collect();
-        self.is_finished = true;
-    }
-
     /// Counts the messages that are complete, and keeps those that fit.
-    fn collect(&mut self) {
+    pub(super) fn collect(&mut self, is_finished: bool) {
+        self.is_finished |= is_finished;
         for message in self.ledger.take_messages() {
             let fate = message.fate();
             match self.fates.iter_mut().find(|(known, _)| *known == fate) {

@@ -6,6 +6,7 @@ mod frames;
 mod messages;
 mod operations;
 mod pairs;
+mod sieve;
 mod sorted;
 
 use crate::Failure;
@@ -17,7 +18,12 @@ use messages::Messages;
 use pairs::Pairs;
 use serde_json::{Map, Value};
 use sorted::Sorted;
-use wirescope::{Encoder, Given, Line, Options, Session, spans};
+use wirescope::messages::Outline;
+use wirescope::pairing::Pairing;
+use wirescope::{Encoder, Line, Note, Options, Session, spans};
+
+/// The number of bytes to read before complete messages are collected.
+const PIECE: usize = 1 << 20;
 
 /// The bits of a frame's marks.
 pub mod mark {
@@ -36,6 +42,7 @@ pub struct Capture {
     session: Session,
     options: Options,
     frames: Frames,
+    pairing: Pairing,
     pairs: Pairs,
     /// Present only with the option `messages`, because they cost time and memory.
     messages: Option<Messages>,
@@ -65,6 +72,7 @@ impl Capture {
             session: Session::new(&options),
             options,
             frames: Frames::default(),
+            pairing: Pairing::new(),
             pairs: Pairs::default(),
             messages: has_messages.then(Messages::default),
             edits: Sorted::default(),
@@ -98,12 +106,20 @@ impl Capture {
     /// # Errors
     /// Returns an error if there is not enough memory. Earlier frames remain available.
     pub fn feed(&mut self, chunk: &[u8]) -> Result<(), Failure> {
-        let Self { session, frames, pairs, messages, notes, full, .. } = self;
-        let give = &mut |given| take(given, frames, pairs, notes, full);
-        match messages {
-            Some(messages) => messages.feed(session, chunk, give),
-            None => session.feed(chunk, give),
-        }
+        // The limit on memory applies only between pieces. A merge needs its chunk whole, even an empty one.
+        let size = if self.wanted_file().is_some() { usize::MAX } else { PIECE };
+        chunk
+            .chunks(size)
+            .chain(chunk.is_empty().then_some(chunk))
+            .try_for_each(|piece| self.read(Some(piece)))
+    }
+
+    /// Reads the next bytes, or ends the input.
+    fn read(&mut self, chunk: Option<&[u8]>) -> Result<(), Failure> {
+        let Self { session, frames, pairing, pairs, messages, notes, full, .. } = self;
+        let ledger = messages.as_mut().map(|messages| &mut messages.ledger);
+        session.outline(chunk, ledger, pairing, &mut |given| take(given, frames, pairs, notes, full));
+        messages.iter_mut().for_each(|messages| messages.collect(chunk.is_none()));
         full.clone().map_or(Ok(()), Err)
     }
 
@@ -116,13 +132,7 @@ impl Capture {
         while self.wanted_file().is_some() {
             self.feed(&[])?;
         }
-        let Self { session, frames, pairs, messages, notes, full, .. } = self;
-        let give = &mut |given| take(given, frames, pairs, notes, full);
-        match messages {
-            Some(messages) => messages.finish(session, give),
-            None => session.finish(give),
-        }
-        full.clone().map_or(Ok(()), Err)
+        self.read(None)
     }
 
     /// Returns the number of frames. Bytes that could not be read as a frame count as one.
@@ -322,21 +332,21 @@ impl Capture {
 
 /// Stores a result of the session.
 fn take(
-    given: Given,
+    given: Result<Outline<'_>, Note>,
     frames: &mut Frames,
     pairs: &mut Pairs,
     notes: &mut String,
     full: &mut Option<Failure>,
 ) {
     match given {
-        Given::Line(line) if full.is_none() => {
+        Ok(frame) if full.is_none() => {
             let index = frames.len();
-            match frames.push(&line) {
-                Ok(()) => pairs.take(index, &line),
+            match frames.push(&frame) {
+                Ok(()) => pairs.take(index, frame.pairs),
                 Err(failure) => *full = Some(failure),
             }
         }
-        Given::Note(note) => {
+        Err(note) => {
             let mut json = note.json();
             json.insert("shown".into(), note.to_string().into());
             // Only the command line has that option.

@@ -5,19 +5,17 @@ use super::{Capture, mark};
 use serde_json::Value;
 use std::fmt::Write;
 use wirescope::Line;
-use wirescope::pairing::{Pair, Pairing};
+use wirescope::pairing::Pair;
 
 /// The requests and responses of a capture, stored with the later frame of each pair.
 #[derive(Debug, Default)]
 pub(super) struct Pairs {
-    pairing: Pairing,
     found: Sorted<usize, Vec<Pair>>,
 }
 
 impl Pairs {
-    /// Adds the line of a frame.
-    pub(super) fn take(&mut self, index: usize, line: &Line) {
-        let pairs = self.pairing.line(line);
+    /// Adds the pairs that a frame completes.
+    pub(super) fn take(&mut self, index: usize, pairs: Vec<Pair>) {
         if !pairs.is_empty() {
             self.found.insert(index, pairs);
         }
