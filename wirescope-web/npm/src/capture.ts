@@ -101,6 +101,16 @@ export class Capture {
   /** Reserves memory for a capture of this size. */
   reserve(bytes: number): void {
     this.#capture.reserve(bytes);
+    // Each time the module's memory grows, the engine collects garbage, which can take most of the time for a
+    // million frames. So it grows once, by the size of the index and the messages, and the allocator keeps that room.
+    const spare = new Capture({});
+    try {
+      spare.#capture.reserve(Math.min(3 * bytes, 2 ** 30));
+    } catch {
+      // Growing step by step may still succeed.
+    } finally {
+      spare.free();
+    }
   }
 
   /** Reads the next bytes. Throws an error if there is not enough memory; earlier frames remain available. */

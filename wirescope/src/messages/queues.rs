@@ -14,6 +14,7 @@ pub(super) struct Queue {
     /// Whether its messages need no settlement, if that is known.
     pub(super) is_broadcast: Option<bool>,
     /// True if another URI ends with the same name.
+    #[cfg_attr(not(feature = "cli"), allow(dead_code, reason = "only the program shortens names"))]
     pub(super) has_namesake: bool,
     /// The queue that it has turned out to be, and the length of the longest chain that leads to it.
     same_as: Option<usize>,

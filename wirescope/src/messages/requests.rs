@@ -72,10 +72,13 @@ impl Half {
     }
 }
 
+/// A half with its number and its frame.
+type Waiting = (u64, Place, Half);
+
 /// The requests and results whose counterpart was not read yet. Those of one key are all of the same kind.
 #[derive(Default)]
 pub(super) struct Requests {
-    waiting: HashMap<(usize, Key), VecDeque<(u64, Place, Half)>>,
+    waiting: HashMap<(usize, Key), VecDeque<Waiting>>,
     /// The number of halves so far. It keeps those of one frame in order.
     count: u64,
     pub(super) cost: usize,
