@@ -85,10 +85,10 @@ test("the consumer that does not confirm comes first, and messages in flight are
   await pick(page, "late.pcap", data("partial/late-two-consumers.pcap"));
   await shows("#problems li:first-child", /not confirmed.*127\.0\.0\.1:51658/);
   await pick(page, "restart.pcap", data("bmq/broker/restart.pcap"));
-  await shows("#problems", "2 messages delivered but not confirmed");
-  // This capture ends inside a packet, before the last confirmations.
-  await pick(page, "busy.pcap", data("partial/broker-host.pcap").subarray(0, 20_000));
-  await shows("#overview-summary", "confirmed");
+  await shows("#problems", "1 message delivered but not confirmed");
+  // This capture ends inside a packet, while a message is in flight.
+  await pick(page, "busy.pcap", data("partial/broker-host.pcap").subarray(0, 20200));
+  await shows("#overview-summary", "1 unconfirmed");
   assert.doesNotMatch(await page.textContent("#problems"), /not confirmed/);
 });
 
