@@ -29,7 +29,10 @@ impl Sieve {
                     // Text that looks like a GUID is compared in either case.
                     (.., Value::Text(id)) if hex::decode(id).is_some_and(|id| id.len() == 16) => None,
                     ("message_id", [], Value::Text(id)) => {
-                        Some(Self::Id(Protocol::Fila, id.as_bytes().into()))
+                        // One layout has ids as text, and the other as the bytes of a UUID.
+                        let forms = [Some(id.as_bytes().to_vec()), hex::decode(&id.replace('-', ""))];
+                        let forms = forms.into_iter().flatten().map(|id| Self::Id(Protocol::Fila, id));
+                        Some(Self::Any(forms.collect()))
                     }
                     ("payload", [Step::Name(name)], Value::Text(id)) if name == "messageId" => {
                         Some(Self::Id(Protocol::Mx, id.as_bytes().into()))
