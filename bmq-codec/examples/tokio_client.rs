@@ -68,7 +68,10 @@ impl Producer {
     /// Uses a socket until the connection ends.
     async fn run(&mut self, mut socket: TcpStream) -> Result<(), Box<dyn Error>> {
         // The session opens the queue again, and repeats the messages that the broker will recognise.
-        self.connection.reconnect(self.start.elapsed());
+        if !self.connection.reconnect(self.start.elapsed()) {
+            // Only the answer to the disconnect was lost. Each message has its result.
+            return Ok(());
+        }
         let mut ticks = interval(Duration::from_secs(1));
         while let Some(wait) = self.connection.wait(self.start.elapsed())? {
             tokio::select! {
