@@ -39,7 +39,7 @@ pub trait Peer<S: Session> {
 pub struct Socket {
     pub number: u32,
     stream: TcpStream,
-    /// The time since which the client has accepted none of the bytes that wait for it.
+    /// The start of the time in which bytes have waited, and the client has not accepted any.
     stalled_since: Option<Instant>,
 }
 

@@ -36,7 +36,7 @@ macro_rules! session_limits {
         }
 
         impl $limits {
-            /// Returns limits of which none is set.
+            /// Returns the default limits, without any that is set.
             #[must_use]
             pub const fn new() -> Self {
                 Self { $($name: Limit { value: $default, is_set: false },)+ }
