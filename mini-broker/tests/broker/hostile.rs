@@ -151,9 +151,12 @@ fn slow_a_client_that_reads_no_answers_does_not_fill_the_memory() {
         let mut stream = broker.connect(name);
         stream.write_all(&hello).unwrap();
         let requests = request.repeat(65_536 / request.len());
-        // The broker stops reading after some megabytes.
-        let error = (0..4096).find_map(|_| stream.write_all(&requests).err()).expect(name);
-        assert_eq!(error.kind(), ErrorKind::WouldBlock, "{name}");
+        // The broker stops reading after some megabytes. MessageX's client has not logged in, so its session can end
+        // instead, and the broker discards the rest.
+        match (0..4096).find_map(|_| stream.write_all(&requests).err()) {
+            Some(error) => assert_eq!(error.kind(), ErrorKind::WouldBlock, "{name}"),
+            None => assert_eq!(name, "mx"),
+        }
         check(&broker);
         check_memory(&broker, before, 10_000);
     }
