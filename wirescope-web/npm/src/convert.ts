@@ -2,11 +2,11 @@
 
 import { bytesIn, isBytes, kindOf, textOf } from "./bytes.js";
 import { jsonOf, stringify, toHex } from "./json.js";
-import { enter, MemberError, membersOf, Names, rounded, within, wrongType, type Parent, type Step } from "./members.js";
+import { enter, MemberError, Names, rounded, within, wrongType, type Parent, type Step } from "./members.js";
 
 /**
- * The type of a member. `anyText` need not be UTF-8, and `scalar` is an integer, a boolean or a name. An array
- * contains the shape of the items. A function chooses the shape by the value.
+ * The type of a member. `anyText` need not be UTF-8, and `scalar` is an integer, a boolean or a name. `payload` is
+ * the JSON of a MessageX payload. An array contains the shape of the items. A function chooses the shape by the value.
  */
 export type Shape =
   | "scalar"
@@ -17,6 +17,7 @@ export type Shape =
   | "guid"
   | "uuid"
   | "json"
+  | "payload"
   | readonly [Shape]
   | Members
   | ((value: unknown) => Shape);
@@ -37,6 +38,14 @@ export class Members {
 
 /** Text that is given by its bytes. */
 const HEX_TEXT = /* @__PURE__ */ new Members({ hex: "bytes" });
+
+/** The members that MessageX defines for payloads: those of commands, then those of responses and events. */
+const PAYLOAD_MEMBERS =
+  "clientName username password name type durable exclusive autoDelete maxDeliveryCount deadLetterQueue queueName " +
+  "exchangeName routingKey arguments message headers deliveryTag requeue consumerTag " +
+  "connectionId protocolVersion authenticated queue exchange binding deleted removed routedQueues prefetchCount acknowledged " +
+  "rejected requeued deadLettered sourceQueue destinationQueue cancelled messageId body deliveryCount createdAt";
+const PAYLOAD = /* @__PURE__ */ PAYLOAD_MEMBERS.split(" ");
 
 /** The state of one conversion. */
 interface Walk {
@@ -85,7 +94,20 @@ function converted(given: unknown, shape: Shape, walk: Walk, parent: Parent | un
   if (!isUsual && kindOf(value) !== "Object") throw wrongType(value, Array.isArray(shape) ? "an array" : "JSON", "");
   const members = shape === "anyText" ? HEX_TEXT : shape;
   if (members instanceof Members) return fromRecord(value, members, walk, self);
-  return fromObject(isUsual ? { ...value } : membersOf(value), walk, self);
+  return fromObject(shape === "payload" && !isUsual ? payloadOf(value) : { ...value }, walk, self);
+}
+
+/**
+ * Returns a copy of a payload, with the getters and inherited members that the protocol defines. Other getters belong
+ * to the application: they may return secrets, throw, or lead to new objects without end.
+ */
+function payloadOf(payload: object): Record<string, unknown> {
+  const copy: Record<string, unknown> = { ...payload };
+  for (const name of PAYLOAD) {
+    const part = Object.hasOwn(copy, name) ? undefined : (payload as Record<string, unknown>)[name];
+    if (part !== undefined && typeof part !== "function") copy[name] = part;
+  }
+  return copy;
 }
 
 function fromPrimitive(value: unknown, shape: Shape, walk: Walk): unknown {
@@ -157,6 +179,7 @@ function fromBytes(bytes: Uint8Array, shape: Shape, isLine: boolean): unknown {
       if (bytes.length !== 16) throw new MemberError("", `must have 16 bytes, not ${bytes.length}`);
       return toHex(bytes).toUpperCase();
     case "json":
+    case "payload":
       if (isLine) return toHex(bytes);
       throw new MemberError("", "JSON has no bytes; convert them to text, for example with TextDecoder");
     default:

@@ -56,7 +56,7 @@ const MX = record("version success", {
   requestId: "text",
   event: "text",
   error: new Members({ code: "text", message: "text" }),
-  payload: "json",
+  payload: "payload",
   payloadText: "text",
   members: [new Members({ name: "text", value: "json", valueText: "text" })],
 });
@@ -88,7 +88,7 @@ export function convertMember(line: Head, path: readonly Step[], value: unknown)
     if (typeof shape === "function") shape = shape(old);
     if (shape instanceof Members) shape = shape.shapes.get(String(step));
     else if (Array.isArray(shape)) shape = shape[0] as Shape;
-    else if (shape !== "json") shape = undefined;
+    else shape = shape === "json" || shape === "payload" ? "json" : undefined;
     old = (old as Record<Step, unknown> | null | undefined)?.[step];
   }
   return shape === undefined ? value : convertForLine(value, shape, path.join("."));

@@ -4,7 +4,7 @@ import { isBytes, kindOf, type OwnBytes } from "../bytes.js";
 import { END, type Tape } from "../direct/tape.js";
 import type { Writer } from "../direct/writer.js";
 import type { Integer } from "../json.js";
-import { MemberError, membersOf, type Step } from "../members.js";
+import { MemberError, type Step } from "../members.js";
 
 /** A row of the opcode table. */
 export interface MessageType {
@@ -67,7 +67,7 @@ export function entriesIn(map: unknown): unknown {
   if (map === undefined || Array.isArray(map)) return map;
   const kind = kindOf(map);
   if (kind === "Map") return [...(map as Map<unknown, unknown>)];
-  return kind === "Object" ? Object.entries(membersOf(map as object)) : map;
+  return kind === "Object" ? Object.entries(map as object) : map;
 }
 
 /** Throws an error unless a member that only `layout` has is empty. Leaving it out would change the message. */

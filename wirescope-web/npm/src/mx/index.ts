@@ -63,7 +63,7 @@ const MESSAGE = new Members({
   event: "text",
   requestId: "text",
   success: "scalar",
-  payload: "json",
+  payload: "payload",
   error: new Members({ code: "text", message: "text" }),
 });
 

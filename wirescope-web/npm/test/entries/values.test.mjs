@@ -1,6 +1,7 @@
 // Every value gives the right bytes, or an error that names its member.
 
 import assert from "node:assert/strict";
+import { readFileSync } from "node:fs";
 import { test } from "node:test";
 import { runInNewContext } from "node:vm";
 import { inflateSync } from "node:zlib";
@@ -122,9 +123,9 @@ test("getters and inherited members are encoded", () => {
   };
   const encoders = [
     (as) => control(as({ rId: 1, openQueue: as({ handleParameters: as({ uri: "bmq://a/b", qId: 7, flags: 4 }) }) })),
-    (as) => mx.encode(as({ type: "COMMAND", command: "CONSUME", requestId: "1", payload: as({ queueName: "q", a: [as({ b: 1 })] }) })),
+    (as) => mx.encode(as({ type: "COMMAND", command: "CONSUME", requestId: "1", payload: as({ queueName: "q" }) })),
+    (as) => inspector.mx.encode({ type: "EVENT", message: as({ version: 1, event: "E", payload: as({ body: 1 }) }) }),
     (as) => mx.encode({ type: "RESPONSE", requestId: "1", success: false, error: as({ code: "X", message: "no" }) }),
-    (as) => enqueue({ headers: as({ a: "b" }) }),
     (as) => inspector.fila.encode(as({ type: "Consume", layout: "deployed", request_id: 3, message: as({ queue: "q" }) })),
   ];
   for (const encode of encoders) {
@@ -132,6 +133,33 @@ test("getters and inherited members are encoded", () => {
   }
   assert.throws(() => control(ofClass({ rId: 1, disconnect: {}, status: {} })), /cannot be set together/);
   assert.deepEqual(publish(runInNewContext("new (class { a = [1]; method() {} })()")), publish({ a: [1] }));
+});
+
+test("the getters of an application's objects are not called", () => {
+  class Account {
+    owner = "me";
+    get secret() {
+      throw new Error("a getter was called");
+    }
+  }
+  const event = (payload) => ({ version: 1, type: "EVENT", event: "E", payload });
+  const encoders = [
+    publish,
+    (payload) => mx.encode(event(payload)),
+    (body) => inspector.mx.encode({ type: "EVENT", message: event({ body }) }),
+    (headers) => enqueue({ headers }),
+  ];
+  for (const encode of encoders) assert.deepEqual(encode(new Account()), encode({ owner: "me" }));
+  assert.deepEqual(publish(Object.create({ password: "x" })), publish({}));
+});
+
+test("each documented member of a MessageX payload may be inherited", () => {
+  const text = readFileSync(new URL("../../../../docs/messagex-wire-format.md", import.meta.url), "utf8");
+  const tables = text.match(/^\| (payload |answer )?member \| type \|.*\n(\|.*\n)+/gm).join("");
+  const payload = Object.fromEntries(Array.from(tables.matchAll(/^\| `(\w+)`/gm), ([, name]) => [name, 1]));
+  assert.ok("queueName" in payload && "createdAt" in payload);
+  const bytes = mx.encode({ type: "EVENT", event: "E", payload: Object.create(payload) });
+  assert.deepEqual(mx.decoder().feed(bytes)[0].payload, payload);
 });
 
 test("a getter cannot change a value after it was checked", () => {
