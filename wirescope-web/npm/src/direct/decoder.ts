@@ -83,6 +83,12 @@ export abstract class StreamDecoder<Frame> implements Decoder<Frame | Malformed>
     return frames;
   }
 
+  #stayIn(home: Instance | undefined): void {
+    if (this.#home !== undefined) this.#home.unfinished--;
+    if (home !== undefined) home.unfinished++;
+    this.#home = home;
+  }
+
   /** Ends the stream because a frame exceeds the memory of the module, or a limit of the JavaScript engine. */
   #fail(cause: unknown): Malformed {
     this.#isBroken = true;
@@ -125,7 +131,7 @@ export abstract class StreamDecoder<Frame> implements Decoder<Frame | Malformed>
       if (tag === FAULT) frames.push(tape.malformed());
       else this.read(tape, frames);
     }
-    this.#home = this.resume?.(tape) ? instance : undefined;
+    this.#stayIn(this.resume?.(tape) ? instance : undefined);
     this.#isBroken = tape.hasFatal;
     this.#offset += tape.result(0);
     this.#needed = tape.result(1);

@@ -14,6 +14,12 @@ const INPUT = 64 * 1024;
 /** An instance with more memory than this is replaced, because the memory of WebAssembly never shrinks. */
 const KEPT_MEMORY = 16 << 20;
 
+/** The milliseconds until that happens. Fresh memory is slow, so long frames in a row should share it. */
+const GRACE = 1000;
+
+/** An instance with more memory than this is replaced at once. */
+const BUSY_MEMORY = 128 << 20;
+
 /** An instance, and views of its memory. */
 export class Instance {
   input = new Uint8Array();
@@ -22,15 +28,22 @@ export class Instance {
   words = new Uint32Array();
   /** Counts the uses of the input buffer, to notice one during another. */
   uses = 0;
+  /** The number of streams that have unfinished messages here, including those of dropped decoders. */
+  unfinished = 0;
   /** Undefined after a trap, which stops the module in the middle of its work. */
   #exports: Exports | undefined;
   readonly #retire: (instance: Instance) => void;
   #address = 0;
+  #timer: ReturnType<typeof setTimeout> | undefined;
 
   /** `retire` is called when new work should go to another instance. Work in progress can continue. */
   constructor({ exports }: { exports: object }, retire: (instance: Instance) => void) {
     this.#exports = exports as Exports;
-    this.#retire = retire;
+    this.#retire = (instance) => {
+      // The timer would keep the memory alive.
+      if (this.#timer !== undefined) clearTimeout(this.#timer);
+      retire(instance);
+    };
     this.reserve(INPUT);
   }
 
@@ -39,7 +52,10 @@ export class Instance {
     if (length <= this.input.length) return;
     const capacity = Math.max(length, Math.ceil(1.5 * this.input.length));
     const address = capacity < 2 ** 31 ? this.#call("reserve", capacity, 0, 0, 0, 0, 0) : 0;
-    if (address === 0) throw new RangeError(`not enough memory for a frame of ${length} bytes`);
+    if (address === 0) {
+      this.#retire(this);
+      throw new RangeError(`not enough memory for a frame of ${length} bytes`);
+    }
     this.#address = address;
     this.#view(this.memory.buffer, capacity);
   }
@@ -86,6 +102,22 @@ export class Instance {
     this.inputView = new DataView(buffer, this.#address, capacity);
     this.memory = new Uint8Array(buffer);
     this.words = new Uint32Array(buffer);
-    if (buffer.byteLength > KEPT_MEMORY) this.#retire(this);
+    if (buffer.byteLength <= KEPT_MEMORY) return;
+    // The messages of several streams would add up until a trap ends them all.
+    if (this.unfinished > 1 || buffer.byteLength > BUSY_MEMORY) this.#retire(this);
+    else this.#retireLater();
+  }
+
+  #retireLater(): void {
+    try {
+      // The timer of an earlier growth may be lost: workerd cancels timers at the end of their request.
+      clearTimeout(this.#timer);
+      this.#timer = setTimeout(() => this.#retire(this), GRACE);
+      // The timer must not keep a process running.
+      (this.#timer as { unref?(): void }).unref?.();
+    } catch {
+      // Some hosts have no timers, or allow none here.
+      this.#retire(this);
+    }
   }
 }

@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { setImmediate } from "node:timers/promises";
+import { setImmediate, setTimeout } from "node:timers/promises";
 import { setFlagsFromString } from "node:v8";
 import { runInNewContext } from "node:vm";
 import { deflateSync } from "node:zlib";
@@ -10,6 +10,9 @@ import { load as loadBmq } from "broker-codecs/bmq";
 import { load as loadFila } from "broker-codecs/fila";
 
 const MIB = 1 << 20;
+
+/** A large instance is replaced within this many milliseconds. */
+const GRACE = 1100;
 
 // An instance runs out of memory at 64 MiB instead of 4 GiB.
 setFlagsFromString("--wasm-max-mem-pages=1024");
@@ -80,6 +83,7 @@ test("a trap ends the Fila streams that lost a message, and no others", async ()
 test("the memory of a long frame is given back, and an unfinished message survives that", async () => {
   const decoder = bmq.decoder();
   assert.equal(decoder.feed(compressed(12 * MIB))[0].messages[0].payload.length, 12 * MIB);
+  await setTimeout(GRACE);
   assert.ok((await keptMemory()) < 8);
 
   const parts = enqueue(5000, 1000);
@@ -87,8 +91,22 @@ test("the memory of a long frame is given back, and an unfinished message surviv
   unfinished.feed(parts.subarray(0, 2500));
   assert.deepEqual(outcomes(fila.decoder().feed(enqueue(15 * MIB, 0))), ["Enqueue"]);
   assert.deepEqual(unfinished.feed(parts.subarray(2500)), fila.decoder().feed(parts));
+  await setTimeout(GRACE);
   assert.ok((await keptMemory()) < 8);
   assert.deepEqual([...decoder.finish(), ...unfinished.finish()], []);
+});
+
+test("long frames in a row use the same memory", async () => {
+  const before = memories.length;
+  const [events, messages] = [bmq.decoder(), fila.decoder()];
+  for (let round = 0; round < 5; round++) {
+    assert.deepEqual(outcomes(events.feed(push(new Uint8Array(10 * MIB)))), ["PUSH"]);
+    assert.deepEqual(outcomes(messages.feed(enqueue(6 * MIB, MIB))), ["Enqueue"]);
+  }
+  assert.equal(memories.length, before);
+  await setTimeout(GRACE);
+  assert.equal(memories.length, before + 2);
+  assert.ok((await keptMemory()) < 8);
 });
 
 test("the unfinished messages of dropped Fila decoders do not pile up", async () => {
