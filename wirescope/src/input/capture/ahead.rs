@@ -15,6 +15,9 @@ const OVERHEAD: usize = 256;
 /// The nanoseconds by which the times of a packet may differ without a note.
 const SAME_CLOCK: u64 = 1_000_000;
 
+/// The number of queues of a connection from which rotated files share one. Each packet costs a search of all queues.
+const QUEUES: usize = 8;
+
 /// The packets that were read, and not passed on yet.
 #[derive(Default)]
 pub(super) struct Ahead {
@@ -43,7 +46,7 @@ struct Waiting {
 struct Copies {
     /// Once two files have the same bytes, the one whose copy counts. Equal addresses alone may be another connection.
     leader: Option<usize>,
-    /// A queue for each file and direction. None is empty.
+    /// A queue for each file and direction, or for files that continue each other. None is empty.
     queues: Vec<VecDeque<Position>>,
 }
 
@@ -55,11 +58,16 @@ struct Position {
     is_from_lower: bool,
     seq: u32,
     ack: Option<u32>,
-    /// False for a mere acknowledgement.
-    has_length: bool,
+    /// The number of sequence numbers that it takes, which is 0 for a mere acknowledgement.
+    length: u32,
 }
 
 impl Position {
+    /// Returns true if it is the next segment after another one.
+    fn continues(&self, other: &Self) -> bool {
+        self.is_from_lower == other.is_from_lower && self.seq == other.seq.wrapping_add(other.length)
+    }
+
     /// Returns by how many bytes its sequence number and its acknowledgement are ahead of another segment.
     fn after(&self, other: &Self) -> [Option<i32>; 2] {
         let mut others = [Some(other.seq), other.ack];
@@ -73,7 +81,7 @@ impl Position {
     /// Returns true if it was sent before another segment, or is the same one.
     fn precedes(&self, other: &Self) -> bool {
         match self.after(other) {
-            [Some(0), _] if self.has_length => other.has_length && self.is_from_lower == other.is_from_lower,
+            [Some(0), _] if self.length > 0 => other.length > 0 && self.is_from_lower == other.is_from_lower,
             [Some(0), ack] => ack <= Some(0),
             [seq, _] => seq.is_some_and(|seq| seq < 0),
         }
@@ -91,7 +99,7 @@ impl Copies {
         let is_shared = self.queues.iter().filter(|queue| is_other(queue)).any(|queue| {
             let last = &queue[queue.len() - 1];
             let reaches = last.after(&due)[0] >= Some(0);
-            last.is_from_lower == due.is_from_lower && due.has_length && queue[0].precedes(&due) && reaches
+            last.is_from_lower == due.is_from_lower && due.length > 0 && queue[0].precedes(&due) && reaches
         });
         if is_shared && self.leader.is_none() {
             // The largest file leads, so that as many connections as possible have the same clock.
@@ -124,13 +132,15 @@ impl Ahead {
                 is_from_lower: segment.from < segment.to,
                 seq: segment.seq,
                 ack: segment.ack,
-                has_length: segment.syn || segment.fin || segment.payload.len() + segment.cut > 0,
+                length: (segment.payload.len() + segment.cut) as u32 + u32::from(segment.syn || segment.fin),
             };
             let queues = &mut self.connections.entry(*ends.insert(segment.ends())).or_default().queues;
-            let is_own =
-                |first: &Position| first.file == file && first.is_from_lower == position.is_from_lower;
-            match queues.iter_mut().find(|queue| is_own(&queue[0])) {
-                Some(queue) => queue.push_back(position),
+            let mut lasts = queues.iter().filter_map(VecDeque::back);
+            let is_own = |last: &Position| last.file == file && last.is_from_lower == position.is_from_lower;
+            let is_crowded = queues.len() >= QUEUES;
+            let own = lasts.clone().position(is_own);
+            match own.or_else(|| lasts.position(|last| is_crowded && position.continues(last))) {
+                Some(at) => queues[at].push_back(position),
                 None => queues.push([position].into()),
             }
         }
@@ -154,7 +164,7 @@ impl Ahead {
                 let own = all.iter().find(|one| one.file == file).copied();
                 for one in all {
                     let other = self.pass(one.packet, tracker, cx);
-                    if own.is_some_and(|own| one.has_length && one.after(&own) == [Some(0); 2]) {
+                    if own.is_some_and(|own| one.length > 0 && one.after(&own) == [Some(0); 2]) {
                         self.compare_clocks(time.zip(other), cx);
                     }
                 }
@@ -186,5 +196,24 @@ impl Ahead {
             );
             cx.note(Note::new(NoteKind::Order, text));
         }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn rotated_files_do_not_get_a_queue_each() {
+        let mut ahead = Ahead::default();
+        for file in 0..1000_u16 {
+            // IPv4 and TCP with one byte of payload.
+            let mut data = [0; 41];
+            data[..10].copy_from_slice(&[0x45, 0, 0, 41, 0, 0, 0, 0, 64, 6]);
+            data[26..28].copy_from_slice(&file.to_be_bytes());
+            data[32] = 0x50;
+            ahead.push(file.into(), &Packet { time: None, link: 101, data: &data, is_cut: false });
+        }
+        assert_eq!(ahead.connections.values().map(|copies| copies.queues.len()).sum::<usize>(), QUEUES);
     }
 }
