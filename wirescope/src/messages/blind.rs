@@ -17,6 +17,8 @@ pub(super) struct Blind {
     pub(super) unplaced: HashMap<Protocol, Unseen>,
     /// Those to any consumer.
     pub(super) all: HashMap<Protocol, Unseen>,
+    /// True if the input shows only one replica, and so not the deliveries of the other nodes.
+    pub(super) is_one_replica: bool,
     /// The root of each queue that is the same as another one.
     roots: HashMap<usize, usize>,
     /// The nanoseconds by which the clock of a consumer's capture is at least behind that of a producer's.
@@ -65,7 +67,8 @@ impl Unseen {
 
 impl Ledger {
     pub(super) fn blind(&self, messages: &[Message]) -> Blind {
-        let mut blind = Blind::default();
+        let replicas = self.clients.all.iter().filter(|one| one.replicates).count();
+        let mut blind = Blind { is_one_replica: replicas == 1, ..Blind::default() };
         for message in messages {
             let delivered = message.deliveries.first().and_then(|one| one.at.time);
             let early = message.published().zip(delivered).map_or(0, |(sent, got)| sent.since(got));

@@ -29,6 +29,7 @@ impl Ledger {
                         message.deletions = message.deletions.saturating_add(1);
                     }
                 }
+                self.clients.all[client].replicates = true;
                 return self.clients.all[client].is_broker = true;
             }
             "ELECTOR" | "CLUSTER_STATE" | "RECOVERY" | "PARTITION_SYNC" | "REPLICATION_RECEIPT" => {

@@ -34,6 +34,8 @@ pub(super) struct Client {
     pub(super) pid: Option<u64>,
     pub(super) host: Option<Box<str>>,
     pub(super) is_broker: bool,
+    /// BlazingMQ: true if a primary sends its storage to a replica on it.
+    pub(super) replicates: bool,
     /// True if it repeats the packets of another connection.
     pub(super) is_copy: bool,
     pub(super) has_disconnected: bool,

@@ -10,18 +10,20 @@ pub(super) enum Doubt {
     Gap,
     OtherBroker,
     LateStart,
+    EarlyEnd,
     EqualContents,
     MixedDump,
     Limit,
 }
 
 /// For each doubt in order: what the input lacks, and how to get it.
-const TEXTS: [&str; 7] = [
+const TEXTS: [&str; 8] = [
     "no answer to the producer and no delivery (capture both directions, and ask for ACKs)",
     "missing bytes that may be a delivery or a settlement (capture both directions, with `tcpdump -s 0 -B 65536`)",
     "a way through another broker (add the captures of all nodes)",
     "a connection whose start is missing, so a broadcast, an application or a Fila cluster cannot be recognised \
      (start the capture before the clients)",
+    "a settlement whose result had not arrived yet (capture for longer)",
     "the same contents as another MessageX message (capture the bindings, and start with empty queues)",
     "connections that the dump does not tell apart (capture with tcpdump)",
     "an early row because of the limit on memory (--max-memory)",

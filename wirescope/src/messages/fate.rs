@@ -40,7 +40,7 @@ impl Ledger {
             return self.undelivered(message, blind);
         }
         let fates = histories.iter().map(|history| self.fate_for(history, &histories, message, blind));
-        let unseen = need(!self.may_lack_app(&histories, message, blind), Doubt::Gap).err().map(Err);
+        let unseen = self.shows_all_apps(&histories, message, blind).err().map(Err);
         let rank = |fate: &Result<Fate, Doubt>| match fate {
             Ok(Fate::Unconfirmed) => 0,
             Err(_) => 1,
@@ -98,14 +98,25 @@ impl Ledger {
         Ok(if history.is_rejected { Fate::Rejected } else { Fate::Unconfirmed })
     }
 
-    /// Returns true if a gap may hide the delivery to another application of a fan-out queue.
-    fn may_lack_app(&self, histories: &[History<'_>], message: &Message, blind: &Blind) -> bool {
+    /// Checks that no gap or other node may hide the delivery to another application of a fan-out queue.
+    fn shows_all_apps(
+        &self,
+        histories: &[History<'_>],
+        message: &Message,
+        blind: &Blind,
+    ) -> Result<(), Doubt> {
+        if !message.is_fan_out {
+            return Ok(());
+        }
         let is_seen = |app: &str| histories.iter().take(NEAR).any(|one| one.app == App::Named(app));
         let others = blind.apps(message).filter(|(app, _)| app.is_empty() || !is_seen(app));
         let until = others
             .map(|(_, unseen)| unseen.delivery)
             .fold(self.strangers(message, blind).delivery, Option::max);
-        message.is_fan_out && blind.reaches(until, message.published())
+        need(!blind.reaches(until, message.published()), Doubt::Gap)?;
+        // The primary deletes a message when the applications of all nodes have settled it.
+        let is_at_replica = blind.is_one_replica && !message.copies.is_empty();
+        need(!is_at_replica || message.deletions > 0, Doubt::OtherBroker)
     }
 
     /// Returns what the input lacks of consumers that may or may not belong to the queue of a message.

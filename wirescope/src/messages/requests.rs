@@ -147,7 +147,8 @@ impl Ledger {
         let client = &self.clients.all[at.client];
         let doubt = match &result {
             Some((outcome, _)) => outcome.doubt,
-            None => client.lacks_results().then_some(Doubt::Gap),
+            None if client.lacks_results() => Some(Doubt::Gap),
+            None => (client.ending.is_none()).then_some(Doubt::EarlyEnd),
         };
         match request {
             Request::Publish(mut message) => {

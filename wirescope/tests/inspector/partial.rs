@@ -52,6 +52,27 @@ fn a_copy_to_another_node_without_its_confirmation_is_unknown() {
 }
 
 #[test]
+fn one_replica_does_not_show_that_all_applications_have_confirmed() {
+    let real = run(&["decode", "--json", "--type", "storage", "cluster/cluster-legacy.pcap"], b"").lines();
+    let storage = ("s2c", json!({"protocol": "bmq", "type": "STORAGE", "message": real[0]["message"]}));
+    let confirm = event("CONFIRM", 1, json!({"subQueueId": 1}));
+    let mut frames = bmq_client("bmq://d/q", "a", 1);
+    frames.extend([on(1, storage.clone()), on(1, push(1)), push(1), confirm.clone(), on(1, confirm)]);
+    assert_eq!(fates(&record(&capture(&frames)).0), "1 unknown/1");
+    // Only a capture of the primary shows a second replica.
+    frames.push(on(2, storage));
+    assert_eq!(fates(&record(&capture(&frames)).0), "1 confirmed/1");
+}
+
+#[test]
+fn a_settlement_whose_result_is_in_flight_is_unknown() {
+    let ack = fila("Ack", 3, json!({"items": [{"queue": "jobs", "message_id": "a"}]}));
+    let done = run(&["messages", "--json", "-"], capture(&[fila_delivery("a", "00"), ack]));
+    assert_eq!(fates(&done.lines()), "1 unknown/1");
+    assert!(done.err.contains("capture for longer"), "{}", done.err);
+}
+
+#[test]
 fn an_id_that_is_used_again_names_the_application_of_its_time() {
     for row in rows(&["partial/two-apps-in-turn.pcapng"], b"") {
         let outcomes =

@@ -188,10 +188,7 @@ fn check_views(name: &str, all: &[Packet], rounds: u64) -> Vec<Value> {
         let time = all[random.below(all.len())].time;
         let late = only(all, |packet| packet.time >= time);
         check(&whole, &late, &(time..u64::MAX), &what("late start"));
-        // A settlement counts while its result is on the way, so the view ends after a packet of a server.
-        let last = all.iter().rfind(|packet| packet.time < time && servers.contains(&packet.ports()[0]));
-        let end = last.map_or(0, |packet| packet.time + 1);
-        check(&whole, &only(all, |packet| packet.time < end), &(0..end), &what("early end"));
+        check(&whole, &only(all, |packet| packet.time < time), &(0..time), &what("early end"));
         // Only a later packet shows a loss. Without one, the capture has ended early for that connection.
         let lossy = only(all, |packet| {
             let has_later = || {
