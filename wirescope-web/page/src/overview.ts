@@ -13,6 +13,9 @@ const ROWS = 200;
 /** The maximum number of characters of a name that a client has chosen. */
 const LONGEST = 240;
 
+/** The maximum number of characters of a cell that stays on one line, such as a number with its unit. */
+const SHORT = 16;
+
 const FATES: Record<Fate, string> = {
   confirmed: "Each application that got them has confirmed them",
   delivered: "They need no confirmation, as in a broadcast",
@@ -121,7 +124,7 @@ function table<Row extends ClientRow | Consumer>(
   for (const row of shown) {
     const texts = columns.map(([, cell]) => plain(shorten(cell(row)?.toLocaleString("en") ?? "", LONGEST)));
     const line = body.insertRow();
-    line.append(...texts.map((text) => make("td", "", text || "–")));
+    line.append(...texts.map((text) => make("td", text.length <= SHORT ? "short" : "", text || "–")));
     const button = make("button", "small", `Show ${place}`);
     button.onclick = () => show(row);
     line.insertCell().append(button);

@@ -54,6 +54,7 @@ test("the first sample opens with its problems, which set the filter", async () 
   await shows("#consumers", "127.0.0.1:36730");
   await shows("#consumers", "mean 1.60 s, max 2.55 s");
   await shows("#graph-unconfirmed-text", "up to 5");
+  assert.equal(await page.locator("#consumers td", { hasText: "1.51 s" }).evaluate((cell) => getComputedStyle(cell).whiteSpace), "nowrap");
   await browser.shot("overview");
   await page.click('.problem:has-text("not confirmed")');
   await shows("#message-shown", "4 of 12 shown");

@@ -2,7 +2,7 @@
 
 import { openPage, read } from "./harness.mjs";
 
-const browser = await openPage({ viewport: { width: 1320, height: 660 }, path: "" });
+const browser = await openPage({ viewport: { width: 1320, height: 690 }, path: "" });
 try {
   const { page } = browser;
   await read(page, () => page.click('#sample-list [data-sample="slow-consumer.pcap"]'));
