@@ -20,18 +20,6 @@ const GRACE = 1000;
 /** An instance with more memory than this is replaced at once. */
 const BUSY_MEMORY = 128 << 20;
 
-/**
- * Makes V8 collect garbage, which it may never do in an idle process. It starts after 64 MiB of new buffers. The
- * pages of this one are never touched, so they take no memory.
- */
-function inviteCollection(): void {
-  try {
-    new ArrayBuffer(65 << 20);
-  } catch {
-    // An engine that is short of memory has just collected its garbage.
-  }
-}
-
 /** An instance, and views of its memory. */
 export class Instance {
   input = new Uint8Array();
@@ -124,10 +112,7 @@ export class Instance {
     try {
       // The timer of an earlier growth may be lost: workerd cancels timers at the end of their request.
       clearTimeout(this.#timer);
-      this.#timer = setTimeout(() => {
-        this.#retire(this);
-        inviteCollection();
-      }, GRACE);
+      this.#timer = setTimeout(() => this.#retire(this), GRACE);
       // The timer must not keep a process running.
       (this.#timer as { unref?(): void }).unref?.();
     } catch {
