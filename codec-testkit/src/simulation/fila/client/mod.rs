@@ -261,7 +261,9 @@ impl World {
         self.link.heard = self.now;
         // The answer to the handshake releases the calls that have waited for it.
         let was_connected = self.link.is_connected;
-        let max_unsent = self.output.fill().unsent_bytes + super::max_answer(bytes.len());
+        // `fill` only estimates collected settlements. For a deployed cluster, each becomes a longer frame of its own.
+        let settlements = 64 * self.app.settling.len();
+        let max_unsent = self.output.fill().unsent_bytes + settlements + super::max_answer(bytes.len());
         for chunk in bytes.chunks(1 + choice % 50) {
             self.receive(chunk);
             self.events();
