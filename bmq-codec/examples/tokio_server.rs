@@ -33,7 +33,7 @@ const MAX_PENDING: usize = 100;
 /// The size of those messages at which it stops.
 const MAX_PENDING_BYTES: usize = 4 << 20;
 
-/// The number of messages that a client can fall behind before it is disconnected.
+/// The number of messages that can wait for a slow client. With more, it is disconnected.
 const MAX_LAG: usize = 1024;
 
 /// A message with its queue.

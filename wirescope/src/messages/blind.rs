@@ -21,7 +21,7 @@ pub(super) struct Blind {
     pub(super) is_one_replica: bool,
     /// The root of each queue that is the same as another one.
     roots: HashMap<usize, usize>,
-    /// The nanoseconds by which the clock of a consumer's capture is at least behind that of a producer's.
+    /// The minimum number of nanoseconds by which the clock of a consumer's capture lags a producer's.
     skew: u64,
 }
 

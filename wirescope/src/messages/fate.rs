@@ -27,7 +27,7 @@ struct History<'a> {
     last_delivery: Option<Time>,
 }
 
-/// Returns the doubt unless the evidence is there.
+/// Returns `doubt` as an error if the evidence is missing.
 fn need(has_evidence: bool, doubt: Doubt) -> Result<(), Doubt> {
     if has_evidence { Ok(()) } else { Err(doubt) }
 }
