@@ -108,6 +108,10 @@ impl Client {
     /// Returns true if the client is connected, all its queues are restored, and it is not draining or closing.
     ///
     /// A queue counts from the moment that it first opens. If it fails, it counts until you drop its handles.
+    ///
+    /// A node that is cut off from its cluster still counts as ready, until the client
+    /// [leaves it](crate::Options::stall_timeout). A client that only receives cannot tell such a node from an empty
+    /// queue, and stays. To notice it, let the client also send a message now and then.
     #[must_use]
     pub fn is_ready(&self) -> bool {
         self.shared().lock().is_ready()
@@ -142,9 +146,20 @@ impl Client {
     /// Waits until every earlier send has its result and every earlier confirmation is written, also through an
     /// outage. Only the receipts say whether the messages were stored: a refusal or a timeout does not fail this call.
     ///
+    /// ```
+    /// # async fn example(client: bmq_tokio::Client, message: bmq_tokio::Message) -> Result<(), bmq_tokio::Error> {
+    /// message.confirm();
+    /// client.flush().await?; // The confirmation has left this process.
+    /// # Ok(())
+    /// # }
+    /// ```
+    ///
     /// # Errors
     /// If the client is closed. [`Error::Unfinished`] if work was given up since the last flush, as for
     /// [`close`](Self::close).
+    ///
+    /// # Cancel safety
+    /// If you drop the future, the sends and confirmations continue, and the next flush reports its errors.
     pub async fn flush(&self) -> Result<(), Error> {
         let mut flush = self.shared().lock().start_flush()?;
         self.shared().retry(|session| session.continue_flush(&mut flush)).await
@@ -154,14 +169,34 @@ impl Client {
     ///
     /// It stops the deliveries, ends the streams, waits until every received [`Message`](crate::Message) is confirmed
     /// or dropped, flushes, and closes. It waits through an outage. Sending works as long as any message is in work,
-    /// so a job should confirm last. If you drop the future, the drain continues. Broadcast messages that no
-    /// consumer has taken yet are dropped, and the consumer gets [`Error::Lagged`].
+    /// so a job should confirm last. Broadcast messages that no consumer has taken yet are dropped, and the consumer
+    /// gets [`Error::Lagged`].
     ///
     /// All this has the [`close_timeout`](crate::Options::close_timeout). If that passes, the broker gets another
     /// 0.1 seconds to answer the disconnect.
     ///
+    /// `Ok` means that the client's node has read the confirmations. It cannot prove that the cluster has stored them:
+    /// a node that has no leader at that moment discards them, and their jobs run again. The same can happen to a
+    /// confirmation whose connection was lost before the drain.
+    ///
+    /// ```
+    /// # async fn example(client: bmq_tokio::Client) -> Result<(), bmq_tokio::Error> {
+    /// tokio::signal::ctrl_c().await?;
+    /// client.drain().await?;
+    /// # Ok(())
+    /// # }
+    /// ```
+    ///
     /// # Errors
-    /// [`Error::Unfinished`] if anything was given up. Another error if the broker did not answer the disconnect.
+    /// [`Error::Unfinished`] if:
+    /// - the drain gave up a send, or could not wait for a message in work,
+    /// - the client has ever given up a send whose [`Receipt`](crate::Receipt) was dropped unread,
+    /// - a confirmation was never written, or the drain lost the connection to which it was written.
+    ///
+    /// Another error if the broker did not answer the disconnect.
+    ///
+    /// # Cancel safety
+    /// If you drop the future, the drain continues. Call this method again for its result.
     pub async fn drain(&self) -> Result<(), Error> {
         let shared = self.shared();
         for handle in shared.call(|session| session.start_drain(shared.options.close_timeout)) {
@@ -174,6 +209,7 @@ impl Client {
     /// its result, consumers end, and the calls of all clones fail. Without a connection, it returns at once.
     ///
     /// It does not wait for messages in work, which the broker delivers again. [`drain`](Self::drain) does.
+    /// As there, `Ok` means only that this node has read the confirmations: in a change of leader, jobs can run again.
     ///
     /// # Errors
     /// If the broker did not answer, so that it may have missed confirmations. [`Error::Unfinished`] if this call

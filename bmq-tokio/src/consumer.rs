@@ -43,10 +43,27 @@ impl Consumer {
         &self.queue.uri
     }
 
-    /// Returns the next message. Dropping the future loses none.
+    /// Waits for the next message, also through an outage.
+    ///
+    /// If you are slow, the broker stops at the limits of your [`Subscription`]: by default, 1,000 messages or 32 MiB
+    /// without a confirmation. Other queues continue. A broadcast queue has no such limit, so the client drops its
+    /// oldest messages beyond [`max_broadcast_bytes`](crate::Options::max_broadcast_bytes).
+    ///
+    /// ```
+    /// # async fn example(mut consumer: bmq_tokio::Consumer) -> Result<(), bmq_tokio::Error> {
+    /// let message = consumer.receive().await?;
+    /// println!("{} bytes", message.payload().len());
+    /// message.confirm();
+    /// # Ok(())
+    /// # }
+    /// ```
     ///
     /// # Errors
-    /// Those of the stream, and [`Error::Closed`] at its end.
+    /// You can call it again after [`Error::Lagged`], [`Error::Unreadable`] and [`Error::Stalled`]. After any other
+    /// error, and once the client drains or closes, it returns [`Error::Closed`].
+    ///
+    /// # Cancel safety
+    /// If you drop the future, it has taken no message. So you can use it in `tokio::select!`.
     pub async fn receive(&mut self) -> Result<Message, Error> {
         let reading = Reading(self);
         poll_fn(|context| Pin::new(&mut *reading.0).poll_next(context)).await.unwrap_or(Err(Error::Closed))

@@ -9,7 +9,6 @@ use std::sync::Arc;
 use std::task::Poll;
 use std::time::Duration;
 
-use bmq_codec::schema::StatusCategory;
 use bmq_codec::session::Transmission;
 use bmq_codec::session::client::{Ack, ClientEvent, Input};
 use bytes::Buf;
@@ -17,6 +16,7 @@ use tokio::io::{AsyncRead, AsyncReadExt, AsyncWrite, AsyncWriteExt};
 use tokio::task::{coop, yield_now};
 use tokio::time::{Instant, Sleep, sleep, timeout};
 
+use crate::attempts::Attempts;
 use crate::options::FreshCredentials;
 use crate::session::Session;
 use crate::shared::Shared;
@@ -50,17 +50,15 @@ pub(crate) struct Driver {
     transmission: Transmission,
     /// True until the transmission is written and flushed.
     is_writing: bool,
-    has_logged_in: bool,
-    /// The failed attempts since the last login.
-    failures: u32,
-    /// The waits since a connection last worked. A broker may accept each login, and then close.
-    waits: u32,
+    attempts: Attempts,
+    /// The time at which the broker of this connection has accepted the client.
+    logged_in_at: Option<Instant>,
     /// The result of `Client::close` if the task ends now, without the broker's answer.
     result: Result<(), Error>,
 }
 
 impl Driver {
-    pub(crate) fn new(input: Input, shared: Arc<Shared>) -> Self {
+    pub(crate) fn new(input: Input, shared: Arc<Shared>, addresses: usize) -> Self {
         let (start, timer) = (Instant::now(), Box::pin(sleep(IDLE)));
         Self {
             input,
@@ -70,15 +68,13 @@ impl Driver {
             due: start + IDLE,
             transmission: Transmission::default(),
             is_writing: false,
-            has_logged_in: false,
-            failures: 0,
-            waits: 0,
+            attempts: Attempts::new(addresses),
+            logged_in_at: None,
             result: Err(lost("the task of the client was stopped")),
         }
     }
 
-    /// `others` is the number of further addresses that the first connection tries at once.
-    pub(crate) async fn run<F, S>(mut self, mut open: impl FnMut() -> F, mut others: usize)
+    pub(crate) async fn run<F, S>(mut self, mut open: impl FnMut() -> F)
     where
         F: Future<Output = io::Result<S>>,
         S: AsyncRead + AsyncWrite,
@@ -90,8 +86,14 @@ impl Driver {
             if shared.lock().has_ended_cleanly() {
                 return;
             }
+            let is_searching = shared.lock().output.is_changing_node();
+            let logged_in_at = self.logged_in_at.take();
+            let has_left = is_searching && logged_in_at.is_some();
             // The broker's text may repeat the credentials.
             match &error {
+                _ if has_left => {
+                    tracing::warn!(client, %error, "leaving a node that answers only heartbeats")
+                }
                 Error::Login(refusal) => {
                     tracing::warn!(client, category = ?refusal.category, "the login was refused")
                 }
@@ -100,33 +102,22 @@ impl Driver {
             }
             self.result = Err(error.clone());
             self.lose_connection(&mut shared.lock());
-            if !self.has_logged_in && others > 0 {
-                others -= 1;
-                continue;
+            if has_left {
+                self.attempts.start_search();
+            } else if logged_in_at.is_some_and(|at| at.elapsed() >= STABLE) {
+                self.attempts.start_round();
             }
-            if !self.may_retry(&error) {
+            if shared.lock().end.is_some() {
                 return;
             }
-            self.failures = self.failures.saturating_add(1);
-            if self.has_logged_in {
+            let Some(delay) = self.attempts.next(&error, is_searching, &shared.options) else { return };
+            if self.attempts.has_logged_in {
                 shared.state.send_replace(State::Reconnecting(error));
             }
-            let delay = shared.options.delay(self.waits);
-            self.waits = self.waits.saturating_add(1);
             if self.offline(sleep(delay)).await.is_err() {
                 return;
             }
         }
-    }
-
-    fn may_retry(&self, error: &Error) -> bool {
-        let options = &self.shared.options;
-        // Wrong credentials at the start are a mistake that waiting does not correct.
-        let is_refused =
-            matches!(error, Error::Login(refusal) if refusal.category != StatusCategory::E_NOT_READY);
-        (self.has_logged_in || (options.retries_first_connection && !is_refused))
-            && options.max_reconnects.is_none_or(|max| self.failures < max)
-            && self.shared.lock().end.is_none()
     }
 
     /// Opens a connection, and uses it until it ends.
@@ -146,11 +137,7 @@ impl Driver {
         let too_slow = |_| io::Error::new(ErrorKind::TimedOut, "connecting took too long");
         let mut stream = pin!(self.offline(opening).await?.map_err(too_slow)??);
         self.reconnect()?;
-        let opened = Instant::now();
         let result = self.online(&mut stream).await;
-        if self.has_logged_in && self.failures == 0 && opened.elapsed() >= STABLE {
-            self.waits = 0;
-        }
         // TLS announces the end. A dead peer must not delay the next attempt.
         let _ = timeout(Duration::ZERO, stream.shutdown()).await;
         result
@@ -217,9 +204,10 @@ impl Driver {
         mut len: usize,
         now: Instant,
     ) -> Result<(), Error> {
+        let shared = self.shared.clone();
         let mut total = 0;
         loop {
-            self.input.received(len, now - self.start, &mut self.shared.lock().output);
+            self.receive(len, now, &mut shared.lock());
             total += len;
             if total >= CATCH_UP {
                 return Ok(());
@@ -253,7 +241,7 @@ impl Driver {
         if may_transmit {
             session.link.finished = session.link.taken;
         }
-        self.input.received(received, now - self.start, &mut session.output);
+        self.receive(received, now, &mut session);
         let has_logged_in = self.handle_events(&mut session)?;
         let deadline = session.proceed(now).unwrap_or(now + IDLE);
         if session.is_overdue() {
@@ -274,12 +262,19 @@ impl Driver {
             self.timer.as_mut().reset(self.due);
         }
         if has_logged_in {
-            self.has_logged_in = true;
-            self.failures = 0;
+            self.attempts.logged_in();
+            self.logged_in_at = Some(now);
             shared.state.send_replace(State::Connected);
         }
         shared.changed.notify_waiters();
         Ok(())
+    }
+
+    fn receive(&mut self, len: usize, now: Instant, session: &mut Session) {
+        self.input.received(len, now - self.start, &mut session.output);
+        if len > 0 {
+            session.heard_node();
+        }
     }
 
     /// Returns true if the broker has accepted the client, or the error that ends the connection.
@@ -292,20 +287,25 @@ impl Driver {
                 }
                 Ok(None) => return Ok(has_logged_in),
                 Ok(Some(ClientEvent::Connected(broker))) => {
-                    tracing::info!(client = &*session.name, host = ?broker.host_name, "connected");
+                    let host = broker.host_name;
+                    session.log.push(Box::new(move |client| tracing::info!(client, ?host, "connected")));
                     session.link.is_connected = true;
-                    session.counters.reconnects += u64::from(self.has_logged_in);
+                    session.counters.reconnects += u64::from(self.attempts.has_logged_in);
                     has_logged_in = true;
                 }
                 Ok(Some(ClientEvent::Refused(refusal))) => break Error::Login(refusal),
                 Ok(Some(event)) => {
                     if matches!(event, ClientEvent::Ack(Ack { status: Some(_), .. })) {
-                        self.waits = 0;
+                        self.attempts.reset_backoff();
                     }
-                    session.dispatch(event, &self.shared.options);
+                    session.dispatch(event, &self.shared);
                 }
                 Err(error) if error.is_fatal() => break error.into(),
-                Err(error) => tracing::warn!(client = &*session.name, %error, "skipped an event"),
+                Err(error) => {
+                    session
+                        .log
+                        .push(Box::new(move |client| tracing::warn!(client, %error, "skipped an event")));
+                }
             }
         };
         // A refused session would fail the calls that should wait for the next attempt.

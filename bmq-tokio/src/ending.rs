@@ -1,5 +1,6 @@
 //! Flushing, draining and closing the client, and the work that is lost on the way.
 
+use std::mem;
 use std::time::Duration;
 
 use bmq_codec::schema::QueueFlags;
@@ -18,6 +19,10 @@ pub(crate) struct Drain {
     deadline: Option<Instant>,
     /// The messages that were still in work at the end.
     abandoned: u64,
+    /// The number of confirmations that were sent before the drain.
+    earlier_confirmations: u64,
+    /// The confirmations that a lost connection may have taken with it.
+    unproven_confirmations: u64,
 }
 
 #[derive(Clone, Copy, PartialEq)]
@@ -74,7 +79,7 @@ impl Session {
             return Ok(None);
         }
         self.reported = self.losses();
-        self.check_losses(flush.reported, 0).map(Some)
+        self.reported.since(flush.reported).check(0).map(Some)
     }
 
     /// Ends the streams. Returns the queues whose deliveries must be stopped.
@@ -83,7 +88,13 @@ impl Session {
             return Vec::new();
         }
         let phase = if self.counters.in_work == 0 { Phase::Flushing } else { Phase::Working };
-        self.drain = Some(Drain { phase, deadline: deadline(timeout), abandoned: 0 });
+        self.drain = Some(Drain {
+            phase,
+            deadline: deadline(timeout),
+            abandoned: 0,
+            earlier_confirmations: self.sent_confirmations(),
+            unproven_confirmations: 0,
+        });
         let consumers = self.queues.iter_mut().filter(|(_, slot)| slot.flags.contains(QueueFlags::READ));
         consumers
             .map(|(handle, slot)| {
@@ -141,6 +152,30 @@ impl Session {
         }
     }
 
+    fn sent_confirmations(&self) -> u64 {
+        let unsent = self.output.held_confirmations() as u64 + self.output.lost_confirmations();
+        self.confirmations.saturating_sub(unsent)
+    }
+
+    /// Records that the node is alive, which settles the confirmations from before a drain. For those of the drain,
+    /// only the answer to the disconnect will do.
+    pub(crate) fn heard_node(&mut self) {
+        let sent = self.drain.as_ref().map_or(self.sent_confirmations(), |drain| drain.earlier_confirmations);
+        self.link.settled_confirmations = self.link.settled_confirmations.max(sent);
+    }
+
+    /// Counts the confirmations that a lost connection has written. A later connection cannot prove that they arrived.
+    pub(crate) fn count_unproven_confirmations(&mut self) {
+        let sent = self.sent_confirmations();
+        let settled = mem::replace(&mut self.link.settled_confirmations, sent);
+        let Some(drain) = &mut self.drain else { return };
+        drain.earlier_confirmations = 0;
+        // After the disconnect was asked for, its answer decides.
+        if self.link.is_connected && self.end.is_none() {
+            drain.unproven_confirmations += sent.saturating_sub(settled);
+        }
+    }
+
     fn is_flushed(&self) -> bool {
         self.outbox.has_finished(u64::MAX)
             && self.output.held_confirmations() == 0
@@ -173,7 +208,9 @@ impl Session {
             drain.abandoned = in_work;
         }
         if in_work > 0 {
-            tracing::warn!(client = &*self.name, in_work, "closing while messages are in work");
+            self.log.push(Box::new(move |client| {
+                tracing::warn!(client, in_work, "closing while messages are in work");
+            }));
         }
         for handle in self.queues.keys().copied().collect::<Vec<_>>() {
             self.end_queue(handle, &error);
@@ -183,20 +220,25 @@ impl Session {
 
     /// Adds the lost work to the result of the connection.
     pub(crate) fn conclude(&self, connection: Result<(), Error>) -> Result<(), Error> {
-        match &self.drain {
-            Some(drain) => self.check_losses(Losses::default(), drain.abandoned).and(connection),
-            None => connection.and(self.check_losses(Losses::default(), 0)),
-        }
+        let mut losses = self.losses();
+        let Some(drain) = &self.drain else { return connection.and(losses.check(0)) };
+        losses.sends += self.unheard.given_up;
+        losses.confirmations += drain.unproven_confirmations;
+        losses.check(drain.abandoned).and(connection)
     }
 
     fn losses(&self) -> Losses {
         Losses { sends: self.lost_sends, confirmations: self.output.lost_confirmations() }
     }
+}
 
-    fn check_losses(&self, known: Losses, in_work: u64) -> Result<(), Error> {
-        let losses = self.losses();
-        let sends = losses.sends - known.sends;
-        let confirmations = losses.confirmations - known.confirmations;
+impl Losses {
+    fn since(self, earlier: Self) -> Self {
+        Self { sends: self.sends - earlier.sends, confirmations: self.confirmations - earlier.confirmations }
+    }
+
+    fn check(self, in_work: u64) -> Result<(), Error> {
+        let Self { sends, confirmations } = self;
         if sends + confirmations + in_work == 0 {
             return Ok(());
         }

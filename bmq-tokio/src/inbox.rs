@@ -15,6 +15,9 @@ use crate::{Bytes, Error};
 /// The time after which a message that its reader has not taken is offered to all others.
 const PATIENCE: Duration = Duration::from_millis(20);
 
+/// The number of messages for which an empty inbox keeps room.
+const KEPT_DELIVERIES: usize = 1024;
+
 /// A message as it arrived. The consumer inflates it, so that this costs the driver neither time nor memory.
 pub(crate) type Delivery = (Unconfirmed, Bytes);
 
@@ -93,7 +96,7 @@ impl Inbox {
 
     fn discard_deliveries(&mut self) {
         if !self.is_broadcast {
-            self.deliveries.clear();
+            self.deliveries = VecDeque::new();
             self.bytes = 0;
         }
     }
@@ -126,7 +129,12 @@ impl Inbox {
     }
 
     fn remove(&mut self) -> Option<Delivery> {
-        self.deliveries.pop_front().inspect(|delivery| self.bytes -= size(delivery))
+        let delivery = self.deliveries.pop_front()?;
+        self.bytes -= size(&delivery);
+        if self.deliveries.is_empty() {
+            self.deliveries.shrink_to(KEPT_DELIVERIES);
+        }
+        Some(delivery)
     }
 }
 

@@ -17,6 +17,7 @@
 #![doc = include_str!("../README.md")]
 
 mod address;
+mod attempts;
 mod client;
 mod consumer;
 mod driver;
@@ -33,6 +34,7 @@ mod shared;
 mod slot;
 mod status;
 mod transport;
+mod unheard;
 mod window;
 
 pub use bmq_codec::session::client::{PutError, Refusal};

@@ -77,10 +77,11 @@ impl Message {
         self.subscription
     }
 
-    /// Tells the broker to delete the message. During an outage, the confirmation waits for the next connection.
+    /// Tells the broker to delete the message. During an outage, the confirmation waits for the next connection,
+    /// and `receive` skips the copy of the message that the broker may deliver there.
     ///
-    /// There is no answer: if the connection is lost just then, the message may be delivered again. If the queue is
-    /// closed, the confirmation is lost, and [`Client::close`](crate::Client::close) fails.
+    /// There is no answer: if the connection is lost just then, the message may be delivered again, with the same
+    /// GUID. If the queue is closed, the confirmation is lost, and [`Client::close`](crate::Client::close) fails.
     pub fn confirm(self) {
         let _ = self.try_confirm();
     }
@@ -144,21 +145,22 @@ impl Session {
         let handle = message.queue();
         let Some(slot) = self.queues.get_mut(&handle).filter(|slot| slot.end.is_none()) else { return };
         slot.dropped += 1;
-        let client = &*self.name;
-        if slot.dropped.is_power_of_two() {
-            tracing::warn!(
-                client,
-                uri = &*slot.uri,
-                total = slot.dropped,
-                "a message was dropped without a confirmation"
-            );
+        let total = slot.dropped;
+        if total.is_power_of_two() {
+            let uri = slot.uri.clone();
+            self.log.push(Box::new(move |client| {
+                tracing::warn!(client, uri = &*uri, total, "a message was dropped without a confirmation");
+            }));
         }
         let subscriptions = self.output.queue_status(handle).map_or(&[][..], |status| status.subscriptions);
         if connection == self.link.ended
             && let Some(subscription) = subscriptions.iter().find(|found| found.id == message.subscription())
             && slot.window.dropped(subscription, len)
         {
-            tracing::warn!(client, uri = &*slot.uri, "dropped messages fill the limit of their subscription");
+            let uri = slot.uri.clone();
+            self.log.push(Box::new(move |client| {
+                tracing::warn!(client, uri = &*uri, "dropped messages fill the limit of their subscription");
+            }));
             slot.inbox.wake_all();
         }
     }

@@ -25,6 +25,7 @@ pub struct Options {
     pub(crate) connect_timeout: Duration,
     pub(crate) close_timeout: Duration,
     pub(crate) send_timeout: Duration,
+    stall_timeout: Option<Duration>,
     pub(crate) retries_first_connection: bool,
     pub(crate) max_inflated_bytes: usize,
     backoff: (Duration, Duration),
@@ -47,6 +48,7 @@ impl Default for Options {
             connect_timeout: Duration::from_secs(10),
             close_timeout: Duration::from_secs(30),
             send_timeout: Duration::ZERO,
+            stall_timeout: None,
             retries_first_connection: false,
             max_inflated_bytes: limits::INFLATED_SOFT_MAX,
             backoff: (Duration::from_millis(100), Duration::from_secs(10)),
@@ -103,24 +105,43 @@ impl Options {
     /// default, a message that was not sent waits through any outage.
     ///
     /// After this time, the result is [`PutError::NeverSent`](crate::PutError::NeverSent), and the message is never
-    /// sent later, or [`PutError::Unknown`](crate::PutError::Unknown).
+    /// sent later, or [`PutError::Unknown`](crate::PutError::Unknown). In that case, the broker may still store the
+    /// message much later, because it is in a send buffer or in a node that has stalled.
     pub fn send_timeout(self, time: Duration) -> Self {
         Self { send_timeout: time, ..self }
     }
 
     /// Limits [`Client::drain`], the time to close a queue, and each of the two waits of [`Client::close`]. The
-    /// default is 30 seconds.
+    /// default is 30 seconds. Keep it below the time after which your platform kills a process that it has asked to
+    /// stop, which is also 30 seconds in Kubernetes.
     pub fn close_timeout(self, time: Duration) -> Self {
         Self { close_timeout: time, ..self }
     }
 
-    /// Sets the wait before reconnecting. It doubles from `first` to `max`, and is shortened at random by up to half.
-    /// The defaults are 100 milliseconds and 10 seconds.
+    /// Sets the time after which the client leaves a node that has sent nothing but heartbeats while a send or an
+    /// open waited. A node that is cut off from its cluster behaves like that.
+    ///
+    /// If [`connect_any`](Self::connect_any) got two or more addresses, the default is the broker's heartbeat limit,
+    /// usually 33 seconds. With one address, with [`connect_with`](Self::connect_with), or with a broker that has
+    /// turned heartbeats off, the client leaves only if you set this time.
+    ///
+    /// The client disconnects in order, so that no delivery counts as a failed attempt. It logs a warning, takes the
+    /// next address at once, and repeats the unacknowledged messages there. If all addresses fail at the same work,
+    /// it waits ten times as long before it leaves again. It stays while it is idle or a slow write makes progress.
+    /// It also stays while a message waits that it could not repeat, such as a broadcast, until one has timed out.
+    pub fn stall_timeout(self, time: Duration) -> Self {
+        Self { stall_timeout: Some(time), ..self }
+    }
+
+    /// Sets the wait after all addresses have failed. It doubles from `first` to `max`, and is shortened at random by
+    /// up to half. The defaults are 100 milliseconds and 10 seconds.
     pub fn backoff(self, first: Duration, max: Duration) -> Self {
         Self { backoff: (first, max), ..self }
     }
 
     /// Closes the client after this many failed attempts to reconnect in a row. By default, it never gives up.
+    ///
+    /// A round of all addresses counts as one attempt. [Leaving a node](Self::stall_timeout) does not count.
     pub fn max_reconnects(self, attempts: u32) -> Self {
         Self { max_reconnects: Some(attempts), ..self }
     }
@@ -135,6 +156,9 @@ impl Options {
     ///
     /// A queue without such a message can still send one, so that no queue stops the others. These messages have
     /// a second limit of the same size, and of at least 64 KiB.
+    ///
+    /// Each message needs up to 600 bytes that the limit does not count. So a full client with the default limit
+    /// holds about 190 MiB for payloads of 100 bytes, and more for shorter ones.
     pub fn max_unacknowledged_bytes(mut self, bytes: usize) -> Self {
         self.settings.max_unacknowledged_bytes = bytes;
         self
@@ -164,6 +188,9 @@ impl Options {
     /// Connects to one of the nodes of a cluster. Each attempt takes the next address, also after a lost
     /// connection. By default, the first connection tries each of them once.
     ///
+    /// The client keeps your order. Shuffle the list, or restarts of the nodes gather all your clients on one of them.
+    /// It also leaves a node that is cut off from the others: see [`stall_timeout`](Self::stall_timeout).
+    ///
     /// # Errors
     /// If the list is empty or an address is invalid. Otherwise the error of the last attempt.
     pub async fn connect_any(
@@ -174,14 +201,17 @@ impl Options {
             .into_iter()
             .map(|address| Host::parse(&address.to_string()))
             .collect::<Result<_, _>>()?;
-        let others = hosts.len().checked_sub(1).ok_or(Error::Address("the list is empty"))?;
+        let addresses = hosts.len();
+        if addresses == 0 {
+            return Err(Error::Address("the list is empty"));
+        }
         let mut next = 0;
         let open = move || {
             let host = hosts[next].clone();
             next = (next + 1) % hosts.len();
             host.connect()
         };
-        self.start(open, others).await
+        self.start(open, addresses).await
     }
 
     /// Connects through your own transport, such as TLS. `open` is called for each attempt.
@@ -193,14 +223,14 @@ impl Options {
         F: Future<Output = io::Result<S>> + Send + 'static,
         S: AsyncRead + AsyncWrite + Send + 'static,
     {
-        self.start(open, 0).await
+        self.start(open, 1).await
     }
 
-    /// `others` is the number of further addresses that the first connection tries at once.
+    /// `open` takes turns among this many `addresses`.
     async fn start<F, S>(
         self,
         open: impl FnMut() -> F + Send + 'static,
-        others: usize,
+        addresses: usize,
     ) -> Result<Client, Error>
     where
         F: Future<Output = io::Result<S>> + Send + 'static,
@@ -217,10 +247,13 @@ impl Options {
         output.set_timeout(Timeout::Connect, self.connect_timeout);
         output.set_timeout(Timeout::Close, self.close_timeout);
         output.set_timeout(Timeout::Disconnect, self.close_timeout);
+        if addresses > 1 || self.stall_timeout.is_some() {
+            output.leave_stalled_nodes(addresses, self.stall_timeout);
+        }
 
         let shared = Arc::new(Shared::new(output, self, name.into()));
         let client = Client::new(shared.clone());
-        tokio::spawn(Driver::new(input, shared).run(open, others));
+        tokio::spawn(Driver::new(input, shared, addresses).run(open));
         match client.wait_for(|state| !matches!(state, State::Connecting)).await {
             State::Closed(Err(error)) => Err(error),
             _ => Ok(client),

@@ -10,9 +10,14 @@ use rustc_hash::FxHashMap;
 use tokio::sync::oneshot;
 use tokio::time::Instant;
 
+use crate::unheard::Failure;
 use crate::{Bytes, Error, MessageGuid, NewProperty, PutError, Receipt};
 
-type Outcome = Result<MessageGuid, PutError>;
+/// The number of receipts for which an idle client keeps room.
+const KEPT_RECEIPTS: usize = 4096;
+
+pub(crate) type Outcome = Result<MessageGuid, Box<Failure>>;
+pub(crate) type ResultSender = oneshot::Sender<Outcome>;
 
 /// Each queue has its own line of waiting sends, so that it stops no other.
 ///
@@ -26,7 +31,7 @@ pub(crate) struct Outbox {
     heads: BTreeMap<u64, Handle>,
     last_ticket: u64,
     /// The senders of the results by the number of the message, each with its epoch.
-    receipts: FxHashMap<u64, (oneshot::Sender<Outcome>, u64)>,
+    receipts: FxHashMap<u64, (ResultSender, u64)>,
     /// The number of calls of `flush`. Each waits for the sends of its own and earlier epochs.
     epoch: u64,
     /// The number of sends without a result in each epoch that has any.
@@ -111,6 +116,9 @@ impl Outbox {
 
     /// Passes waiting sends to the session, oldest first. Returns the number of those that have timed out.
     pub(crate) fn proceed(&mut self, output: &mut Output, now: Instant) -> u64 {
+        if self.receipts.capacity() > KEPT_RECEIPTS && self.receipts.capacity() / 8 > self.receipts.len() {
+            self.receipts.shrink_to_fit();
+        }
         let mut expired = 0;
         let mut next = 0;
         while let Some((&ticket, &handle)) = self.heads.range(next..).next() {
@@ -138,11 +146,11 @@ impl Outbox {
         self.waiting.get(&(*handle, *ticket))?.0.deadline
     }
 
-    /// Passes a result to its receipt. Returns false if that was dropped.
-    pub(crate) fn acknowledge(&mut self, number: u64, outcome: Outcome) -> bool {
-        let Some((sender, epoch)) = self.receipts.remove(&number) else { return false };
+    /// Counts a send as finished, and returns the way to its receipt.
+    pub(crate) fn take_sender(&mut self, number: u64) -> Option<ResultSender> {
+        let (sender, epoch) = self.receipts.remove(&number)?;
         self.finish(epoch);
-        sender.send(outcome).is_ok()
+        Some(sender)
     }
 
     fn finish(&mut self, epoch: u64) {

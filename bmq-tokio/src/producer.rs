@@ -8,7 +8,7 @@ use std::task::{Context, Poll};
 use tokio::sync::oneshot;
 use tokio::task::coop;
 
-use crate::outbox::Waiting;
+use crate::outbox::{Outcome, Waiting};
 use crate::queue::Queue;
 use crate::session::Session;
 use crate::{Bytes, Error, MessageGuid, NewProperty, PutError, ending};
@@ -18,25 +18,57 @@ use crate::{Bytes, Error, MessageGuid, NewProperty, PutError, ending};
 pub struct Producer(pub(crate) Arc<Queue>);
 
 impl Producer {
-    /// Sends a message, and waits until the broker has stored it. If you drop the future, it may still be sent.
+    /// Sends a message, and waits until the broker has stored it.
+    ///
+    /// The call waits through an outage, unless you set a [`send_timeout`](crate::Options::send_timeout). After a
+    /// reconnect, the client sends the message again if the broker will recognise it. Otherwise, as in a broadcast
+    /// queue, the result is [`PutError::Unknown`]. The client never repeats a message that the broker has refused.
+    ///
+    /// ```
+    /// # async fn example(producer: bmq_tokio::Producer) -> Result<(), bmq_tokio::Error> {
+    /// let guid = producer.send("an order").await?;
+    /// println!("stored as {guid}");
+    /// # Ok(())
+    /// # }
+    /// ```
     ///
     /// # Errors
     /// Those of [`post`](Self::post), and [`Error::Put`].
+    ///
+    /// # Cancel safety
+    /// If you drop the future while it waits for room, the message is withdrawn. After that, the message is still
+    /// sent, as if you had dropped its [`Receipt`]. Sending it again can therefore store it twice.
     pub async fn send(&self, payload: impl Into<Bytes>) -> Result<MessageGuid, Error> {
         self.post(&[], payload).await?.await
     }
 
     /// Sends a message with properties, and returns a future for its acknowledgement. Many can be in flight.
     ///
-    /// This waits only while the client is [full](crate::Options::max_unacknowledged_bytes), and never once the
-    /// message is accepted. Dropping the future withdraws a message that still waits for room.
+    /// This waits only while the client is [full](crate::Options::max_unacknowledged_bytes). So a loop of calls
+    /// yields to other tasks only then.
     ///
     /// The client keeps a long payload until it is written and has its result. It drops the payload under its lock,
     /// so the `Drop` of a [custom owner](Bytes::from_owner) must not use this client.
     ///
+    /// ```
+    /// # async fn example(producer: bmq_tokio::Producer) -> Result<(), bmq_tokio::Error> {
+    /// let price = bmq_tokio::NewProperty::new("price", 950.into());
+    /// let first = producer.post(&[price], "an order").await?;
+    /// let second = producer.post(&[], "another order").await?;
+    /// first.await?;
+    /// second.await?;
+    /// # Ok(())
+    /// # }
+    /// ```
+    ///
     /// # Errors
     /// If the message is empty or invalid, the queue is closed, or there was no room within the
     /// [`send_timeout`](crate::Options::send_timeout). Nothing is sent then.
+    ///
+    /// # Cancel safety
+    /// If you drop the future while it waits for room, the message is withdrawn. But room can appear just before
+    /// you drop it. The message is then sent, as if you had dropped its [`Receipt`]. To know for sure, use
+    /// [`try_post`](Self::try_post) or the `send_timeout`.
     pub async fn post(
         &self,
         properties: &[NewProperty<'_>],
@@ -57,10 +89,9 @@ impl Producer {
         match started {
             Started::Done(result) => {
                 // A caller that drops a pending future would lose the receipt, so the task yields at a later point.
-                let _ = poll_fn(|context| {
-                    Poll::Ready(coop::poll_proceed(context).map(|used| used.made_progress()))
-                })
-                .await;
+                if coop::has_budget_remaining() {
+                    poll_fn(coop::poll_proceed).await.made_progress();
+                }
                 result
             }
             Started::Waiting(ticket, answer) => {
@@ -138,18 +169,35 @@ impl Drop for Place<'_> {
     }
 }
 
-/// A future for the GUID of a stored message, or [`Error::Put`]. Dropping it does not affect the message.
+/// A future for the GUID of a stored message, or [`Error::Put`].
+///
+/// Dropping it does not affect the message. If the send fails, the client logs that instead. If the client gave the
+/// message up, for example after the [`send_timeout`](crate::Options::send_timeout), [`drain`](crate::Client::drain)
+/// fails too. A refusal by the broker is only logged and [counted](crate::Counters::refused).
 #[derive(Debug)]
 #[must_use = "only the receipt says whether the message was stored"]
-pub struct Receipt(pub(crate) oneshot::Receiver<Result<MessageGuid, PutError>>);
+pub struct Receipt(pub(crate) oneshot::Receiver<Outcome>);
 
 impl Future for Receipt {
     type Output = Result<MessageGuid, Error>;
 
     fn poll(mut self: Pin<&mut Self>, context: &mut Context<'_>) -> Poll<Self::Output> {
         // A result that has arrived costs no budget, so that the task does not yield in the middle of a batch.
-        Pin::new(&mut coop::unconstrained(&mut self.0))
-            .poll(context)
-            .map(|result| Ok(result.unwrap_or(Err(PutError::Unknown))?))
+        Pin::new(&mut coop::unconstrained(&mut self.0)).poll(context).map(|result| match result {
+            Ok(outcome) => outcome.map_err(|failure| failure.error.into()),
+            Err(_) => Err(PutError::Unknown.into()),
+        })
+    }
+}
+
+impl Drop for Receipt {
+    fn drop(&mut self) {
+        // After this, the driver notices a later failure itself.
+        self.0.close();
+        if let Ok(Err(failure)) = self.0.try_recv()
+            && let Some(shared) = failure.client.upgrade()
+        {
+            shared.lock().report_unheard(*failure);
+        }
     }
 }

@@ -78,7 +78,8 @@ impl Queue {
 
     pub(crate) async fn close(&self) {
         self.shared().call(|session| session.close_queue(self.handle));
-        let is_closed = |session: &mut Session| Ok((!session.closing.contains(&self.handle)).then_some(()));
+        let is_closed =
+            |session: &mut Session| Ok((!session.closing.contains_key(&self.handle)).then_some(()));
         let _ = self.shared().retry(is_closed).await;
         // A client that is closing takes no further calls, and waits for the acknowledgements itself.
         if self.shared().lock().end.is_some() {

@@ -10,13 +10,14 @@ use tokio::time::Instant;
 
 use crate::ending::{Drain, Losses};
 use crate::inbox::Unclaimed;
-use crate::outbox::Outbox;
+use crate::outbox::{Outbox, ResultSender};
+use crate::shared::{LogLine, Shared};
 use crate::slot::Slot;
+use crate::unheard::{Failure, Unheard};
 use crate::{Counters, Error, Options, PutError, Refusal};
 
 pub(crate) struct Session {
-    /// The name of the client in log lines.
-    pub(crate) name: Arc<str>,
+    pub(crate) log: Vec<LogLine>,
     pub(crate) output: Output,
     pub(crate) link: Link,
     pub(crate) outbox: Outbox,
@@ -25,11 +26,15 @@ pub(crate) struct Session {
     pub(crate) uris: HashMap<Arc<str>, Handle>,
     /// The queues without handles that close after their remaining work.
     pub(crate) lingering: BTreeSet<Handle>,
-    pub(crate) closing: BTreeSet<Handle>,
+    /// The queues that wait for the end of their `close`, with their URIs. Their slots may be gone.
+    pub(crate) closing: BTreeMap<Handle, Arc<str>>,
     pub(crate) unclaimed: Unclaimed,
     pub(crate) counters: Counters,
     /// The sends that were given up while closing, or without anyone to tell.
     pub(crate) lost_sends: u64,
+    pub(crate) unheard: Unheard,
+    /// The number of confirmations that were passed to the session, accepted or not.
+    pub(crate) confirmations: u64,
     /// The losses that `flush` has reported.
     pub(crate) reported: Losses,
     /// The failed reopens that are in the log.
@@ -49,22 +54,26 @@ pub(crate) struct Link {
     pub(crate) taken: u64,
     /// The number of those that it has written, or lost with their connection.
     pub(crate) finished: u64,
+    /// The number of sent confirmations that a drain does not blame on this connection.
+    pub(crate) settled_confirmations: u64,
 }
 
 impl Session {
-    pub(crate) fn new(output: Output, name: Arc<str>) -> Self {
+    pub(crate) fn new(output: Output) -> Self {
         Self {
-            name,
+            log: Vec::new(),
             output,
             link: Link::default(),
             outbox: Outbox::default(),
             queues: BTreeMap::new(),
             uris: HashMap::new(),
             lingering: BTreeSet::new(),
-            closing: BTreeSet::new(),
+            closing: BTreeMap::new(),
             unclaimed: Unclaimed::default(),
             counters: Counters::default(),
             lost_sends: 0,
+            unheard: Unheard::default(),
+            confirmations: 0,
             reported: Losses::default(),
             logged_reopens: 0,
             drain: None,
@@ -103,12 +112,17 @@ impl Session {
             if let Some(refusal) = self.output.queue_status(*handle).and_then(|status| status.refusal)
                 && !std::mem::replace(&mut slot.has_logged_refusal, true)
             {
-                tracing::warn!(client = &*self.name, uri = &*slot.uri, %refusal, "a queue is not restored yet");
+                let uri = slot.uri.clone();
+                let refusal = refusal.clone();
+                self.log.push(Box::new(move |client| {
+                    tracing::warn!(client, uri = &*uri, %refusal, "a queue is not restored yet");
+                }));
             }
         }
     }
 
     pub(crate) fn connection_lost(&mut self) {
+        self.count_unproven_confirmations();
         self.link.is_connected = false;
         self.link.ended += 1;
         self.link.finished = self.link.taken;
@@ -120,10 +134,12 @@ impl Session {
     }
 
     /// Passes an event to the call or the consumer that waits for it, unless that was dropped.
-    pub(crate) fn dispatch(&mut self, event: ClientEvent<'_>, options: &Options) {
+    pub(crate) fn dispatch(&mut self, event: ClientEvent<'_>, shared: &Arc<Shared>) {
         match event {
-            ClientEvent::Ack(ack) => self.acknowledged(&ack),
-            ClientEvent::Delivered(unconfirmed, message) => self.delivered(unconfirmed, &message, options),
+            ClientEvent::Ack(ack) => self.acknowledged(&ack, shared),
+            ClientEvent::Delivered(unconfirmed, message) => {
+                self.delivered(unconfirmed, &message, &shared.options)
+            }
             ClientEvent::Opened(handle, result) => self.opened(handle, result),
             ClientEvent::Configured(handle, result) => {
                 if let Some(sender) =
@@ -137,7 +153,7 @@ impl Session {
         }
     }
 
-    fn acknowledged(&mut self, ack: &Ack) {
+    fn acknowledged(&mut self, ack: &Ack, shared: &Arc<Shared>) {
         let outcome = self.output.outcome(ack);
         *match outcome {
             Ok(_) => &mut self.counters.acknowledged,
@@ -145,11 +161,29 @@ impl Session {
             Err(PutError::NeverSent) => &mut self.counters.never_sent,
             Err(_) => &mut self.counters.unknown,
         } += 1;
-        let is_heard = self.outbox.acknowledge(ack.number, outcome);
-        if ack.status.is_none()
-            && (self.end.is_some() || self.drain.is_some() || (!is_heard && self.slot(ack.handle).is_err()))
-        {
-            self.lost_sends += 1;
+        let sender = self.outbox.take_sender(ack.number);
+        match outcome {
+            Ok(guid) => drop(sender.map(|sender| sender.send(Ok(guid)))),
+            Err(error) => self.failed(ack, error, sender, shared),
+        }
+    }
+
+    #[cold]
+    fn failed(&mut self, ack: &Ack, error: PutError, sender: Option<ResultSender>, shared: &Arc<Shared>) {
+        let is_given_up = ack.status.is_none();
+        let is_dropped = sender.as_ref().is_none_or(ResultSender::is_closed);
+        let is_lost = is_given_up
+            && (self.end.is_some() || self.drain.is_some() || (is_dropped && self.slot(ack.handle).is_err()));
+        self.lost_sends += u64::from(is_lost);
+        let uri = self.queues.get(&ack.handle).map(|slot| &slot.uri).or(self.closing.get(&ack.handle));
+        let failure = Box::new(Failure {
+            error,
+            uri: uri.cloned().unwrap_or_default(),
+            fails_drain: is_given_up && !is_lost,
+            client: Arc::downgrade(shared),
+        });
+        if let Some(Err(Err(failure))) = sender.map(|sender| sender.send(Err(failure))) {
+            self.report_unheard(*failure);
         }
     }
 
@@ -167,15 +201,18 @@ impl Session {
         for sender in slot.opened.drain(..) {
             let _ = sender.send(result.clone());
         }
+        let uri = slot.uri.clone();
         match result {
             Ok(()) => {
-                tracing::debug!(client = &*self.name, uri = &*slot.uri, "opened a queue");
+                self.log.push(Box::new(move |client| tracing::debug!(client, uri = &*uri, "opened a queue")));
                 slot.was_open = true;
                 slot.has_logged_refusal = false;
             }
             Err(refusal) => {
-                tracing::warn!(client = &*self.name, uri = &*slot.uri, %refusal, "cannot open a queue");
-                self.end_queue(handle, &Error::Queue(refusal));
+                self.end_queue(handle, &Error::Queue(refusal.clone()));
+                self.log.push(Box::new(move |client| {
+                    tracing::warn!(client, uri = &*uri, %refusal, "cannot open a queue");
+                }));
                 self.release(handle);
             }
         }

@@ -1,5 +1,7 @@
 //! The lock around the session. Handles call the session directly, and then wake the driver.
 
+use std::mem;
+use std::ops::{Deref, DerefMut};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
 use bmq_codec::session::client::Output;
@@ -22,10 +24,26 @@ pub(crate) struct Shared {
     pub(crate) runtime: tokio::runtime::Handle,
 }
 
+/// A call of `tracing` that waits for the end of the lock, because a subscriber may use this client. It gets the name
+/// of the client.
+pub(crate) type LogLine = Box<dyn FnOnce(&str) + Send>;
+
+/// The locked session. Dropping it unlocks the session, and then logs.
+pub(crate) struct Locked<'s> {
+    session: MutexGuard<'s, Session>,
+    // Fields are dropped in this order.
+    log: Log<'s>,
+}
+
+struct Log<'s> {
+    client: &'s str,
+    lines: Vec<LogLine>,
+}
+
 impl Shared {
     pub(crate) fn new(output: Output, options: Options, name: Arc<str>) -> Self {
         Self {
-            session: Mutex::new(Session::new(output, name.clone())),
+            session: Mutex::new(Session::new(output)),
             name,
             options,
             state: watch::Sender::new(State::Connecting),
@@ -35,8 +53,10 @@ impl Shared {
         }
     }
 
-    pub(crate) fn lock(&self) -> MutexGuard<'_, Session> {
-        self.session.lock().unwrap_or_else(PoisonError::into_inner)
+    #[inline]
+    pub(crate) fn lock(&self) -> Locked<'_> {
+        let session = self.session.lock().unwrap_or_else(PoisonError::into_inner);
+        Locked { session, log: Log { client: &self.name, lines: Vec::new() } }
     }
 
     /// Makes a call that may have bytes to send.
@@ -60,6 +80,38 @@ impl Shared {
                 return Ok(value);
             }
             changed.await;
+        }
+    }
+}
+
+impl Deref for Locked<'_> {
+    type Target = Session;
+
+    fn deref(&self) -> &Session {
+        &self.session
+    }
+}
+
+impl DerefMut for Locked<'_> {
+    fn deref_mut(&mut self) -> &mut Session {
+        &mut self.session
+    }
+}
+
+impl Drop for Locked<'_> {
+    #[inline]
+    fn drop(&mut self) {
+        if !self.session.log.is_empty() {
+            self.log.lines = mem::take(&mut self.session.log);
+        }
+    }
+}
+
+impl Drop for Log<'_> {
+    #[inline]
+    fn drop(&mut self) {
+        if !self.lines.is_empty() {
+            self.lines.drain(..).for_each(|line| line(self.client));
         }
     }
 }

@@ -50,6 +50,7 @@ impl Session {
     pub(crate) fn confirm(&mut self, message: Unconfirmed) -> Result<(), Error> {
         let handle = message.queue();
         let result = self.output.try_confirm(message);
+        self.confirmations += 1;
         let transmission = self.last_transmission();
         let Some(slot) = self.queues.get_mut(&handle) else { return Err(Error::Closed) };
         slot.confirmed_in = transmission;
@@ -58,11 +59,10 @@ impl Session {
             return Ok(());
         }
         if !mem::replace(&mut slot.has_logged_loss, true) {
-            tracing::warn!(
-                client = &*self.name,
-                uri = &*slot.uri,
-                "a confirmation came after the end of its queue"
-            );
+            let uri = slot.uri.clone();
+            self.log.push(Box::new(move |client| {
+                tracing::warn!(client, uri = &*uri, "a confirmation came after the end of its queue");
+            }));
         }
         Err(slot.end.clone().unwrap_or(Error::Closed))
     }
@@ -83,7 +83,8 @@ impl Session {
         self.end_queue(handle, &Error::Closed);
         // This fails only if the queue or the session has ended already.
         if self.output.close(handle).is_ok() {
-            self.closing.insert(handle);
+            let uri = self.queues.get(&handle).map(|slot| slot.uri.clone());
+            self.closing.insert(handle, uri.unwrap_or_default());
         }
     }
 
@@ -124,7 +125,9 @@ impl Session {
             let is_ignored =
                 status.refusal.is_some_and(|refusal| refusal.category == StatusCategory::E_TIMEOUT);
             let has_confirmations = status.held_confirmations > 0 && !is_ignored;
-            has_confirmations || (self.drain.is_some() && status.pending_messages > 0)
+            // Without a connection, closing would fail the messages at once.
+            let keeps_messages = self.drain.is_some() || self.output.is_changing_node();
+            has_confirmations || (keeps_messages && status.pending_messages > 0)
         })
     }
 }

@@ -10,6 +10,9 @@ use crate::work::{Figures, Result, Task, Work};
 
 const BUFFER: usize = 256 * 1024;
 
+/// Reading into the start of a large allocation costs three times as much on some processors.
+const OFFSET: usize = 2048;
+
 /// Returns the bytes that the client writes and reads for each message.
 fn lengths(work: Work) -> (usize, usize) {
     // A PUT and a PUSH add about 40 bytes to their payload. An ACK and a CONFIRM have 24.
@@ -41,13 +44,14 @@ pub fn run(address: &str, work: Work) -> Result<Figures> {
     let (request, answer) = lengths(work);
     let mut stream = TcpStream::connect(address)?;
     stream.set_nodelay(true)?;
-    let mut buffer = vec![1; BUFFER];
+    let mut memory = vec![1; OFFSET + BUFFER];
+    let buffer = &mut memory[OFFSET..];
     let start = ProcessTime::now();
     for _ in 0..work.rounds() {
-        write(&mut stream, &buffer, request * work.window)?;
+        write(&mut stream, buffer, request * work.window)?;
         let mut unread = answer * work.window;
         while unread > 0 {
-            let len @ 1.. = stream.read(&mut buffer)? else { return Err("the peer has left".into()) };
+            let len @ 1.. = stream.read(buffer)? else { return Err("the peer has left".into()) };
             unread -= len;
         }
     }

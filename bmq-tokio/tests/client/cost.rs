@@ -7,7 +7,7 @@ use std::sync::atomic::{AtomicUsize, Ordering::Relaxed};
 use std::task::{Context, Poll};
 use std::time::Duration;
 
-use bmq_tokio::{Bytes, Client, NewProperty, Options, Producer};
+use bmq_tokio::{Bytes, Client, NewProperty, Options, Producer, Subscription};
 use codec_testkit::alloc_count::{count, owned_by};
 use mini_broker::MiniBroker;
 use tokio::io::{AsyncRead, AsyncWrite, ReadBuf};
@@ -95,6 +95,23 @@ fn posting_without_waiting_needs_little_more_than_the_limit() {
         let ratio = allocations.peak as f64 / LIMIT as f64;
         assert!((0.9..most).contains(&ratio), "{len}: {ratio}");
     }
+}
+
+#[test]
+fn an_idle_client_gives_back_the_memory_of_a_burst() {
+    let (_broker, runtime, client) = connect(Options::new());
+    let window = Subscription { max_unconfirmed_messages: 50_000, ..Subscription::default() };
+    let (producer, mut consumer) = runtime.block_on(client.open_with(QUEUE, &[window])).unwrap();
+    runtime.block_on(async {
+        send(&producer, &Bytes::from_static(b"a"), 50_000).await;
+        for _ in 0..50_000 {
+            soon(consumer.receive()).await.unwrap().confirm();
+        }
+        client.flush().await.unwrap();
+        tokio::time::sleep(Duration::from_millis(2100)).await;
+    });
+    let kept = owned_by((consumer, producer, client, runtime));
+    assert!((1..1_000_000).contains(&kept), "{kept}");
 }
 
 #[test]

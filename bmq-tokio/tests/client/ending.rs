@@ -158,3 +158,30 @@ async fn close_fails_if_a_message_was_given_up() {
     broker.come_up().await;
     assert!(matches!(client.close().await, Err(Error::Unfinished { sends: 1, .. })));
 }
+
+#[tokio::test(start_paused = true)]
+async fn drain_fails_if_it_loses_a_connection_to_which_it_has_written_confirmations() {
+    for unproven in [0, 2] {
+        let (broker, client, _, mut consumer) = with_messages(Options::new(), 4).await;
+        text(&mut consumer).await;
+        let mut jobs = Vec::new();
+        for _ in 0..3 {
+            jobs.push(consumer.receive().await.unwrap());
+        }
+        let work = async {
+            sleep(SECOND).await;
+            broker.change(|state| state.is_frozen = true);
+            jobs.drain(..unproven).for_each(Message::confirm);
+            sleep(SECOND).await;
+            broker.go_down().await;
+            broker.change(|state| state.is_frozen = false);
+            broker.come_up().await;
+            jobs.into_iter().for_each(Message::confirm);
+        };
+        match tokio::join!(biased; client.drain(), work).0 {
+            Err(Error::Unfinished { confirmations, .. }) => assert_eq!((confirmations, unproven), (2, 2)),
+            result => assert!(result.is_ok() && unproven == 0, "{result:?}"),
+        }
+        assert_eq!(broker.state().queue(A).confirmed.len(), 4 - unproven);
+    }
+}

@@ -31,7 +31,7 @@ async fn a_queue_that_does_not_reopen_waits_alone() {
         assert!(!client.is_ready() && broker.state().queue(B).opens < 60);
         broker.fail(B, Fault::None);
         soon(receipt).await.unwrap();
-        assert!(client.is_ready() && broker.state().connections == 2);
+        assert!(client.is_ready() && broker.state().connections.len() == 2);
     }
 }
 

@@ -4,6 +4,8 @@ mod cost;
 mod ending;
 mod isolation;
 mod load;
+mod log;
+mod nodes;
 #[cfg(unix)]
 mod pool;
 mod queues;

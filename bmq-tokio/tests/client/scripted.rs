@@ -1,25 +1,27 @@
-//! A broker in memory that stores and delivers messages, and can fail as a whole or for one queue.
+//! A cluster in memory that stores and delivers messages. It can fail as a whole, for one node, or for one queue.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::io;
 use std::sync::{Arc, Mutex, MutexGuard};
 use std::time::Duration;
 
-use bmq_codec::schema::StatusCategory;
+use bmq_codec::schema::{RoutingFlags, StatusCategory};
 use bmq_codec::session::Handle;
-use bmq_codec::session::broker::{BrokerEvent, Delivery, Input, Output, Settings, Unanswered, accept};
+use bmq_codec::session::broker::{self, AcceptOptions, BrokerEvent, Delivery, Input, Output, Unanswered};
 use bmq_codec::{AckStatus, PutMessage};
 use bmq_tokio::*;
-use tokio::io::{AsyncReadExt, AsyncWriteExt, DuplexStream};
+use tokio::io::{AsyncRead, AsyncReadExt, AsyncWrite, AsyncWriteExt, BufWriter};
+use tokio::net::TcpListener;
 use tokio::sync::watch;
 use tokio::task::coop::unconstrained;
-use tokio::time::sleep;
+use tokio::time::{Instant, sleep, sleep_until};
 
 use crate::now;
 
 pub const SECOND: Duration = Duration::from_secs(1);
 pub const A: &str = "bmq://d/a";
 pub const B: &str = "bmq://d/b";
+pub const NODES: usize = 3;
 
 #[derive(Clone, Copy, Debug, Default, PartialEq)]
 pub enum Fault {
@@ -30,11 +32,18 @@ pub enum Fault {
     IgnoresOpen,
     /// Messages are stored, but not acknowledged.
     Swallows,
+    /// Messages are refused.
+    IsFull,
+    /// A request to open ends the connection.
+    EndsConnection,
+    /// Plain payloads are delivered as compressed.
+    Damages,
 }
 
 #[derive(Default)]
 pub struct Queue {
     pub fault: Fault,
+    pub is_broadcast: bool,
     /// Every message that has arrived, with its bytes.
     pub stored: Vec<(MessageGuid, Vec<u8>)>,
     pub confirmed: BTreeSet<MessageGuid>,
@@ -54,14 +63,30 @@ impl Queue {
 pub struct State {
     pub queues: BTreeMap<String, Queue>,
     pub is_down: bool,
-    /// True while the broker reads nothing.
+    /// True while the broker reads nothing. If its connection ends meanwhile, the unread bytes are lost.
     pub is_frozen: bool,
     /// True while the broker rests for a second after each read.
     pub is_slow: bool,
+    /// True while the broker rests for a second after each write.
+    pub writes_slowly: bool,
+    /// True if the client's stream keeps bytes until it is flushed, as TLS does.
+    pub is_buffered: bool,
+    /// The nodes that have lost the others. They hold opens, messages and confirmations back, and deliver nothing.
+    pub cut_off: BTreeSet<usize>,
+    /// The confirmations that any node has read. One that is cut off forgets them when its client leaves.
+    pub read_confirmations: BTreeSet<MessageGuid>,
+    /// Replaces the 3 seconds of the real broker.
+    pub heartbeat_interval: Option<Duration>,
     /// Counting up ends the current connection.
     pub cuts: usize,
-    pub connections: usize,
+    pub attempts: Vec<Instant>,
+    /// The node of each connection.
+    pub connections: Vec<usize>,
+    pub logins: Vec<String>,
+    pub refuses_login: bool,
     pub disconnects: usize,
+    /// The number of clients that the broker has taken for dead.
+    pub silent_clients: usize,
     pub ignores_configure: bool,
 }
 
@@ -88,10 +113,14 @@ struct Open {
 }
 
 struct Connection {
+    node: usize,
+    start: Instant,
     input: Input,
     output: Output,
     handles: BTreeMap<Handle, Open>,
-    ignored: Vec<(String, Unanswered)>,
+    opens: Vec<(String, Unanswered)>,
+    puts: Vec<(String, broker::Unacknowledged, Vec<u8>)>,
+    confirms: Vec<(String, MessageGuid)>,
 }
 
 impl Scripted {
@@ -124,30 +153,57 @@ impl Scripted {
     }
 
     pub async fn connect(&self, options: Options) -> Result<Client, Error> {
+        self.connect_unchanged(options.backoff(SECOND / 10, SECOND)).await
+    }
+
+    /// Each connection goes to the next node.
+    pub async fn connect_unchanged(&self, options: Options) -> Result<Client, Error> {
         let broker = self.clone();
         let open = move || {
-            // A small buffer cuts writes in the middle.
+            // With a small buffer, writes end in the middle, and a client hangs unless it reads while it writes.
             let (ours, theirs) = tokio::io::duplex(256);
             let mut state = broker.state();
+            state.attempts.push(Instant::now());
             if state.is_down {
                 return std::future::ready(Err(io::Error::other("down")));
             }
-            state.connections += 1;
-            tokio::spawn(broker.clone().serve(theirs, state.cuts));
-            std::future::ready(Ok(ours))
+            let node = state.connections.len() % NODES;
+            state.connections.push(node);
+            tokio::spawn(broker.clone().serve(theirs, node, state.cuts));
+            std::future::ready(Ok(BufWriter::with_capacity(if state.is_buffered { 8192 } else { 0 }, ours)))
         };
-        options.backoff(SECOND / 10, SECOND).connect_with(open).await
+        options.connect_with(open).await
     }
 
-    async fn serve(self, stream: DuplexStream, cuts: usize) -> io::Result<()> {
-        let (input, output) = accept(Settings::new([9; 6]), Duration::ZERO);
-        let mut connection = Connection { input, output, handles: BTreeMap::new(), ignored: Vec::new() };
+    /// Returns the address of a node, for `connect_any`. That needs a running clock.
+    pub async fn listen(&self, node: usize) -> String {
+        let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
+        let address = listener.local_addr().unwrap().to_string();
+        let broker = self.clone();
+        tokio::spawn(async move {
+            while let Ok((stream, _)) = listener.accept().await {
+                let mut state = broker.state();
+                state.attempts.push(Instant::now());
+                if !state.is_down {
+                    state.connections.push(node);
+                    tokio::spawn(broker.clone().serve(stream, node, state.cuts));
+                }
+            }
+        });
+        address
+    }
+
+    async fn serve(self, stream: impl AsyncRead + AsyncWrite, node: usize, cuts: usize) -> io::Result<()> {
+        let mut connection = Connection::new(node, &self.state());
         let (mut reader, mut writer) = tokio::io::split(stream);
         let mut changed = self.changed.subscribe();
         let mut unsent = Vec::new();
+        let mut next_write = Instant::now();
         while self.state().cuts == cuts {
             let is_frozen = self.state().is_frozen;
             connection.output.transmit_into(&mut unsent);
+            let deadline = connection.output.deadline().map(|deadline| connection.start + deadline);
+            let may_write = next_write <= Instant::now();
             let mut received = 0;
             tokio::select! {
                 biased;
@@ -156,35 +212,72 @@ impl Scripted {
                     0 => return Ok(()),
                     len => received = len,
                 },
-                // The next read notices a closed connection.
-                len = writer.write(&unsent), if !unsent.is_empty() => drop(unsent.drain(..len.unwrap_or(unsent.len()))),
+                len = writer.write(&unsent), if may_write && !unsent.is_empty() => {
+                    // The next read notices a closed connection.
+                    unsent.drain(..len.unwrap_or(unsent.len()));
+                    next_write = Instant::now() + SECOND * u32::from(self.state().writes_slowly);
+                }
+                () = sleep_until(next_write), if !may_write => {}
+                () = sleep_until(deadline.unwrap_or(next_write)), if deadline.is_some() && !is_frozen => {}
             }
-            connection.turn(received, &mut self.state());
+            connection.turn(received, &mut self.state())?;
             if received > 0 && self.state().is_slow {
                 sleep(SECOND).await;
             }
         }
         // Everything that the client has written arrives, so that tests can tell what it has not.
-        while let Some(Ok(len @ 1..)) = unconstrained(now(reader.read(connection.input.space()))).await {
-            connection.turn(len, &mut self.state());
+        while !self.state().is_frozen
+            && let Some(Ok(len @ 1..)) = unconstrained(now(reader.read(connection.input.space()))).await
+        {
+            connection.turn(len, &mut self.state())?;
         }
         Ok(())
     }
 }
 
 impl Connection {
-    fn turn(&mut self, received: usize, state: &mut State) {
-        let Self { input, output, handles, ignored } = self;
-        input.received(received, Duration::ZERO, output);
-        while let Some(event) = input.next(output).unwrap() {
+    fn new(node: usize, state: &State) -> Self {
+        let mut settings = broker::Settings::new([9; 6]);
+        settings.heartbeat = state.heartbeat_interval.unwrap_or(settings.heartbeat);
+        let (input, output) = broker::accept(settings, Duration::ZERO);
+        Self {
+            node,
+            start: Instant::now(),
+            input,
+            output,
+            handles: BTreeMap::new(),
+            opens: Vec::new(),
+            puts: Vec::new(),
+            confirms: Vec::new(),
+        }
+    }
+
+    fn turn(&mut self, received: usize, state: &mut State) -> io::Result<()> {
+        self.input.received(received, self.start.elapsed(), &mut self.output);
+        if let Err(error) = self.take_events(state) {
+            state.silent_clients += usize::from(error == bmq_codec::session::Error::Silent);
+            assert!(error.is_fatal(), "{error}");
+            return Err(io::Error::other(error));
+        }
+        if state.cut_off.contains(&self.node) { Ok(()) } else { self.use_cluster(state) }
+    }
+
+    fn take_events(&mut self, state: &mut State) -> Result<(), bmq_codec::session::Error> {
+        let Self { input, output, handles, .. } = self;
+        while let Some(event) = input.next(output)? {
             match event {
-                BrokerEvent::Connect(request, _) | BrokerEvent::Authenticate(request, _) => {
-                    output.accept(request)
+                BrokerEvent::Authenticate(request, _) if state.refuses_login => {
+                    output.refuse(request, StatusCategory::E_REFUSED, "not today");
                 }
+                BrokerEvent::Authenticate(request, credentials) => {
+                    state.logins.push(String::from_utf8(credentials.data).unwrap());
+                    output.accept_with(request, &AcceptOptions::new().lifetime(SECOND * 100));
+                }
+                BrokerEvent::Connect(request, _) => output.accept(request),
                 BrokerEvent::Open(request, open) => {
                     state.queue(&open.queue).opens += 1;
                     handles.insert(open.handle, Open { uri: open.queue.clone(), ..Open::default() });
-                    ignored.push((open.queue, request));
+                    self.opens.push((open.queue, request));
                 }
                 BrokerEvent::Configure(..) if state.ignores_configure => {}
                 BrokerEvent::Configure(request, configure) => {
@@ -193,18 +286,13 @@ impl Connection {
                     output.accept(request);
                 }
                 BrokerEvent::Put(put, message) => {
-                    let queue = state.queue(&handles[&put.handle()].uri);
-                    if queue.stored.iter().all(|(guid, _)| *guid != put.guid()) {
-                        queue.stored.push((put.guid(), message.bytes().to_vec()));
-                    }
-                    if queue.fault != Fault::Swallows {
-                        output.ack(put, AckStatus::SUCCESS);
-                    }
+                    self.puts.push((handles[&put.handle()].uri.clone(), put, message.bytes().to_vec()));
                 }
                 BrokerEvent::Confirm(handle, guid) => {
                     let open = handles.get_mut(&handle).unwrap();
                     open.unconfirmed.remove(&guid);
-                    state.queue(&open.uri).confirmed.insert(guid);
+                    state.read_confirmations.insert(guid);
+                    self.confirms.push((open.uri.clone(), guid));
                 }
                 BrokerEvent::Close(handle) => drop(handles.remove(&handle)),
                 BrokerEvent::Disconnect => {
@@ -213,17 +301,45 @@ impl Connection {
                 }
             }
         }
-        for (uri, request) in std::mem::take(ignored) {
-            match state.queue(&uri).fault {
-                Fault::IgnoresOpen => ignored.push((uri, request)),
+        Ok(())
+    }
+
+    /// Does the work for which a node needs the others.
+    fn use_cluster(&mut self, state: &mut State) -> io::Result<()> {
+        let output = &mut self.output;
+        for (uri, put, bytes) in self.puts.drain(..) {
+            let queue = state.queue(&uri);
+            if queue.fault == Fault::IsFull {
+                output.ack(put, AckStatus::LIMIT_MESSAGES);
+                continue;
+            }
+            if queue.stored.iter().all(|(guid, _)| *guid != put.guid()) {
+                queue.stored.push((put.guid(), bytes));
+            }
+            if queue.fault != Fault::Swallows {
+                output.ack(put, AckStatus::SUCCESS);
+            }
+        }
+        for (uri, guid) in self.confirms.drain(..) {
+            state.queue(&uri).confirmed.insert(guid);
+        }
+        for (uri, request) in std::mem::take(&mut self.opens) {
+            let queue = state.queue(&uri);
+            match queue.fault {
+                Fault::IgnoresOpen => self.opens.push((uri, request)),
                 Fault::RefusesOpen => output.refuse(request, StatusCategory::E_UNKNOWN, "too many consumers"),
+                Fault::EndsConnection => return Err(io::ErrorKind::ConnectionReset.into()),
+                _ if queue.is_broadcast => {
+                    output.accept_with(request, &AcceptOptions::new().routing(RoutingFlags::AT_MOST_ONCE));
+                }
                 _ => output.accept(request),
             }
         }
-        for (handle, open) in handles {
+        for (handle, open) in &mut self.handles {
             let queue = state.queue(&open.uri);
             open.deliver(*handle, queue, output);
         }
+        Ok(())
     }
 }
 
@@ -240,7 +356,11 @@ impl Open {
             if !queue.confirmed.contains(guid) {
                 let to =
                     Delivery { handle, subscription: subscription.id, guid: *guid, is_redelivery: false };
-                output.deliver(&to, &PutMessage::decode(bytes).unwrap()).unwrap();
+                let mut bytes = bytes.clone();
+                if queue.fault == Fault::Damages {
+                    bytes[7] |= 0x20;
+                }
+                output.deliver(&to, &PutMessage::decode(&bytes).unwrap()).unwrap();
                 self.unconfirmed.insert(*guid);
                 self.is_full = self.unconfirmed.len() >= limit;
             }

@@ -1,20 +1,24 @@
-//! Random calls, dropped futures and handles, outages, and refused and ignored reopens, with a paused clock.
+//! Random calls, dropped futures, handles and receipts, outages, refused and ignored reopens, a node that is cut off,
+//! and slow links, with a paused clock.
 //!
 //! A seed fixes the steps, but not the client's own random waits. `SEEDS=100000` runs more of them.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Arc, Mutex};
+use std::time::Duration;
 
 use bmq_tokio::*;
 use fastrand::Rng;
 use tokio::task::{AbortHandle, JoinSet, yield_now};
 use tokio::time::{Instant, sleep, timeout};
 
+use crate::log::{Log, UNHEARD};
 use crate::now;
 use crate::scripted::{Fault, SECOND, Scripted};
 
 const URIS: [&str; 3] = ["bmq://d/0", "bmq://d/1", "bmq://d/2"];
 const HEALTHY: &str = "bmq://d/healthy";
+const STALL: Duration = Duration::from_secs(20);
 
 /// What the application was told.
 #[derive(Default)]
@@ -23,11 +27,14 @@ struct Record {
     sends: BTreeMap<String, Option<Result<MessageGuid, Error>>>,
     /// The payloads of the calls that failed before they were accepted.
     rejected: BTreeSet<String>,
+    /// The receipts that the application keeps, but never reads.
+    unread: Vec<Receipt>,
     confirmed: BTreeSet<MessageGuid>,
 }
 
 struct World {
     random: Rng,
+    log: Log,
     broker: Scripted,
     client: Client,
     healthy: (Producer, Consumer),
@@ -70,15 +77,17 @@ impl World {
     async fn new(seed: u64) -> Self {
         let mut random = Rng::with_seed(seed);
         let options = Options::new()
+            .stall_timeout(STALL)
             .request_timeout(SECOND * 8)
             .close_timeout(SECOND * 20)
-            .send_timeout(SECOND * 40 * random.u32(..2))
+            .send_timeout(SECOND * 100 * random.u32(..2))
             .max_unacknowledged_bytes(random.usize(1..2000));
         let broker = Scripted::default();
         let client = broker.connect(options).await.unwrap();
         Self {
             healthy: client.open(HEALTHY).await.unwrap(),
             random,
+            log: Log::new(),
             broker,
             client,
             producers: Vec::new(),
@@ -95,7 +104,7 @@ impl World {
         let random = &mut self.random;
         let uri = URIS[random.usize(..URIS.len())];
         let patience = SECOND / 10 * random.u32(..30);
-        match random.u32(..32) {
+        match random.u32(..35) {
             0..3 => {
                 if let Ok(Ok((producer, consumer))) = timeout(patience, self.client.open(uri)).await {
                     self.producers.push(producer);
@@ -112,7 +121,7 @@ impl World {
                     self.jobs.extend(timeout(patience, consumer.receive()).await.into_iter().flatten());
                 }
             }
-            16..19 => self.confirm(),
+            16..19 => drop(self.confirm()),
             19 => match random.u32(..5) {
                 0 => drop(take(random, &mut self.producers)),
                 1 => drop(take(random, &mut self.consumers)),
@@ -144,9 +153,12 @@ impl World {
                     [Fault::None, Fault::None, Fault::RefusesOpen, Fault::IgnoresOpen, Fault::Swallows];
                 self.broker.fail(uri, faults[random.usize(..faults.len())]);
             }
-            26 => sleep(patience * 5).await,
+            26 => sleep(patience * random.u32(5..50)).await,
             27 => self.flush(patience).await,
             28 => self.assert_progress().await,
+            29 => self.flush_in_the_background().await,
+            30 if uri == URIS[0] => self.cut_off_the_node().await,
+            31 if uri == URIS[0] => self.slow_down_the_link().await,
             _ => yield_now().await,
         }
     }
@@ -161,7 +173,7 @@ impl World {
         let Some(producer) = pick(&mut self.random, &mut self.producers).cloned() else { return };
         let record = self.record.clone();
         let waits = self.random.bool();
-        let keeps_receipt = self.random.u32(..4) > 0;
+        let use_of_receipt = self.random.u32(..6);
         self.aborts.push(self.tasks.spawn(async move {
             let bytes = payload.clone();
             let receipt = if waits { producer.post(&[], bytes).await } else { producer.try_post(&[], bytes) };
@@ -171,72 +183,143 @@ impl World {
                 return;
             };
             record.lock().unwrap().sends.insert(payload.clone(), None);
-            if keeps_receipt {
-                let result = receipt.await;
-                record.lock().unwrap().sends.insert(payload, Some(result));
+            match use_of_receipt {
+                0 => drop(receipt),
+                1 => record.lock().unwrap().unread.push(receipt),
+                _ => {
+                    let result = receipt.await;
+                    record.lock().unwrap().sends.insert(payload, Some(result));
+                }
             }
         }));
     }
 
-    fn confirm(&mut self) {
-        if let Some(job) = take(&mut self.random, &mut self.jobs) {
-            self.record.lock().unwrap().confirmed.insert(job.guid());
-            job.confirm();
-        }
+    /// Returns the GUID of the job if the client has accepted its confirmation.
+    fn confirm(&mut self) -> Option<MessageGuid> {
+        let job = take(&mut self.random, &mut self.jobs)?;
+        let guid = job.guid();
+        self.record.lock().unwrap().confirmed.insert(guid);
+        job.try_confirm().is_ok().then_some(guid)
     }
 
-    /// Returns the number of confirmations that the broker lacks.
-    fn missing_confirmations(&self) -> u64 {
+    /// Returns the confirmations that no node has read.
+    fn missing_confirmations(&self) -> BTreeSet<MessageGuid> {
         let state = self.broker.state();
-        let is_missing = |guid: &&_| state.queues.values().all(|queue| !queue.confirmed.contains(*guid));
-        self.record.lock().unwrap().confirmed.iter().filter(is_missing).count() as u64
+        let mut missing = self.record.lock().unwrap().confirmed.clone();
+        missing.retain(|guid| !state.read_confirmations.contains(guid));
+        missing
     }
 
-    async fn flush(&mut self, patience: std::time::Duration) {
+    /// Checks that a flush outlasts all earlier sends, however long they wait for room or for their results.
+    async fn flush_in_the_background(&mut self) {
+        sleep(SECOND / 100).await;
+        let client = self.client.clone();
+        let sends = self.aborts.clone();
+        self.tasks.spawn(async move {
+            if client.flush().await.is_ok() {
+                sleep(SECOND / 100).await;
+                assert!(sends.iter().all(AbortHandle::is_finished), "a flush has overtaken a send");
+            }
+        });
+    }
+
+    async fn flush(&mut self, patience: Duration) {
         let before = self.client.counters();
         if timeout(patience, self.client.flush()).await.is_ok() {
             let after = self.client.counters();
             assert!(after.acknowledged + after.unknown + after.never_sent >= before.sent);
             // The broker reads what is written.
             sleep(SECOND / 100).await;
-            assert!(self.missing_confirmations() <= after.lost_confirmations);
+            assert!(self.missing_confirmations().len() as u64 <= after.lost_confirmations);
         }
     }
 
     async fn assert_progress(&mut self) {
-        self.broker.change(|state| state.is_down = false);
-        let payload = self.payload();
+        self.broker.change(|state| {
+            state.is_down = false;
+            state.cut_off.clear();
+        });
+        self.round_trip(0, SECOND * 2).await;
+    }
+
+    async fn round_trip(&mut self, extra_len: usize, limit: Duration) {
+        let payload = self.payload() + &"x".repeat(extra_len);
         let (producer, consumer) = &mut self.healthy;
         let round_trip = async {
-            let guid = producer.send(payload).await.unwrap();
+            producer.send(payload.clone()).await.unwrap();
             let job = consumer.receive().await.unwrap();
-            assert_eq!(job.guid(), guid, "a confirmed message came again");
+            assert_eq!(job.payload(), payload.as_bytes(), "a confirmed message came again");
+            self.record.lock().unwrap().confirmed.insert(job.guid());
             job.confirm();
-            self.record.lock().unwrap().confirmed.insert(guid);
         };
-        timeout(SECOND * 2, round_trip).await.expect("the healthy queue makes no progress");
+        timeout(limit, round_trip).await.expect("the healthy queue makes no progress");
+    }
+
+    /// The node stays cut off, so later reconnects come back to it.
+    async fn cut_off_the_node(&mut self) {
+        self.assert_progress().await;
+        // A queue that is closing would make the client stay.
+        sleep(SECOND * 21).await;
+        self.assert_progress().await;
+        sleep(SECOND / 100).await;
+        let disconnects = self.broker.state().disconnects;
+        self.broker.change(|state| state.cut_off.extend(state.connections.last()));
+        self.round_trip(0, STALL + SECOND * 15).await;
+        assert_eq!(self.broker.state().disconnects, disconnects + 1, "the client did not leave in order");
+    }
+
+    /// A message takes 40 seconds in one direction, which is more than the heartbeat limit.
+    async fn slow_down_the_link(&mut self) {
+        self.assert_progress().await;
+        sleep(SECOND / 100).await;
+        let is_upload = self.random.bool();
+        self.broker.change(|state| state.is_slow = is_upload);
+        self.broker.change(|state| state.writes_slowly = !is_upload);
+        self.round_trip(256 * 40, SECOND * 300).await;
+        self.broker.change(|state| state.is_slow = false);
+        self.broker.change(|state| state.writes_slowly = false);
+        sleep(SECOND * 2).await;
+        assert_eq!(self.broker.state().silent_clients, 0);
     }
 
     async fn end(mut self) {
         let is_repaired = self.random.bool();
         if is_repaired {
             URIS.iter().for_each(|uri| self.broker.fail(uri, Fault::None));
+            self.broker.change(|state| state.cut_off.clear());
             // A new connection brings the acknowledgements that were swallowed.
             self.broker.go_down().await;
             self.broker.come_up().await;
         }
+        let unread = std::mem::take(&mut self.record.lock().unwrap().unread);
+        drop(unread);
+        let hangs = self.random.u32(..3) == 0;
+        let has_outage = hangs || self.random.bool();
         let client = self.client.clone();
+        let broker = self.broker.clone();
         let before = client.counters();
         let start = Instant::now();
         let drain = async { (client.drain().await, start.elapsed()) };
+        let mut accepted = BTreeSet::new();
         let work = async {
             while !self.jobs.is_empty() {
-                self.send();
+                if self.random.bool() {
+                    self.send();
+                }
                 sleep(SECOND / 10).await;
-                self.confirm();
+                accepted.extend(self.confirm());
             }
         };
-        let ((result, time), ()) = tokio::join!(biased; drain, work);
+        let trouble = async {
+            broker.change(|state| state.is_frozen = hangs);
+            if has_outage {
+                sleep(SECOND / 4 * u32::from(hangs)).await;
+                broker.go_down().await;
+                broker.change(|state| state.is_frozen = false);
+                broker.come_up().await;
+            }
+        };
+        let ((result, time), (), ()) = tokio::join!(biased; drain, work, trouble);
         assert!(time < SECOND * 20 + SECOND / 5, "{time:?}");
         assert!(!is_repaired || time < SECOND * 20, "{result:?}");
         while let Some(joined) = self.tasks.join_next().await {
@@ -245,25 +328,35 @@ impl World {
         sleep(SECOND).await;
 
         let after = client.counters();
-        assert!(self.missing_confirmations() <= after.lost_confirmations && after.in_work == 0);
+        let missing = self.missing_confirmations();
+        assert!(hangs || missing.len() as u64 <= after.lost_confirmations);
+        assert!(
+            hangs || !is_repaired || accepted.is_disjoint(&missing),
+            "the drain did not wait for the broker"
+        );
         let failures = |counters: Counters| counters.unknown + counters.never_sent;
-        let has_lost = after.lost_confirmations > 0 || failures(after) > failures(before);
+        let has_lost =
+            after.lost_confirmations > 0 || failures(after) > failures(before) || !missing.is_empty();
         assert!(!has_lost || result.is_err(), "{after:?}");
-        self.assert_sends(failures(after));
+        assert_eq!(after.in_work, 0);
+        self.assert_sends(failures(after), result.is_ok());
     }
 
-    fn assert_sends(&self, failures: u64) {
+    fn assert_sends(&self, failures: u64, has_drained: bool) {
         let payloads: Vec<_> =
             self.broker.state().queues.values().flat_map(|queue| queue.payloads()).collect();
         let stored: BTreeSet<_> = payloads.iter().collect();
         assert_eq!(stored.len(), payloads.len(), "a message was stored twice");
-        let record = self.record.lock().unwrap();
+        let mut record = self.record.lock().unwrap();
+        record.unread.clear();
         assert!(record.rejected.iter().all(|payload| !stored.contains(payload)));
         for (payload, result) in &record.sends {
             match result {
                 Some(Ok(_)) => assert!(stored.contains(payload)),
                 Some(Err(Error::Put(PutError::NeverSent))) => assert!(!stored.contains(payload)),
-                Some(Err(Error::Put(PutError::Unknown))) | None => {}
+                Some(Err(Error::Put(PutError::Unknown))) => {}
+                None if stored.contains(payload) => {}
+                None => assert!(!has_drained && self.log.count(UNHEARD) > 0, "nobody has heard of a loss"),
                 Some(Err(error)) => panic!("{error}"),
             }
         }

@@ -392,6 +392,12 @@ impl Guard {
         self.was_stopped |= is_congested;
     }
 
+    /// Returns true if the peer has taken a part of a write since the last [`ask`](Self::ask).
+    #[must_use]
+    pub const fn has_progress(&self) -> bool {
+        self.has_progress
+    }
+
     /// Checks the unsent bytes of a server. Call this for each read, and before the session answers by itself.
     ///
     /// # Errors

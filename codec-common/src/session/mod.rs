@@ -128,13 +128,16 @@ pub struct Heartbeat {
     asked: u32,
     /// The start of the current interval.
     since: Duration,
+    /// The last time at which this side has sent anything; `None` if it asks only a silent peer.
+    spoke: Option<Duration>,
 }
 
 impl Heartbeat {
     /// Creates a timer. It never expires if the interval is 0.
     #[must_use]
     pub fn new(interval: Duration, most: u32, now: Duration) -> Self {
-        Self { interval: Some(interval).filter(|interval| !interval.is_zero()), most, asked: 0, since: now }
+        let interval = if interval.is_zero() { None } else { Some(interval) };
+        Self { interval, most, asked: 0, since: now, spoke: None }
     }
 
     /// Changes the interval and the maximum number of requests, for example after the handshake.
@@ -150,6 +153,17 @@ impl Heartbeat {
         }
     }
 
+    /// Records that this side sent something. From now on, a request is also due after an interval of its own silence.
+    ///
+    /// The peer's requests wait in line after its messages, so it would take a client with a slow download for dead.
+    #[inline]
+    pub const fn spoke(&mut self, now: Duration) {
+        // Without requests, this is the time limit of a handshake.
+        if self.most > 0 {
+            self.spoke = Some(now);
+        }
+    }
+
     /// Forgets the unanswered requests, without delaying the next one.
     const fn excuse(&mut self) {
         // Without requests, this is the time limit of a handshake.
@@ -162,7 +176,8 @@ impl Heartbeat {
     #[must_use]
     #[inline]
     pub fn deadline(&self) -> Option<Duration> {
-        if self.is_dead() { None } else { Some(self.since.saturating_add(self.interval?)) }
+        let since = self.spoke.map_or(self.since, |spoke| spoke.min(self.since));
+        if self.is_dead() { None } else { Some(since.saturating_add(self.interval?)) }
     }
 
     /// Returns true if a heartbeat request is due.
@@ -171,8 +186,11 @@ impl Heartbeat {
         if self.deadline().is_none_or(|deadline| deadline > now) {
             return false;
         }
-        self.asked = self.asked.saturating_add(1);
-        self.since = now;
+        if self.interval.is_some_and(|interval| self.since.saturating_add(interval) <= now) {
+            self.asked = self.asked.saturating_add(1);
+            self.since = now;
+        }
+        self.spoke = self.spoke.and(Some(now));
         !self.is_dead()
     }
 

@@ -171,7 +171,7 @@ fn stops_reading_from_a_client_that_does_not_read<S: Server>() {
 }
 
 /// Delivers 5.4 MB at 20 KB/s, and calls `report` after each partial write. Returns true if the session survives.
-fn serves_a_slow_reader<S: Server>(is_congested: bool, report: fn(&mut S)) -> bool {
+fn serves_a_slow_reader<S: Server>(is_congested: bool, is_mute: bool, report: fn(&mut S)) -> bool {
     let (mut end, mut peer) = End::<S>::ready();
     let mut unsent = Vec::new();
     let mut unread = Vec::new();
@@ -195,7 +195,10 @@ fn serves_a_slow_reader<S: Server>(is_congested: bool, report: fn(&mut S)) -> bo
             end.feed(&std::mem::take(&mut unread));
         }
         end.wait(SECOND, true);
-        peer.wait(SECOND, true);
+        // A client of another library may send only answers.
+        if !is_mute {
+            peer.wait(SECOND, true);
+        }
         if end.error.is_some() {
             return false;
         }
@@ -212,11 +215,15 @@ fn keeps_a_slow_reader_if_partial_writes_are_reported<S: Server>() {
         }
     };
     for is_congested in [true, false] {
-        assert!(serves_a_slow_reader(is_congested, S::wrote_part));
-        assert_eq!(serves_a_slow_reader::<S>(is_congested, |_| {}), !has_heartbeats);
+        assert!(serves_a_slow_reader(is_congested, true, S::wrote_part));
+        assert_eq!(serves_a_slow_reader::<S>(is_congested, true, |_| {}), !has_heartbeats);
         // The session is not congested while the last buffer is written.
-        assert_eq!(serves_a_slow_reader(is_congested, pause_if_congested), !has_heartbeats);
+        assert_eq!(serves_a_slow_reader(is_congested, true, pause_if_congested), !has_heartbeats);
     }
+}
+
+fn a_client_with_a_slow_download_keeps_itself_alive<S: Server>() {
+    assert!(serves_a_slow_reader::<S>(false, false, |_| {}));
 }
 
 fn a_partial_write_keeps_neither_a_stranger_nor_a_dead_client<S: Server>() {
@@ -341,6 +348,7 @@ contract! {
         a_stranger_gets_little_memory
         stops_reading_from_a_client_that_does_not_read
         keeps_a_slow_reader_if_partial_writes_are_reported
+        a_client_with_a_slow_download_keeps_itself_alive
         a_partial_write_keeps_neither_a_stranger_nor_a_dead_client
         wants_no_input_that_would_wait_for_the_login
         the_fill_counts_credentials

@@ -5,6 +5,7 @@ use super::errors::{DISCONNECTED, REFUSED};
 use super::output::{Output, Timer};
 use super::queue::Goal;
 use super::routes::Routes;
+use super::stall::Silence;
 use super::{ClientEvent, Refusal};
 use crate::build::{authentication_event, control_event, negotiation_event};
 use crate::schema::{
@@ -100,6 +101,8 @@ pub(super) struct Broker {
     pub(super) reads_new_properties: bool,
     pub(super) has_accepted: bool,
     pub(super) has_answered_disconnect: bool,
+    /// The silence after which either side takes the other for dead; 0 without heartbeats.
+    pub(super) heartbeat_limit: Duration,
 }
 
 /// # Credentials
@@ -233,6 +236,7 @@ impl Output {
         self.requests = IdMap::default();
         self.timers = Pending::default();
         self.heartbeat = Heartbeat::new(Duration::ZERO, 0, now);
+        self.stalls.silence = Silence::default();
         self.renews_at = None;
         self.routes = Routes::default();
         self.delivering = Delivering::default();
@@ -334,7 +338,9 @@ impl Output {
         let most = u32::try_from(response.max_missed_heartbeats).unwrap_or(0);
         // A broker turns heartbeats off with a maximum of 0, and still announces an interval.
         let millis = if most == 0 { 0 } else { u64::try_from(response.heartbeat_interval_ms).unwrap_or(0) };
-        self.heartbeat = Heartbeat::new(Duration::from_millis(millis), most, self.guard.now());
+        let interval = Duration::from_millis(millis);
+        self.heartbeat = Heartbeat::new(interval, most, self.guard.now());
+        self.heartbeat.spoke(self.guard.now());
         let features = response.broker_identity.features.to_string();
         let features = Features::new(&features);
         self.broker = Broker {
@@ -342,7 +348,9 @@ impl Output {
             reads_new_properties: features.has(Features::MPS, Features::MESSAGE_PROPERTIES_EX),
             has_accepted: true,
             has_answered_disconnect: false,
+            heartbeat_limit: interval.saturating_mul(most.saturating_add(1)),
         };
+        self.stalls.is_changing_node = false;
         self.link = Link::Open;
         self.guard.logged_in();
         self.events.push_back(ClientEvent::Connected(Identity::decode(&response.broker_identity)));

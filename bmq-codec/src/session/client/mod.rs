@@ -44,12 +44,18 @@
 //! |---|---|
 //! | send without an ACK, or compressed | [`Output::put_with`] |
 //! | replace the credentials for the next renewal or reconnect | [`Output::set_credentials`] |
+//! | leave a node that is cut off from its cluster | [`Output::leave_stalled_nodes`] |
 //! | send a long payload without a copy | [`Output::put_shared`] with [`Output::transmit_vectored`], in a loop without `Connection` |
 //! | keep a delivered message, which borrows from the receive buffer | [`OwnedMessage`](crate::OwnedMessage); [`Output::copy_message`] copies it once into reused memory |
 //!
 //! Use [`without_ack`](PutOptions::without_ack) with [GUIDs](Settings::guid_client_id). With correlation ids, the broker logs a
 //! warning for each such message, and acknowledges it. The session remembers the last 65,536 such messages of a connection,
 //! which takes a few MiB even when it is idle.
+//!
+//! # Heartbeats
+//!
+//! The session sends a heartbeat request whenever it has received nothing, or sent nothing, for the broker's interval. The
+//! broker's own requests wait in line after its messages, so it would otherwise take a consumer with a slow download for dead.
 //!
 //! # Closing
 //!
@@ -115,6 +121,8 @@ mod fill;
 
 mod connection;
 
+mod stall;
+
 mod library;
 
 pub use events::{Ack, ClientEvent, PutError, Refusal, Unconfirmed};
@@ -125,7 +133,7 @@ pub use queue::{QueueState, QueueStatus};
 use super::incoming::Incoming;
 use super::{Credentials, Error, Identity};
 use crate::names::message as at;
-use crate::{DecodeError, EncodingType, limits};
+use crate::{DecodeError, EncodingType, EventHeader, limits};
 use connection::Link;
 use core::time::Duration;
 
@@ -197,6 +205,9 @@ impl Input {
     pub fn received(&mut self, len: usize, now: Duration, output: &mut Output) {
         output.received(len, now);
         if output.link.reads() {
+            // A heartbeat is only a header, so these bytes continue another event, perhaps in a slow download.
+            output.stalls.silence.is_broken |=
+                len > 0 && self.incoming.frames().buffered() > EventHeader::LEN;
             self.incoming.received(len);
             if let Err(overrun) = output.guard.received(len, self.incoming.frames()) {
                 output.fail(Error::Ended(overrun.text()));

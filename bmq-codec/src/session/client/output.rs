@@ -5,6 +5,7 @@ use super::consume::Delivering;
 use super::options::Timeouts;
 use super::queues::Queues;
 use super::routes::Routes;
+use super::stall::Stalls;
 use super::unacknowledged::Unacknowledged;
 use super::{ClientEvent, Input, Refusal, Settings};
 use crate::build::{HEARTBEAT_REQ, HEARTBEAT_RSP};
@@ -52,6 +53,7 @@ pub struct Output {
     pub(super) last_subscription: u32,
     /// The number of the transmission that `outgoing` collects.
     pub(super) transmission: u64,
+    pub(super) stalls: Stalls,
 
     // The remaining fields end with the connection.
     pub(super) link: Link,
@@ -102,6 +104,7 @@ impl Output {
             last_request: 0,
             last_subscription: 0,
             transmission: 0,
+            stalls: Stalls::default(),
             link: Link::Disconnected,
             broker: Broker::default(),
             outgoing: Outgoing::default(),
@@ -129,15 +132,23 @@ impl Output {
 
     /// Moves the bytes to send to the end of `buffer`. Reusing the buffer avoids allocations.
     pub fn transmit_into(&mut self, buffer: &mut Vec<u8>) {
-        self.transmission = self.transmission.wrapping_add(1);
+        self.start_transmission();
         self.outgoing.transmit_into(buffer, &mut self.guard);
     }
 
     /// Moves the bytes to send to the end of `transmission`, without copying the payloads of
     /// [`put_shared`](Self::put_shared). It may forget the events that are written, and reuses their memory.
     pub fn transmit_vectored(&mut self, transmission: &mut Transmission) {
-        self.transmission = self.transmission.wrapping_add(1);
+        self.start_transmission();
         self.outgoing.transmit_vectored(transmission, &mut self.guard);
+    }
+
+    #[inline]
+    const fn start_transmission(&mut self) {
+        self.transmission = self.transmission.wrapping_add(1);
+        if self.outgoing.len() > 0 {
+            self.heartbeat.spoke(self.guard.now());
+        }
     }
 
     /// Returns the time at which to call [`timed_out`](Self::timed_out) if no bytes arrive before.
@@ -162,6 +173,7 @@ impl Output {
             self.unacknowledged.time_limits.deadline(now),
             self.heartbeat.deadline(),
             self.renews_at,
+            self.stalls.silence.next_check,
         ];
         deadlines.into_iter().fold(self.guard.deadline(), earlier)
     }
@@ -206,6 +218,7 @@ impl Output {
         if self.link.is_over() {
             return;
         }
+        self.watch_node();
         if self.guard.ask(&mut self.heartbeat) {
             self.send_heartbeat(&HEARTBEAT_REQ);
         }
@@ -255,7 +268,10 @@ impl Output {
             return Ok(None);
         }
         let event = Event::decode(bytes)?;
-        match event.body()? {
+        let body = event.body()?;
+        self.stalls.silence.is_broken |=
+            !matches!(body, Body::HeartbeatReq | Body::HeartbeatRsp | Body::Authentication(_));
+        match body {
             Body::Control(message) => self.control(&message)?,
             Body::Authentication(message) => self.authentication(&message)?,
             Body::HeartbeatReq => self.send_heartbeat(&HEARTBEAT_RSP),

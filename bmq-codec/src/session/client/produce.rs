@@ -1,7 +1,7 @@
 //! Sending messages, and reporting their results.
 
 use super::output::{CONGESTED, Output};
-use super::queue::{Goal, Stage};
+use super::queue::{Goal, Queue, Stage};
 use super::unacknowledged::Message;
 use super::{Ack, ClientEvent, PutError, PutOptions};
 use crate::schema::QueueFlags;
@@ -193,6 +193,11 @@ impl Output {
         }
     }
 
+    /// Returns true if the broker would recognise a message of this queue that is sent again.
+    pub(super) const fn can_repeat(&self, queue: &Queue) -> bool {
+        !queue.is_broadcast && !queue.deduplication.is_zero() && self.unacknowledged.has_guids()
+    }
+
     fn backlog(&mut self, handle: Handle) -> Vec<MessageGuid> {
         self.queues.get_mut(handle).map_or_else(Vec::new, |queue| queue.backlog.ids(&self.unacknowledged))
     }
@@ -215,6 +220,10 @@ impl Output {
 
     pub(super) fn expire_messages(&mut self) {
         while let Some((id, message)) = self.unacknowledged.expire(self.guard.now()) {
+            if message.was_sent() {
+                self.stalls.silence.has_timeout = true;
+                self.stalls.silence.has_lost_message = true;
+            }
             if let Some(closing) = self.give_up(id, message) {
                 self.advance(closing);
             }
@@ -247,6 +256,7 @@ impl Output {
         self.events.push_back(ClientEvent::Ack(Ack { handle, number, guid, status }));
         let queue = self.queues.get_mut(handle)?;
         queue.backlog.removed();
+        queue.remote.has_ack |= status.is_some();
         (queue.goal == Goal::Close && queue.backlog.is_empty()).then_some(handle)
     }
 }

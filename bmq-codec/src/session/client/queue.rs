@@ -86,6 +86,8 @@ pub(super) struct Remote {
     /// The time of the first refusal that can end the queue.
     pub(super) refused_since: Option<Duration>,
     pub(super) stage: Stage,
+    /// True if the broker has answered a message.
+    pub(super) has_ack: bool,
 }
 
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]

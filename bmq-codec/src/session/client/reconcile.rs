@@ -227,7 +227,10 @@ impl Output {
         let Some((_, request)) = queue.remote.request else { return };
         match request {
             Request::Stop | Request::Close => self.refused(handle, Refusal::timeout()),
-            _ if !queue.was_open || queue.goal != Goal::Open => self.forget(handle, &Refusal::timeout()),
+            _ if !queue.was_open || queue.goal != Goal::Open => {
+                self.stalls.silence.has_timeout |= queue.goal == Goal::Open;
+                self.forget(handle, &Refusal::timeout());
+            }
             _ if queue.is_restoring() => self.keep_waiting(handle),
             _ if queue.is_changing() && queue.remote.stream != Stream::Stale => {
                 self.fail_change(handle, &Refusal::timeout());
@@ -293,8 +296,7 @@ impl Output {
         if mem::take(&mut queue.remote).stage == Stage::Ready {
             queue.confirmations.late.clear();
         }
-        if queue.is_broadcast || queue.deduplication.is_zero() || !self.unacknowledged.has_guids() {
-            // The broker would not recognise a repetition.
+        if self.queues.get(handle).is_some_and(|queue| !self.can_repeat(queue)) {
             self.fail_messages(handle, |message| message.was_sent());
         }
     }

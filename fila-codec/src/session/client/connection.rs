@@ -84,6 +84,10 @@ impl Output {
         if self.state == State::Leaving && self.peer.is_some() && !waits_for_writing {
             self.heartbeat.heard(now);
         }
+        // Bytes that wait to be written say as much as a `Ping`.
+        if !self.outgoing.0.is_empty() {
+            self.heartbeat.spoke(now);
+        }
         let is_ping_due = self.guard.ask(&mut self.heartbeat);
         if self.heartbeat.is_dead() {
             return self.end(State::Failing(Error::Silent));
@@ -144,6 +148,7 @@ impl Output {
         self.peer = Some(Peer { loses_batches: peer.is_deployed() && answer.node_id != 0, ..peer });
         self.guard.logged_in();
         self.heartbeat = Heartbeat::new(self.settings.ping_interval, 1, self.guard.now());
+        self.heartbeat.spoke(self.guard.now());
         let state = mem::replace(&mut self.state, State::Open);
         // Subscriptions that have failed once wait for `transmit`: the application may replace them when it learns of the
         // connection, and their first deliveries would be lost.

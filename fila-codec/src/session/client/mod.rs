@@ -95,7 +95,8 @@ pub struct Settings {
     pub api_key: Option<String>,
     /// The time to wait for the answer to the handshake or to a request. 0 means forever.
     pub timeout: Duration,
-    /// The time without bytes after which the client sends a `Ping`, and the time that the server then has to answer. 0 means never.
+    /// The client sends a `Ping` if it has received nothing, or sent nothing, for this time. A silent server then has the same
+    /// time to answer. 0 means never.
     pub ping_interval: Duration,
     /// The maximum number of requests that wait for their answers. [`Output::ack`] and [`Output::nack`] do not count.
     pub max_pending: usize,

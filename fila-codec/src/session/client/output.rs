@@ -142,6 +142,9 @@ impl Output {
         if self.peer.is_some() && self.state.is_open() {
             self.transmissions = self.transmissions.wrapping_add(1);
         }
+        if !self.outgoing.0.is_empty() {
+            self.heartbeat.spoke(self.guard.now());
+        }
         self.guard.transmit_into(&mut self.outgoing.0, buffer);
     }
 

@@ -42,7 +42,8 @@ fn monitors_the_broker_only_if_it_has_heartbeats() {
     rig.peer.max_missed_heartbeats = 1;
     rig.reconnect(0).answer().wait(2);
     rig.input.received(0, SECOND * 4, &mut rig.output);
-    assert_eq!(rig.output.deadline(), Some(SECOND * 5));
+    // The client last sent something at 0 seconds, and last heard the broker at 2.
+    assert_eq!(rig.output.deadline(), Some(SECOND * 3));
     rig.output.timed_out(SECOND * 5);
     assert_eq!(rig.output.transmit(), HEARTBEAT_REQ);
     rig.output.timed_out(SECOND * 8);

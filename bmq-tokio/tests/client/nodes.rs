@@ -1,0 +1,196 @@
+//! Changing among the nodes of a cluster.
+
+use std::time::Duration;
+
+use bmq_tokio::*;
+use tokio::time::{Instant, sleep, timeout};
+
+use crate::log::Log;
+use crate::scripted::{A, B, Fault, NODES, SECOND, Scripted, with_messages};
+use crate::{soon, text};
+
+const STALL: Duration = Duration::from_secs(30);
+
+fn leaving() -> Options {
+    Options::new().stall_timeout(STALL)
+}
+
+/// Cuts off the node of the client, and heals all others.
+fn cut_off(broker: &Scripted) {
+    broker.change(|state| state.cut_off = state.connections.last().copied().into_iter().collect());
+}
+
+/// Returns a cluster on sockets, with a heartbeat limit of 0.44 seconds.
+async fn cluster() -> (Scripted, Vec<String>) {
+    let broker = Scripted::default();
+    broker.change(|state| state.heartbeat_interval = Some(SECOND / 25));
+    let mut addresses = Vec::new();
+    for node in 0..NODES {
+        addresses.push(broker.listen(node).await);
+    }
+    (broker, addresses)
+}
+
+#[tokio::test]
+async fn only_a_client_with_several_addresses_leaves_by_default() {
+    let cases = [
+        (Options::new(), 2, true),
+        (Options::new(), 1, false),
+        (leaving().stall_timeout(Duration::ZERO), 2, false),
+    ];
+    for (options, count, leaves) in cases {
+        let (broker, addresses) = cluster().await;
+        let client = options.connect_any(&addresses[..count]).await.unwrap();
+        let producer = client.producer(A).await.unwrap();
+        cut_off(&broker);
+        let patience = if leaves { SECOND * 60 } else { SECOND };
+        assert_eq!(timeout(patience, producer.send("a")).await.is_ok(), leaves);
+        assert_eq!(broker.state().disconnects, usize::from(leaves));
+    }
+}
+
+#[tokio::test]
+async fn a_cluster_without_a_quorum_gets_one_round_even_if_a_node_is_down() {
+    let (broker, mut addresses) = cluster().await;
+    let down = tokio::net::TcpSocket::new_v4().unwrap();
+    down.bind(([127, 0, 0, 1], 0).into()).unwrap();
+    addresses[1] = down.local_addr().unwrap().to_string();
+    let options = Options::new().max_reconnects(0).backoff(SECOND * 600, SECOND * 600);
+    let client = options.connect_any(addresses).await.unwrap();
+    let producer = client.producer(A).await.unwrap();
+    broker.change(|state| state.cut_off = (0..NODES).collect());
+    let receipt = producer.post(&[], "a").await.unwrap();
+    while client.counters().reconnects < 3 {
+        soon(client.state().changed()).await.unwrap();
+    }
+    sleep(SECOND).await;
+    broker.change(|state| state.cut_off.clear());
+    soon(receipt).await.unwrap();
+    assert_eq!(broker.state().connections, [0, 2, 0, 2]);
+}
+
+#[tokio::test]
+async fn the_backoff_lies_between_rounds_and_each_counts_as_one_attempt() {
+    let (broker, addresses) = cluster().await;
+    let client =
+        Options::new().backoff(SECOND, SECOND).max_reconnects(2).connect_any(addresses).await.unwrap();
+    let start = Instant::now();
+    broker.go_down().await;
+    soon(client.state().wait_for(|state| matches!(state, State::Closed(_)))).await.unwrap();
+    assert!(start.elapsed() >= SECOND);
+    assert_eq!(broker.state().attempts.len(), 3 * NODES);
+}
+
+#[tokio::test(start_paused = true)]
+async fn sends_opens_and_reopens_move_on_from_each_node_that_is_cut_off() {
+    let log = Log::new();
+    let (broker, client, producer, mut consumer) = with_messages(leaving().max_reconnects(0), 0).await;
+    for round in 1..=6 {
+        cut_off(&broker);
+        let start = Instant::now();
+        if round % 3 == 0 {
+            producer.send("a").await.unwrap();
+            assert_eq!(text(&mut consumer).await, "a");
+        } else {
+            client.shared_producer(&format!("{B}{round}")).await.unwrap();
+        }
+        assert_eq!(start.elapsed().as_secs(), 30);
+        assert_eq!((broker.state().disconnects, log.count("leaving a node")), (round, round));
+        sleep(SECOND).await;
+    }
+
+    let (broker, _client, _, mut consumer) = with_messages(leaving(), 1).await;
+    broker.change(|state| state.cut_off = [1].into());
+    broker.go_down().await;
+    broker.come_up().await;
+    assert_eq!(text(&mut consumer).await, "0");
+    assert_eq!(broker.state().connections, [0, 1, 2]);
+}
+
+#[tokio::test(start_paused = true)]
+async fn rare_sends_with_a_short_timeout_add_up() {
+    let (broker, client, producer, _) = with_messages(leaving().send_timeout(SECOND), 0).await;
+    cut_off(&broker);
+    for _ in 0..10 {
+        assert_eq!(client.counters().reconnects, 0);
+        assert!(producer.send("a").await.is_err());
+        sleep(SECOND * 100).await;
+    }
+    producer.send("a").await.unwrap();
+}
+
+#[tokio::test(start_paused = true)]
+async fn an_idle_client_and_one_on_a_slow_link_stay() {
+    let (broker, client, producer, mut consumer) = with_messages(leaving(), 0).await;
+    cut_off(&broker);
+    sleep(SECOND * 1000).await;
+    broker.change(|state| state.cut_off.clear());
+    broker.change(|state| state.is_slow = true);
+    broker.change(|state| state.writes_slowly = true);
+    producer.send(vec![7; 256 * 100]).await.unwrap();
+    // This acknowledgement follows the long message.
+    producer.send("a").await.unwrap();
+    consumer.receive().await.unwrap().confirm();
+    assert_eq!(client.counters().reconnects, 0);
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_client_stays_on_a_node_that_keeps_refusing_a_queue() {
+    let (broker, client, producer, _) = with_messages(leaving().stall_timeout(SECOND), 0).await;
+    broker.fail(A, Fault::RefusesOpen);
+    broker.go_down().await;
+    broker.come_up().await;
+    assert!(matches!(producer.send("a").await, Err(Error::Put(PutError::NeverSent))));
+    assert_eq!(client.counters().reconnects, 1);
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_stuck_queue_neither_keeps_a_client_wandering_nor_delays_its_neighbour() {
+    let (broker, client, producer, _) = with_messages(leaving().send_timeout(SECOND * 50), 0).await;
+    let stuck = client.producer(B).await.unwrap();
+    broker.fail(B, Fault::Swallows);
+    for _ in 0..20 {
+        assert!(stuck.send("stuck").await.is_err());
+        producer.send("a").await.unwrap();
+    }
+    assert_eq!(client.counters().reconnects, 1);
+    cut_off(&broker);
+    producer.send("a").await.unwrap();
+}
+
+#[tokio::test(start_paused = true)]
+async fn leaving_waits_for_a_message_that_cannot_be_repeated() {
+    let broker = Scripted::default();
+    broker.change(|state| state.queue(B).is_broadcast = true);
+    let client = broker.connect(leaving().close_timeout(SECOND * 200)).await.unwrap();
+    for uri in [A, B] {
+        let producer = client.producer(uri).await.unwrap();
+        cut_off(&broker);
+        let receipt = producer.post(&[], "a").await.unwrap();
+        // The end of a connection fails the messages of a closing queue too.
+        let _producer = (uri == B).then_some(producer);
+        sleep(SECOND * 100).await;
+        broker.change(|state| state.cut_off.clear());
+        receipt.await.unwrap();
+    }
+
+    let producer = client.producer(B).await.unwrap();
+    cut_off(&broker);
+    for _ in 0..4 {
+        drop(producer.post(&[], "expires after 300 seconds").await.unwrap());
+        sleep(SECOND * 80).await;
+    }
+    assert_eq!(client.counters().reconnects, 1);
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_producer_that_is_dropped_between_two_nodes_keeps_its_messages() {
+    let (broker, _client, producer, _) = with_messages(leaving(), 0).await;
+    cut_off(&broker);
+    broker.change(|state| state.is_down = true);
+    let receipt = producer.post(&[], "a").await.unwrap();
+    sleep(STALL + SECOND).await;
+    drop(producer);
+    broker.come_up().await;
+    receipt.await.unwrap();
+}
