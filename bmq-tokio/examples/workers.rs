@@ -1,5 +1,5 @@
 //! Works on the jobs of the queue in `BMQ_QUEUE`, from the brokers in `BMQ_BROKER`, until it gets a signal.
-//! For a local broker, run `cargo run -p mini-broker`, and set `BMQ_BROKER=127.0.0.1:30114`.
+//! `cargo run -p mini-broker -- --bmq 127.0.0.1:30114` starts a broker.
 
 use bmq_tokio::{Client, Consumer, Error, Options};
 use std::time::Duration;

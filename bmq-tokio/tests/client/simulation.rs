@@ -212,6 +212,9 @@ impl World {
 
     /// Checks that a flush outlasts all earlier sends, however long they wait for room or for their results.
     async fn flush_in_the_background(&mut self) {
+        // A slow broker lets time pass between the room for a send and its result.
+        self.broker.change(|state| state.is_slow = true);
+        (0..5).for_each(|_| self.send());
         sleep(SECOND / 100).await;
         let client = self.client.clone();
         let sends = self.aborts.clone();
@@ -221,6 +224,9 @@ impl World {
                 assert!(sends.iter().all(AbortHandle::is_finished), "a flush has overtaken a send");
             }
         });
+        sleep(SECOND * 5).await;
+        self.broker.change(|state| state.is_slow = false);
+        sleep(SECOND * 2).await;
     }
 
     async fn flush(&mut self, patience: Duration) {
@@ -290,6 +296,9 @@ impl World {
             // A new connection brings the acknowledgements that were swallowed.
             self.broker.go_down().await;
             self.broker.come_up().await;
+            let (producer, consumer) = &mut self.healthy;
+            producer.send("the last job").await.unwrap();
+            self.jobs.push(consumer.receive().await.unwrap());
         }
         let unread = std::mem::take(&mut self.record.lock().unwrap().unread);
         drop(unread);
