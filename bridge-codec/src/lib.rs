@@ -6,11 +6,9 @@
 //! | apply a bridge's rules for headers and retries | [`Route::carry`] |
 //! | see what was lost | the [`Report`] in [`Mapped`] |
 //! | decide whether to try again | [`MapError`], [`Code`] |
-//! | make an address from headers | [`AddressTemplate`] |
+//! | interpret a broker's answer | [`SqsFailure`], [`mqtt::publish_reason`], [`AmqpOutcome`] |
+//! | make an address from headers, and check it | [`AddressTemplate`], [`check_address`], [`mqtt::check_topic`] |
 //! | read and write the bytes of a transport | the adapters in [`mqtt`], [`amqp`] and [`sqs`], each with a [feature](#features) |
-//!
-//! A receiver turns the message of its transport into an [`Envelope`], a [`Route`] changes its headers, and a sender turns
-//! it into the message of another transport.
 //!
 //! | transport | into the envelope | out of the envelope |
 //! |---|---|---|
@@ -23,47 +21,13 @@
 //! | BlazingMQ | [`bmq_to_envelope`] | [`envelope_to_bmq`] |
 //! | MessageX | [`mx_to_envelope`] | [`envelope_to_mx`] |
 //!
-//! gobridge does not support Fila, BlazingMQ and MessageX, so this crate defines their mappings.
+// Only rustdoc reads the README, so that a change to it rebuilds nothing. Its examples need `amqp`.
+#![cfg_attr(all(doc, any(not(doctest), feature = "amqp")), doc = include_str!("../README.md"))]
 //!
-//! All of these are pure functions; the time and new ids are arguments. They return a [`Report`] of what was left out, why,
-//! and under which [`Counter`]. An error has a [`Code`], which says whether to try again.
+//! ## Differences from gobridge
 //!
-//! ```
-//! # #[cfg(feature = "alloc")]
-//! # fn example() -> Result<(), Box<dyn std::error::Error>> {
-//! use bridge_codec::{Identity, MqttPublish, Route, SqsSender, Timestamp};
-//! use bridge_codec::{envelope_to_sqs, mqtt_to_envelope};
-//!
-//! let now = Timestamp::from_millis(1_772_366_400_000);
-//! let new_id = || Identity::new("5f2b9c1e-8a4d-4c36-9b70-2d1e6f3a8c55").unwrap();
-//! let publish = MqttPublish { topic: "plant/7/temp".into(), payload: "21.5".into(), ..MqttPublish::default() };
-//!
-//! let received = mqtt_to_envelope(publish, &Default::default(), now, new_id)?;
-//! let carried = Route::default().carry(received.value, now, new_id)?;
-//! let sent = envelope_to_sqs(&carried.envelope, &SqsSender::default())?;
-//!
-//! assert_eq!(sent.value.body, "21.5");
-//! assert_eq!(sent.value.attribute("mqtt.topic").unwrap().as_text(), Some("plant/7/temp"));
-//! # Ok(())
-//! # }
-//! # #[cfg(feature = "alloc")]
-//! # example().unwrap();
-//! ```
-//!
-//! # Two laws
-//!
-//! **If a sender returns a message, the broker accepts it.** A header that the broker would refuse is left out. A payload,
-//! address or id that it would refuse is an error that is not retried. This cannot cover what depends on your broker:
-//! permissions, which queues exist, and the largest payload of RabbitMQ, Service Bus, Fila and AMQP 1.0 brokers.
-//!
-//! **The report names everything that is lost or changed, and nothing else.** It does not name what a mapping's table
-//! prescribes for all messages: a number that becomes text, a time in whole seconds, a creation time that the destination
-//! has no place for, the subject in place of the header `gobridge.subject` on AMQP 0.9.1, and identity and expiry on SQS.
-//!
-//! # Differences from gobridge
-//!
-//! The defaults follow gobridge's source code of October 2026; it was not run. Where its page "Message mapping between
-//! transports" or other documents say something else, an option selects that: [`RetryHeaders`], [`Lifted`],
+//! In a few places, gobridge's page "Message mapping between transports" or its other documents disagree with its source
+//! code. The defaults follow the code, and an option selects the documented rule: [`RetryHeaders`], [`Lifted`],
 //! [`Unclassified`], [`RejectedRule`].
 //!
 //! On these points, this crate differs on purpose:
@@ -104,17 +68,6 @@
 //!   error closes the connection.
 //! - **AMQP sections** must be in their order, except that the footer may precede the body. Only parts of the body may
 //!   repeat. Text fields may be strings or symbols, and a missing body is an empty one.
-//!
-//! # Features
-//!
-//! | feature | what it adds |
-//! |---|---|
-//! | `std` (default) | `alloc`, and `Timestamp` from `SystemTime` |
-//! | `alloc` | messages and mappings; without it only names, times, error codes and brokers' answers are available |
-//! | `mqtt` | `MqttPacket`: PUBLISH packets of MQTT 5 |
-//! | `amqp` | `AmqpSections`: the sections of AMQP 1.0 messages |
-//! | `sqs` | `sqs::api`: the JSON of SendMessage, SendMessageBatch and ReceiveMessage |
-//! | `fila`, `bmq` | conversion from and to the types of `fila-codec` and `bmq-codec` |
 #![no_std]
 #![forbid(unsafe_code)]
 #![cfg_attr(docsrs, feature(doc_cfg))]
@@ -205,8 +158,3 @@ pub use sqs::SqsFailure;
 #[cfg(feature = "alloc")]
 pub use sqs::{SqsAttribute, SqsMessage, SqsReceiver, SqsSender, SqsValue, envelope_to_sqs, sqs_to_envelope};
 pub use time::Timestamp;
-
-/// The examples of the README, compiled and run.
-#[cfg(all(doctest, feature = "amqp"))]
-#[doc = include_str!("../README.md")]
-struct Readme;

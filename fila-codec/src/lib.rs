@@ -10,50 +10,13 @@
 //! | keep a delivered message, or pass it to another task | [`OwnedMessage`] |
 //! | write a message or a batch | [`FrameEncoder`], [`BatchBuilder`] |
 //! | look up the fields of a message | [`message`], [`deployed`], [`types`] |
+//! | tell the two layouts apart | [`Layout::detect`] |
 //! | check the rules that decoding does not | [`connection`], [`Validate`] |
 //! | decide what to do about a server's error | [`ErrorCode`], [`metadata`] |
 //! | get byte ranges, JSON or random messages | [`shape`] |
 //!
-//! [`message`] has the *specified layout*, which no server speaks yet. [`deployed`] has the *deployed layout*
-//! of Fila's development build. [`Layout`] tells the two apart, and sessions speak both.
-//! `docs/fila-wire-format.md` describes them.
-//!
-//! For a client or a server, start with the guide `docs/embedding.md`. The README has a complete client.
-//!
-//! # Example
-//!
-//! Encode a message and read it again, without a connection:
-//!
-//! ```
-//! use fila_codec::message::{Message, Nack, NackItem};
-//! use fila_codec::{FrameEncoder, LIMITS, MaxFrame, RequestId, Split, Uuid, split_frame};
-//!
-//! let items = [NackItem {
-//!     queue: "orders".into(),
-//!     message_id: Uuid::from_u128(7),
-//!     error: "upstream answered 429".into(),
-//!     retry_after_ms: Some(30_000),
-//! }];
-//! let mut bytes = Vec::new();
-//! FrameEncoder::new(MaxFrame::DEFAULT).encode(&Nack { items: items[..].into() }, RequestId(3), &mut bytes)?;
-//!
-//! let Split::Frame { frame, .. } = split_frame(&bytes, &LIMITS)? else { panic!("the frame is complete") };
-//! let (Message::Nack(nack), _) = frame.operation().decode()? else { panic!("it is a Nack") };
-//! assert_eq!(nack.items.iter().next().unwrap().error, "upstream answered 429");
-//! # Ok::<(), Box<dyn std::error::Error>>(())
-//! ```
-//!
-//! # Features
-//!
-//! | feature | adds |
-//! |---|---|
-//! | `std` (default) | the same as `alloc` |
-//! | `alloc` | `session`, [`FrameDecoder`], [`Reassembler`], encoding into `Vec` and `BytesMut` |
-//! | `serde` | JSON with the specification's field names: [`Shape::json`](shape::Shape::json), [`Shape::read_json`](shape::Shape::read_json) |
-//! | `arbitrary` | random valid messages: [`Shape::generate`](shape::Shape::generate) |
-//! | `tokio-util` | `FrameCodec` for `tokio_util::codec` |
-//!
-//! Paths that start with `docs/` refer to the repository of this crate.
+// Only rustdoc reads the README, so that a change to it rebuilds nothing. Its examples need `alloc`.
+#![cfg_attr(all(doc, any(not(doctest), feature = "alloc")), doc = include_str!("../README.md"))]
 #![no_std]
 #![forbid(unsafe_code)]
 #![cfg_attr(docsrs, feature(doc_cfg))]
@@ -135,8 +98,3 @@ pub const DEFAULT_PORT: u16 = 5555;
 
 /// The name of the protocol in errors.
 pub const PROTOCOL: &str = "fila";
-
-/// The examples of the README, compiled and run.
-#[cfg(all(doctest, feature = "alloc"))]
-#[doc = include_str!("../README.md")]
-struct Readme;
