@@ -1,11 +1,15 @@
 //! A bridge from MQTT 5 to BlazingMQ. It acknowledges a message only after BlazingMQ has stored it.
 //!
+//! It needs an MQTT broker, such as Mosquitto, and a BlazingMQ broker. Run each command in its own terminal:
+//!
 //! ```sh
-//! cargo run -p mqtt-bridge -- localhost 1883 'sensors/#' localhost:30114 bmq://bmq.test.mem.priority/sensors
+//! mosquitto -p 1883
+//! cargo run -p mini-broker -- --bmq 127.0.0.1:30114
+//! cargo run -p mqtt-bridge -- 127.0.0.1 1883 'sensors/#' 127.0.0.1:30114 bmq://bmq.test.mem.priority/sensors
 //! ```
 //!
-//! It ends if the MQTT connection is lost or a message is not stored. Start it again within a day: the MQTT broker
-//! keeps its session, and repeats the unacknowledged messages of QoS 1.
+//! It prints `subscribed`, and runs until you press Ctrl-C, the MQTT connection is lost, or a message is not stored.
+//! If you start it again within a day, the MQTT broker repeats the unacknowledged messages of QoS 1.
 
 use std::time::SystemTime;
 

@@ -1,8 +1,16 @@
 //! Sends a message through TLS, for example to a proxy that ends TLS for the broker.
 //!
+//! The arguments are `HOST PORT AUTHORITY.pem`. To try it, make a certificate, and start a broker and a proxy:
+//!
 //! ```sh
-//! cargo run -p tls-client -- localhost 30115 authority.pem
+//! openssl req -x509 -newkey rsa:2048 -nodes -keyout key.pem -out cert.pem -subj /CN=broker \
+//!   -addext subjectAltName=IP:127.0.0.1 -addext basicConstraints=critical,CA:FALSE
+//! cargo run -p mini-broker -- --bmq 127.0.0.1:30114    # in a second terminal
+//! socat OPENSSL-LISTEN:30115,bind=127.0.0.1,fork,cert=cert.pem,key=key.pem,verify=0 TCP:127.0.0.1:30114    # in a third
+//! cargo run -p tls-client -- 127.0.0.1 30115 cert.pem
 //! ```
+//!
+//! It prints `stored as` with the message's GUID, and ends.
 
 use std::sync::Arc;
 
