@@ -244,8 +244,8 @@ impl Guard {
         }
     }
 
-    /// Records that `buffered` bytes wait for the answer to the login. The session asks for no more, because it
-    /// would have to end at some length. They are not the client's to finish either.
+    /// Records that `buffered` bytes wait for the answer to the login. The session asks for no more, because more
+    /// bytes would reach a limit and end it. `input_timeout` does not run, because the client did not cause the wait.
     pub fn hold_input(&mut self, buffered: usize) {
         self.drained(buffered, None);
         self.holds_input = buffered > 0;

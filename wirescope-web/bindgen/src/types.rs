@@ -17,7 +17,7 @@ type Types = BTreeMap<&'static str, String>;
 pub fn messages() -> String {
     let mut text = String::from("// Generated from the tables that the codecs decode and encode with.\n");
     let specified = "The messages of Fila in the layout of its specification.";
-    let deployed = "The messages of Fila in the layout of today's servers.";
+    let deployed = "The messages of Fila in the deployed layout, which its development build speaks.";
     fila_messages("Fila", specified, Layout::SPECIFIED, &mut text);
     fila_messages("FilaDeployed", deployed, Layout::DEPLOYED, &mut text);
     let mut bmq = Types::new();

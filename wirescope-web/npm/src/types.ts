@@ -290,7 +290,7 @@ export type FilaLine =
   | FilaLineOf<FilaMessages & UnknownFila, { layout?: "specified" }>
   | FilaLineOf<FilaDeployedMessages & UnknownFila, { layout: "deployed" }>;
 
-/** A Fila frame of one layout: that of the specification, or that of today's servers, whose messages have other fields. */
+/** A Fila frame of one layout: the specified one, or the deployed one, whose messages have other fields. */
 export type FilaLineOf<Messages, Layout> = {
   [Type in keyof Messages]:
     | (FilaHeader & Layout & Omit<Frame<"fila", Type, never>, "message"> & { message?: Messages[Type] })

@@ -506,7 +506,7 @@ enum LayoutArg {
     /// Detect it from the handshake, or else from the messages
     #[default]
     Auto,
-    /// Today's servers
+    /// Fila's development build
     Deployed,
     /// The published specification
     Specified,

@@ -66,7 +66,7 @@ enum GenerateLayout {
     /// The published specification, which no server speaks
     #[default]
     Specified,
-    /// Today's servers
+    /// Fila's development build
     Deployed,
 }
 

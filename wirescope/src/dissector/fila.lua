@@ -247,7 +247,7 @@ protocol("fila", "Fila client protocol", function(proto)
             layouts[key] = #fitting == 1 and fitting[1] or layouts[key]
         end
         layout = layouts[key] or fila_layouts[1]
-        -- Today's servers also accept the specified Handshake. The client then continues in their layout.
+        -- Deployed servers accept the specified Handshake too. The client then continues in their layout.
         if opcode == 1 and layout == fila_layouts[1] then
             layouts[key] = nil
         end

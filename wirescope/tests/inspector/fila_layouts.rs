@@ -1,4 +1,4 @@
-//! The two layouts of Fila, that of today's servers and that of the specification, and their detection.
+//! The two layouts of Fila, the deployed and the specified one, and their detection.
 
 use codec_testkit::fila::vectors::{hex, lines};
 use fila_codec::{FrameEncoder, RequestId, deployed, message, types::Secret};

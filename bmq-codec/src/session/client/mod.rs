@@ -159,8 +159,8 @@ pub struct Settings {
     /// The maximum total size of messages that wait for their acknowledgement, in bytes, with headers and
     /// properties. An empty session accepts one message of any size.
     ///
-    /// So that one queue cannot stop the others, a queue without a stored message can still send one. Such
-    /// messages have a second limit of the same size, and of at least 64 KiB.
+    /// Even if the session is full, a queue with no unacknowledged message may send one. So one stuck queue does not
+    /// block the others. Such messages have a second limit of the same size, and of at least 64 KiB.
     pub max_unacknowledged_bytes: usize,
 }
 

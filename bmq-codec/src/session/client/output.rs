@@ -153,8 +153,10 @@ impl Output {
 
     /// Returns the time at which to call [`timed_out`](Self::timed_out) if no bytes arrive before.
     ///
-    /// It is due at once if a new request or message needs the time for its timeout, or if an event or received
-    /// bytes wait and reading is not paused.
+    /// A session has no clock, so a call such as `put` or `open` cannot start its timeout. After such a call, the
+    /// deadline is due at once, and your next `timed_out` or `received` starts the timeout.
+    ///
+    /// The deadline is also due at once if an event or received bytes wait, unless reading is paused.
     #[must_use]
     pub fn deadline(&self) -> Option<Duration> {
         let now = self.guard.now();

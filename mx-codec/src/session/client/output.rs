@@ -124,7 +124,10 @@ impl Output {
 
     /// Returns the time at which to call [`timed_out`](Self::timed_out) if no bytes arrive before.
     ///
-    /// It is due at once if an event waits and reading is not paused, or if a new command needs the time for its timeout.
+    /// A session has no clock, so `send` cannot start the timeout of a command. When a command starts, the deadline is
+    /// due at once, and your next `timed_out` or `received` starts the timeout.
+    ///
+    /// The deadline is also due at once if an event waits, unless reading is paused.
     #[must_use]
     pub fn deadline(&self) -> Option<Duration> {
         // The protocol has no message for a disconnect, so no bytes would wake the loop.
@@ -209,9 +212,9 @@ impl Output {
 impl Output {
     /// Confirms a message. The broker then deletes it. This also works if the session is full.
     ///
-    /// The command leaves at once, unless you have sent another one since the message arrived, and that has no result
-    /// yet. It then waits for its turn, and is sent even if the other one fails: if this matters, wait for the
-    /// response first.
+    /// The `ACK` usually leaves at once. But if you have sent a command since the message arrived, and that command has
+    /// no result yet, the `ACK` waits for all queued commands. It is sent even if they fail. So if you publish a message
+    /// and then acknowledge its source, wait for the response to `PUBLISH` first.
     ///
     /// If the message [cannot be settled](Self::can_settle), nothing is sent and the result is `Unanswered`.
     pub fn ack(&mut self, message: Unsettled) -> CommandId {

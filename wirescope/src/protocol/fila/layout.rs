@@ -37,7 +37,7 @@ impl Detection {
         if self.is_fixed || self.known.is_some() && !is_handshake {
             return self;
         }
-        // Today's servers also accept the specified `Handshake`. The client then continues in their layout.
+        // Deployed servers accept the specified `Handshake` too. The client then continues in their layout.
         let is_proof = |layout: &&Layout| opcode != Opcode::HANDSHAKE || *layout != Layout::SPECIFIED;
         Self { known: only(opcode, body).or(self.known).filter(is_proof), ..self }
     }
