@@ -1,7 +1,7 @@
 //! Layouts as data, and the functions that interpret them.
 //!
 //! Every declaration of a message also gives its [`Shape`]. Everything that need not be fast works on shapes, with one function for all
-//! messages: [`inspect`](Shape::inspect), [`json`](Shape::json), [`read_json`](Shape::read_json) and [`generate`](Shape::generate).
+//! messages: [`inspect`](Shape::inspect), `json` and `read_json` with the feature `serde`, and `generate` with `arbitrary`.
 //!
 //! ```
 //! use fila_codec::Opcode;
