@@ -49,6 +49,7 @@ const MEMORY: &[[&str; 3]] = &[
     ["posting 64 KiB without waiting : the limit", "one flood n=3000 size=65536", "limit"],
     ["posting 1 KiB without waiting : the limit", "one flood n=150000 size=1024", "limit"],
     ["posting 100 B without waiting : the limit", "one flood n=600000", "limit"],
+    ["posting 10 B without waiting : the limit", "one flood n=1200000 size=10", "limit"],
     ["500,000 round trips : 10,000", "one echo n=500000 window=1000", "one echo n=10000 window=1000"],
 ];
 
