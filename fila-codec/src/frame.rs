@@ -197,6 +197,8 @@ pub fn split_frame<'a>(input: &'a [u8], limits: &Limits) -> Result<Split<'a, Fra
 
 /// Finds the frames of a stream that arrives in chunks.
 ///
+/// Pass each chunk to `frames`. At the end of the stream, call `finish`, which fails if the last frame is truncated.
+///
 /// ```
 /// use fila_codec::{FrameDecoder, LIMITS, Opcode};
 /// let mut decoder = FrameDecoder::new(LIMITS);

@@ -88,6 +88,8 @@ pub fn split_frame<'a>(input: &'a [u8], limits: &Limits) -> Result<Split<'a, Fra
 
 /// Splits a stream that arrives in chunks into frames.
 ///
+/// Pass each chunk to `frames`. At the end of the stream, call `finish`, which fails if the last frame is truncated.
+///
 /// ```
 /// use mx_codec::{FrameDecoder, LIMITS};
 /// let mut decoder = FrameDecoder::new(LIMITS);

@@ -72,6 +72,8 @@ pub fn split_frame<'a>(input: &'a [u8], limits: &Limits) -> Result<Split<'a, Fra
 
 /// Finds events in a stream that arrives in chunks.
 ///
+/// Pass each chunk to `frames`. At the end of the stream, call `finish`, which fails if the last event is truncated.
+///
 /// ```
 /// use bmq_codec::{EventType, FrameDecoder, limits};
 /// let mut decoder = FrameDecoder::new(limits::client());

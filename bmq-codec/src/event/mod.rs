@@ -260,7 +260,8 @@ impl fmt::Debug for Event<'_> {
 }
 
 impl<'a> Event<'a> {
-    /// Reads the header of one whole event.
+    /// Reads the header of an event. `bytes` must be exactly one event: to find the events in a stream, use
+    /// [`split_frame`](crate::split_frame) or `FrameDecoder`.
     ///
     /// # Errors
     /// `truncated` for fewer than 8 bytes; `bad_length` if the length is not that of `bytes`, or if the header is

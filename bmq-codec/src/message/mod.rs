@@ -26,9 +26,9 @@ use core::fmt;
 use core::marker::PhantomData;
 use core::ops::Range;
 
-/// A message that a client sends.
+/// A message that a client sends. The page of [`Message`] lists all its methods.
 pub type PutMessage<'a> = Message<'a, Put>;
-/// A message that a broker delivers.
+/// A message that a broker delivers. The page of [`Message`] lists all its methods.
 pub type PushMessage<'a> = Message<'a, Push>;
 
 /// The kind of PUT messages.

@@ -40,7 +40,7 @@ impl PropertyType {
 
 /// The value of a property.
 ///
-/// `Debug` shows the length of text and bytes only.
+/// For `String` and `Binary`, `Debug` shows only the length. Match the value to get its bytes.
 #[derive(Clone, Copy, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum PropertyValue<'a> {

@@ -45,6 +45,10 @@
 //! # Rules
 //!
 //! - [Deliver](Output::deliver) only while the connection [has room](super::Connection::has_room).
+//! - You choose the tags of consumers and deliveries, and you check the tag in an `ACK` or `NACK`. The session does not count
+//!   deliveries: to behave as the official broker, send a queue's next message only after the client has settled the last one.
+//! - A command borrows from the received bytes. To store a published message, convert it with
+//!   [`RawBuf::from`](crate::json::RawBuf).
 //! - Commands wait until you have answered `AUTH`, and the connection reads nothing meanwhile.
 //! - A client can try again after a refused `AUTH`, as with the official broker, unless you call
 //!   [`Output::set_max_failed_logins`].

@@ -131,7 +131,7 @@ impl Output {
 
 /// # Delivering
 impl Output {
-    /// Sends a message to a consumer. Wait while the session [is congested](Self::is_congested).
+    /// Sends a message to a consumer. Ask [`has_room`](crate::session::Connection::has_room) before each one.
     ///
     /// # Errors
     /// - `too_long` if the message does not fit into a frame. The official broker then treats it as a dead letter.
