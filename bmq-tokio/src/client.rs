@@ -176,8 +176,9 @@ impl Client {
     /// 0.1 seconds to answer the disconnect.
     ///
     /// `Ok` means that the client's node has read the confirmations. It cannot prove that the cluster has stored them:
-    /// a node that has no leader at that moment discards them, and their jobs run again. The same can happen to a
-    /// confirmation whose connection was lost before the drain.
+    /// a node that has no leader at that moment discards them, and their jobs run again. A job can also run again if
+    /// the connection that delivered it was lost, before or during the drain. For example, a replica discards the
+    /// confirmations of a queue for which it has had no subscription.
     ///
     /// ```
     /// # async fn example(client: bmq_tokio::Client) -> Result<(), bmq_tokio::Error> {

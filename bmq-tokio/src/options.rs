@@ -126,9 +126,15 @@ impl Options {
     /// turned heartbeats off, the client leaves only if you set this time.
     ///
     /// The client disconnects in order, so that no delivery counts as a failed attempt. It logs a warning, takes the
-    /// next address at once, and repeats the unacknowledged messages there. If all addresses fail at the same work,
-    /// it waits ten times as long before it leaves again. It stays while it is idle or a slow write makes progress.
-    /// It also stays while a message waits that it could not repeat, such as a broadcast, until one has timed out.
+    /// next address at once, and repeats the unacknowledged messages there. Jobs that it has received from the old node
+    /// can run again. If all addresses fail at the same work, it waits ten times as long before it leaves again.
+    ///
+    /// The waits of sends that fail after a shorter [`send_timeout`](Self::send_timeout) add up. The client stays:
+    /// - while it is idle,
+    /// - while a slow write makes progress. It cannot see progress in the socket's buffer, so allow time for that,
+    /// - while a message waits that it could not repeat, such as a broadcast, until one has timed out,
+    /// - while it closes, or closes a queue with unacknowledged messages. The
+    ///   [`close_timeout`](Self::close_timeout) limits that wait.
     pub fn stall_timeout(self, time: Duration) -> Self {
         Self { stall_timeout: Some(time), ..self }
     }

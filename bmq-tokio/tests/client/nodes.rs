@@ -110,13 +110,15 @@ async fn sends_opens_and_reopens_move_on_from_each_node_that_is_cut_off() {
 #[tokio::test(start_paused = true)]
 async fn rare_sends_with_a_short_timeout_add_up() {
     let (broker, client, producer, _) = with_messages(leaving().send_timeout(SECOND), 0).await;
-    cut_off(&broker);
-    for _ in 0..10 {
-        assert_eq!(client.counters().reconnects, 0);
-        assert!(producer.send("a").await.is_err());
-        sleep(SECOND * 100).await;
+    for round in 0..3 {
+        cut_off(&broker);
+        for _ in 0..10 {
+            assert_eq!(client.counters().reconnects, round);
+            assert!(producer.send("a").await.is_err());
+            sleep(SECOND * 100).await;
+        }
+        producer.send("a").await.unwrap();
     }
-    producer.send("a").await.unwrap();
 }
 
 #[tokio::test(start_paused = true)]
@@ -193,4 +195,51 @@ async fn a_producer_that_is_dropped_between_two_nodes_keeps_its_messages() {
     drop(producer);
     broker.come_up().await;
     receipt.await.unwrap();
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_slow_neighbour_does_not_restart_the_search_for_a_stuck_queue() {
+    let (broker, client, producer, _) = with_messages(leaving().send_timeout(SECOND * 200), 0).await;
+    let stuck = client.producer(B).await.unwrap();
+    broker.fail(B, Fault::Swallows);
+    for _ in 0..10 {
+        drop(stuck.post(&[], "stuck").await.unwrap());
+        sleep(SECOND * 50).await;
+        // The node needs four seconds for this message.
+        cut_off(&broker);
+        let receipt = producer.post(&[], "a").await.unwrap();
+        sleep(SECOND * 4).await;
+        broker.change(|state| state.cut_off.clear());
+        receipt.await.unwrap();
+    }
+    assert_eq!(client.counters().reconnects, 1);
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_queue_that_has_reopened_ends_the_search() {
+    let (broker, client, _producer, _consumer) = with_messages(leaving(), 0).await;
+    for _ in 0..3 {
+        broker.change(|state| state.cut_off = [state.connections.len() % NODES].into());
+        broker.go_down().await;
+        broker.come_up().await;
+        assert!(!client.is_ready());
+        sleep(STALL).await;
+        assert!(client.is_ready());
+    }
+}
+
+#[tokio::test]
+async fn a_stuck_queue_and_a_node_that_is_cut_off_get_one_round() {
+    let (broker, addresses) = cluster().await;
+    let client = Options::new().connect_any(addresses).await.unwrap();
+    let _idle = client.producer(A).await.unwrap();
+    let stuck = client.producer(B).await.unwrap();
+    broker.fail(B, Fault::Swallows);
+    broker.change(|state| state.cut_off = [1].into());
+    drop(stuck.post(&[], "stuck").await.unwrap());
+    while client.counters().reconnects < 3 {
+        soon(client.state().changed()).await.unwrap();
+    }
+    sleep(SECOND).await;
+    assert_eq!(broker.state().connections, [0, 1, 2, 0]);
 }

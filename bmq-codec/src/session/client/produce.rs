@@ -222,7 +222,7 @@ impl Output {
         while let Some((id, message)) = self.unacknowledged.expire(self.guard.now()) {
             if message.was_sent() {
                 self.stalls.silence.has_timeout = true;
-                self.stalls.silence.has_lost_message = true;
+                self.stalls.silence.lost_message = Some(message.handle);
             }
             if let Some(closing) = self.give_up(id, message) {
                 self.advance(closing);

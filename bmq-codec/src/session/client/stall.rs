@@ -24,10 +24,17 @@ pub(super) struct Stalls {
     timeout: Option<Duration>,
     /// The number of nodes that were left without any progress in between.
     left: usize,
-    /// A queue that waited when the last node was left, and its `was_open` at that time.
-    cause: Option<(Handle, bool)>,
+    /// The work for which the last node was left.
+    cause: Option<Work>,
     pub(super) is_changing_node: bool,
     pub(super) silence: Silence,
+}
+
+/// The answer for which a queue waits.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+enum Work {
+    Open(Handle),
+    Send(Handle),
 }
 
 /// The time since the node last sent anything but heartbeats.
@@ -36,11 +43,13 @@ pub(super) struct Silence {
     pub(super) is_broken: bool,
     /// True if a call has timed out since the last check.
     pub(super) has_timeout: bool,
-    /// True if a sent message has timed out.
-    pub(super) has_lost_message: bool,
+    /// The queue of the last sent message that has timed out.
+    pub(super) lost_message: Option<Handle>,
     pub(super) next_check: Option<Duration>,
     /// The number of checks that have found waiting work.
     checks: u32,
+    /// The number of those that have found it in a queue that has worked on this node.
+    new_trouble_checks: u32,
     /// The number of the transmission at the last check.
     transmission: Option<u64>,
 }
@@ -93,9 +102,13 @@ impl Output {
 
     /// Ends the search if this node has done the work for which the last one was left.
     fn note_progress(&mut self) {
-        if let Some((handle, was_open)) = self.stalls.cause
-            && self.queues.get(handle).is_some_and(|queue| queue.remote.has_ack || queue.was_open != was_open)
-        {
+        let is_done = self.stalls.cause.is_some_and(|work| match work {
+            Work::Open(handle) => {
+                self.queues.get(handle).is_some_and(|queue| queue.remote.stage == Stage::Ready)
+            }
+            Work::Send(handle) => self.queues.get(handle).is_some_and(|queue| queue.remote.has_ack),
+        });
+        if is_done {
             self.stalls.cause = None;
             self.stalls.left = 0;
         }
@@ -106,18 +119,31 @@ impl Output {
         let mut cause = None;
         let mut is_new_trouble = false;
         let mut must_stay = false;
+        let has_timeout = mem::take(&mut self.stalls.silence.has_timeout);
         for handle in self.queues.handles() {
-            let Some(queue) = self.queues.get(handle).filter(|queue| waits_for_node(queue)) else { continue };
-            cause.get_or_insert((handle, queue.was_open));
+            let Some(queue) = self.queues.get(handle) else { continue };
+            let has_timed_out = has_timeout && self.stalls.silence.lost_message == Some(handle);
+            if !has_timed_out && !waits_for_node(queue) {
+                continue;
+            }
+            let has_sends = has_timed_out || !queue.backlog.is_empty();
+            let work = if has_sends { Work::Send(handle) } else { Work::Open(handle) };
+            // All queues wait on a node that is cut off. A healthy one must not end the search for a stuck one.
+            if cause.is_none() || self.stalls.cause == Some(work) {
+                cause = Some(work);
+            }
             is_new_trouble |= queue.remote.has_ack;
             must_stay |= self.would_lose_messages(queue);
         }
         let stalls = &mut self.stalls;
         stalls.silence.transmission = Some(self.transmission);
-        if !mem::take(&mut stalls.silence.has_timeout) && cause.is_none() {
+        if !has_timeout && cause.is_none() {
             return;
         }
-        if is_new_trouble {
+        // A single check can meet a healthy message in flight.
+        stalls.silence.new_trouble_checks =
+            stalls.silence.new_trouble_checks.saturating_add(is_new_trouble.into());
+        if stalls.silence.new_trouble_checks >= CHECKS {
             stalls.left = 0;
         }
         stalls.silence.checks = stalls.silence.checks.saturating_add(1);
@@ -139,7 +165,7 @@ impl Output {
         queue.goal == Goal::Close
             || (queue.remote.stage == Stage::Ready
                 && !self.can_repeat(queue)
-                && !self.stalls.silence.has_lost_message)
+                && self.stalls.silence.lost_message.is_none())
     }
 }
 
