@@ -243,3 +243,17 @@ async fn a_stuck_queue_and_a_node_that_is_cut_off_get_one_round() {
     sleep(SECOND).await;
     assert_eq!(broker.state().connections, [0, 1, 2, 0]);
 }
+
+#[tokio::test(start_paused = true)]
+async fn a_leader_that_acknowledges_only_repetitions_does_not_restart_the_search() {
+    let (broker, client, producer, _) = with_messages(leaving(), 0).await;
+    broker.fail(A, Fault::SwallowsNew);
+    drop(producer.post(&[], "repeated").await.unwrap());
+    sleep(SECOND).await;
+    // The leader first sees this message after the client has come back.
+    cut_off(&broker);
+    drop(producer.post(&[], "new").await.unwrap());
+    sleep(STALL * 5).await;
+    assert_eq!(client.counters().acknowledged, 1);
+    assert_eq!(client.counters().reconnects, 1);
+}

@@ -32,6 +32,8 @@ pub enum Fault {
     IgnoresOpen,
     /// Messages are stored, but not acknowledged.
     Swallows,
+    /// Only repeated messages are acknowledged, as by a leader without a quorum.
+    SwallowsNew,
     /// Messages are refused.
     IsFull,
     /// A request to open ends the connection.
@@ -313,10 +315,11 @@ impl Connection {
                 output.ack(put, AckStatus::LIMIT_MESSAGES);
                 continue;
             }
-            if queue.stored.iter().all(|(guid, _)| *guid != put.guid()) {
+            let is_new = queue.stored.iter().all(|(guid, _)| *guid != put.guid());
+            if is_new {
                 queue.stored.push((put.guid(), bytes));
             }
-            if queue.fault != Fault::Swallows {
+            if queue.fault != Fault::Swallows && !(is_new && queue.fault == Fault::SwallowsNew) {
                 output.ack(put, AckStatus::SUCCESS);
             }
         }

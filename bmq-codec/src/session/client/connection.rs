@@ -351,6 +351,7 @@ impl Output {
             heartbeat_limit: interval.saturating_mul(most.saturating_add(1)),
         };
         self.stalls.is_changing_node = false;
+        self.stalls.login_transmission = self.transmission;
         self.link = Link::Open;
         self.guard.logged_in();
         self.events.push_back(ClientEvent::Connected(Identity::decode(&response.broker_identity)));

@@ -251,12 +251,14 @@ impl Output {
     /// Reports the result of a message. Returns its queue if that waited for it in order to close.
     #[inline]
     fn report(&mut self, message: Message, guid: MessageGuid, status: Option<AckStatus>) -> Option<Handle> {
-        let Message { handle, number, event, .. } = message;
+        let Message { handle, number, event, transmission, .. } = message;
         self.unacknowledged.recycle(event);
         self.events.push_back(ClientEvent::Ack(Ack { handle, number, guid, status }));
         let queue = self.queues.get_mut(handle)?;
         queue.backlog.removed();
-        queue.remote.has_ack |= status.is_some();
+        // A leader without a quorum still acknowledges the repetition of a message that only it has stored.
+        let is_new = transmission >= Some(self.stalls.login_transmission);
+        queue.remote.has_ack |= status.is_some() && (is_new || queue.backlog.is_empty());
         (queue.goal == Goal::Close && queue.backlog.is_empty()).then_some(handle)
     }
 }

@@ -86,7 +86,7 @@ pub(super) struct Remote {
     /// The time of the first refusal that can end the queue.
     pub(super) refused_since: Option<Duration>,
     pub(super) stage: Stage,
-    /// True if the broker has answered a message.
+    /// True if the broker has answered a new message, or all repeated ones.
     pub(super) has_ack: bool,
 }
 

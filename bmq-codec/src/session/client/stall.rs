@@ -27,6 +27,8 @@ pub(super) struct Stalls {
     /// The work for which the last node was left.
     cause: Option<Work>,
     pub(super) is_changing_node: bool,
+    /// The number of the transmission at the last login. Messages of an earlier one are repetitions.
+    pub(super) login_transmission: u64,
     pub(super) silence: Silence,
 }
 
