@@ -127,7 +127,11 @@ impl Options {
     ///
     /// The client disconnects in order, so that no delivery counts as a failed attempt. It logs a warning, takes the
     /// next address at once, and repeats the unacknowledged messages there. Jobs that it has received from the old node
-    /// can run again. If all addresses fail at the same work, it waits ten times as long before it leaves again.
+    /// can run again. Once it has tried all addresses for the same work, it waits ten times as long before it leaves.
+    ///
+    /// **A leader without a quorum acknowledges a repeated message that only it has stored.** That message is lost if
+    /// the other nodes go on without this leader. The client can come back to such a leader if it cannot reach
+    /// another address, or if you shorten this time. If you cannot accept that, set this time to 0.
     ///
     /// The waits of sends that fail after a shorter [`send_timeout`](Self::send_timeout) add up. The client stays:
     /// - while it is idle,

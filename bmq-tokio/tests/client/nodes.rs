@@ -60,13 +60,13 @@ async fn a_cluster_without_a_quorum_gets_one_round_even_if_a_node_is_down() {
     let producer = client.producer(A).await.unwrap();
     broker.change(|state| state.cut_off = (0..NODES).collect());
     let receipt = producer.post(&[], "a").await.unwrap();
-    while client.counters().reconnects < 3 {
+    while client.counters().reconnects < 2 {
         soon(client.state().changed()).await.unwrap();
     }
     sleep(SECOND).await;
     broker.change(|state| state.cut_off.clear());
     soon(receipt).await.unwrap();
-    assert_eq!(broker.state().connections, [0, 2, 0, 2]);
+    assert_eq!(broker.state().connections, [0, 2, 0]);
 }
 
 #[tokio::test]
@@ -229,7 +229,7 @@ async fn a_queue_that_has_reopened_ends_the_search() {
 }
 
 #[tokio::test]
-async fn a_stuck_queue_and_a_node_that_is_cut_off_get_one_round() {
+async fn a_stuck_queue_and_a_node_that_is_cut_off_get_one_round_that_ends_on_the_last_node() {
     let (broker, addresses) = cluster().await;
     let client = Options::new().connect_any(addresses).await.unwrap();
     let _idle = client.producer(A).await.unwrap();
@@ -237,11 +237,11 @@ async fn a_stuck_queue_and_a_node_that_is_cut_off_get_one_round() {
     broker.fail(B, Fault::Swallows);
     broker.change(|state| state.cut_off = [1].into());
     drop(stuck.post(&[], "stuck").await.unwrap());
-    while client.counters().reconnects < 3 {
+    while client.counters().reconnects < 2 {
         soon(client.state().changed()).await.unwrap();
     }
     sleep(SECOND).await;
-    assert_eq!(broker.state().connections, [0, 1, 2, 0]);
+    assert_eq!(broker.state().connections, [0, 1, 2]);
 }
 
 #[tokio::test(start_paused = true)]

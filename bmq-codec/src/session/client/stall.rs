@@ -11,7 +11,7 @@ use core::time::Duration;
 /// earlier, and a stall of the application counts only once.
 const CHECKS: u32 = 10;
 
-/// The number of checks after all nodes have failed at the same work.
+/// The number of checks after all other nodes have failed at the same work.
 const PATIENT_CHECKS: u32 = 10 * CHECKS;
 
 const REASON: &str = "the node has answered only heartbeats while a message or a request to open waited";
@@ -61,8 +61,8 @@ impl Output {
     /// Lets the session leave a node that has sent nothing but heartbeats for `timeout` while a message or a request
     /// to open waited. A node that is cut off from its cluster behaves like that. By default, the session stays.
     ///
-    /// `nodes` is the number of addresses among which you change. If all of them fail at the same work, the session
-    /// waits ten times as long. A `timeout` of `None` means the broker's heartbeat limit, and 0 means never.
+    /// `nodes` is the number of addresses among which you change. Once it has reached the last of them for the same
+    /// work, the session waits ten times as long. A `timeout` of `None` means the broker's heartbeat limit, and 0 means never.
     ///
     /// The session disconnects in order, and then reports a fatal error: reconnect to the next address. It stays
     /// during a slow write, and while a message waits that it could not send again, unless one has already timed out.
@@ -149,7 +149,10 @@ impl Output {
             stalls.left = 0;
         }
         stalls.silence.checks = stalls.silence.checks.saturating_add(1);
-        let needed = if stalls.left < stalls.nodes { CHECKS } else { PATIENT_CHECKS };
+        // The round ends on the last node. The first may be a leader without a quorum, which would acknowledge the
+        // repetition of a message that only it has stored. With the default times, the long wait outlasts that message.
+        let is_round_over = stalls.left >= stalls.nodes.saturating_sub(1).max(1);
+        let needed = if is_round_over { PATIENT_CHECKS } else { CHECKS };
         if stalls.silence.checks >= needed && !must_stay {
             stalls.left = stalls.left.saturating_add(1);
             stalls.cause = cause.or(stalls.cause);
