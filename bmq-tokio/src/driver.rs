@@ -17,6 +17,7 @@ use tokio::task::{coop, yield_now};
 use tokio::time::{Instant, Sleep, sleep, timeout};
 
 use crate::attempts::Attempts;
+use crate::nodes::{self, Nodes};
 use crate::options::FreshCredentials;
 use crate::session::Session;
 use crate::shared::Shared;
@@ -74,26 +75,26 @@ impl Driver {
         }
     }
 
-    pub(crate) async fn run<F, S>(mut self, mut open: impl FnMut() -> F)
+    pub(crate) async fn run<F, S>(mut self, mut nodes: Nodes<impl FnMut(usize) -> F>)
     where
         F: Future<Output = io::Result<S>>,
         S: AsyncRead + AsyncWrite,
     {
         let shared = self.shared.clone();
         let client = &*shared.name;
+        let mut replacement = None;
         loop {
-            let Err(error) = self.attempt(open()).await;
+            let error;
+            (error, replacement) = self.use_next_node(&mut nodes, replacement).await;
             if shared.lock().has_ended_cleanly() {
                 return;
             }
-            let is_searching = shared.lock().output.is_changing_node();
+            let is_searching = shared.lock().link.is_changing_node;
             let logged_in_at = self.logged_in_at.take();
-            let has_left = is_searching && logged_in_at.is_some();
+            let has_left = replacement.is_some();
             // The broker's text may repeat the credentials.
             match &error {
-                _ if has_left => {
-                    tracing::warn!(client, %error, "leaving a node that answers only heartbeats")
-                }
+                _ if has_left => {}
                 Error::Login(refusal) => {
                     tracing::warn!(client, category = ?refusal.category, "the login was refused")
                 }
@@ -120,22 +121,48 @@ impl Driver {
         }
     }
 
+    /// Uses the given connection, or else one to the next address. Returns the reason for its end, and the connection
+    /// that replaces it if the client has left a stalled node.
+    async fn use_next_node<F, S>(
+        &mut self,
+        nodes: &mut Nodes<impl FnMut(usize) -> F>,
+        stream: Option<S>,
+    ) -> (Error, Option<S>)
+    where
+        F: Future<Output = io::Result<S>>,
+        S: AsyncRead + AsyncWrite,
+    {
+        let shared = self.shared.clone();
+        let stream = stream.ok_or_else(|| nodes.connect_next());
+        let mut attempt = pin!(self.attempt(async {
+            match stream {
+                Ok(stream) => Ok(stream),
+                Err(connecting) => connecting.await,
+            }
+        }));
+        let replacement = tokio::select! {
+            biased;
+            Err(error) = &mut attempt => return (error, None),
+            stream = nodes.replace_stalled(&shared) => stream,
+        };
+        let Err(error) = attempt.await;
+        (error, Some(replacement))
+    }
+
     /// Opens a connection, and uses it until it ends.
     async fn attempt<S: AsyncRead + AsyncWrite>(
         &mut self,
         stream: impl Future<Output = io::Result<S>>,
     ) -> Result<Infallible, Error> {
         let shared = self.shared.clone();
-        let limit = Some(shared.options.connect_timeout).filter(|time| !time.is_zero());
-        let opening = timeout(limit.unwrap_or(Duration::MAX), async {
+        let opening = nodes::in_time(&shared.options, async {
             if let Some(get) = &shared.options.credentials {
                 let credentials = get().await?;
                 shared.lock().output.set_credentials(credentials);
             }
-            Ok::<_, Error>(stream.await?)
+            Ok(stream.await?)
         });
-        let too_slow = |_| io::Error::new(ErrorKind::TimedOut, "connecting took too long");
-        let mut stream = pin!(self.offline(opening).await?.map_err(too_slow)??);
+        let mut stream = pin!(self.offline(opening).await??);
         self.reconnect()?;
         let result = self.online(&mut stream).await;
         // TLS announces the end. A dead peer must not delay the next attempt.
@@ -254,6 +281,10 @@ impl Driver {
             session.output.transmit_vectored(&mut self.transmission);
             self.is_writing = self.transmission.has_remaining();
         }
+        if let count @ 1.. = session.output.take_stall() {
+            session.link.nodes_to_try = count;
+            shared.stalled.notify_one();
+        }
         let timeout = session.output.deadline().unwrap_or(Duration::MAX).min(now - self.start + IDLE);
         drop(session);
         self.due = deadline.min(self.start + timeout);
@@ -290,6 +321,7 @@ impl Driver {
                     let host = broker.host_name;
                     session.log.push(Box::new(move |client| tracing::info!(client, ?host, "connected")));
                     session.link.is_connected = true;
+                    session.link.is_changing_node = false;
                     session.counters.reconnects += u64::from(self.attempts.has_logged_in);
                     has_logged_in = true;
                 }

@@ -25,6 +25,7 @@ mod ending;
 mod error;
 mod inbox;
 mod message;
+mod nodes;
 mod options;
 mod outbox;
 mod producer;

@@ -11,6 +11,7 @@ use tokio::io::{AsyncRead, AsyncWrite};
 
 use crate::address::Host;
 use crate::driver::Driver;
+use crate::nodes::Nodes;
 use crate::shared::Shared;
 use crate::{Client, Credentials, Error, Identity, State};
 
@@ -125,13 +126,13 @@ impl Options {
     /// usually 33 seconds. With one address, with [`connect_with`](Self::connect_with), or with a broker that has
     /// turned heartbeats off, the client leaves only if you set this time.
     ///
-    /// The client disconnects in order, so that no delivery counts as a failed attempt. It logs a warning, takes the
-    /// next address at once, and repeats the unacknowledged messages there. Jobs that it has received from the old node
-    /// can run again. Once it has tried all addresses for the same work, it waits ten times as long before it leaves.
+    /// The client leaves only when another address has accepted its connection. It then logs a warning, disconnects in
+    /// order, so that no delivery counts as a failed attempt, and repeats its unacknowledged messages on the new node.
+    /// Jobs that it has received from the old node can run again.
     ///
-    /// **A leader without a quorum acknowledges a repeated message that only it has stored.** That message is lost if
-    /// the other nodes go on without this leader. The client can come back to such a leader if it cannot reach
-    /// another address, or if you shorten this time. If you cannot accept that, set this time to 0.
+    /// It goes back to an address that has failed at the same work only after ten times as long, and only when its
+    /// repeated messages have their results. A leader without a quorum would acknowledge them, although no other node
+    /// has them. So set this option for a single address only if each connection reaches the next node.
     ///
     /// The waits of sends that fail after a shorter [`send_timeout`](Self::send_timeout) add up. The client stays:
     /// - while it is idle,
@@ -215,31 +216,28 @@ impl Options {
         if addresses == 0 {
             return Err(Error::Address("the list is empty"));
         }
-        let mut next = 0;
-        let open = move || {
-            let host = hosts[next].clone();
-            next = (next + 1) % hosts.len();
-            host.connect()
-        };
-        self.start(open, addresses).await
+        self.start(move |index| hosts[index].clone().connect(), addresses).await
     }
 
     /// Connects through your own transport, such as TLS. `open` is called for each attempt.
     ///
     /// # Errors
     /// If the first attempt fails.
-    pub async fn connect_with<F, S>(self, open: impl FnMut() -> F + Send + 'static) -> Result<Client, Error>
+    pub async fn connect_with<F, S>(
+        self,
+        mut open: impl FnMut() -> F + Send + 'static,
+    ) -> Result<Client, Error>
     where
         F: Future<Output = io::Result<S>> + Send + 'static,
         S: AsyncRead + AsyncWrite + Send + 'static,
     {
-        self.start(open, 1).await
+        self.start(move |_| open(), 1).await
     }
 
-    /// `open` takes turns among this many `addresses`.
+    /// `open` gets the index of one of the `addresses`.
     async fn start<F, S>(
         self,
-        open: impl FnMut() -> F + Send + 'static,
+        open: impl FnMut(usize) -> F + Send + 'static,
         addresses: usize,
     ) -> Result<Client, Error>
     where
@@ -258,12 +256,12 @@ impl Options {
         output.set_timeout(Timeout::Close, self.close_timeout);
         output.set_timeout(Timeout::Disconnect, self.close_timeout);
         if addresses > 1 || self.stall_timeout.is_some() {
-            output.leave_stalled_nodes(addresses, self.stall_timeout);
+            output.detect_stalls(addresses, self.stall_timeout);
         }
 
         let shared = Arc::new(Shared::new(output, self, name.into()));
         let client = Client::new(shared.clone());
-        tokio::spawn(Driver::new(input, shared, addresses).run(open));
+        tokio::spawn(Driver::new(input, shared, addresses).run(Nodes::new(open, addresses)));
         match client.wait_for(|state| !matches!(state, State::Connecting)).await {
             State::Closed(Err(error)) => Err(error),
             _ => Ok(client),

@@ -48,6 +48,10 @@ pub(crate) struct Session {
 #[derive(Default)]
 pub(crate) struct Link {
     pub(crate) is_connected: bool,
+    /// The number of addresses that the search for another node should try next.
+    pub(crate) nodes_to_try: usize,
+    /// True from the moment that the client leaves a stalled node until the next login.
+    pub(crate) is_changing_node: bool,
     /// The number of connections and attempts that have ended.
     pub(crate) ended: u64,
     /// The number of transmissions that the driver has taken.
@@ -121,7 +125,14 @@ impl Session {
         }
     }
 
+    /// Returns false if the stall has ended.
+    pub(crate) fn leave_node(&mut self, skipped: usize) -> bool {
+        self.link.is_changing_node = self.output.leave_node(skipped);
+        self.link.is_changing_node
+    }
+
     pub(crate) fn connection_lost(&mut self) {
+        self.link.nodes_to_try = 0;
         self.count_unproven_confirmations();
         self.link.is_connected = false;
         self.link.ended += 1;

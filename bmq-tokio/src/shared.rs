@@ -20,6 +20,8 @@ pub(crate) struct Shared {
     pub(crate) called: Notify,
     /// Wakes waiting calls after a turn of the driver.
     pub(crate) changed: Notify,
+    /// Wakes the search for another node.
+    pub(crate) stalled: Notify,
     /// Handles can be dropped outside the runtime.
     pub(crate) runtime: tokio::runtime::Handle,
 }
@@ -49,6 +51,7 @@ impl Shared {
             state: watch::Sender::new(State::Connecting),
             called: Notify::new(),
             changed: Notify::new(),
+            stalled: Notify::new(),
             runtime: tokio::runtime::Handle::current(),
         }
     }

@@ -126,7 +126,7 @@ impl Session {
                 status.refusal.is_some_and(|refusal| refusal.category == StatusCategory::E_TIMEOUT);
             let has_confirmations = status.held_confirmations > 0 && !is_ignored;
             // Without a connection, closing would fail the messages at once.
-            let keeps_messages = self.drain.is_some() || self.output.is_changing_node();
+            let keeps_messages = self.drain.is_some() || self.link.is_changing_node;
             has_confirmations || (keeps_messages && status.pending_messages > 0)
         })
     }

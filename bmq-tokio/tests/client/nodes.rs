@@ -50,23 +50,26 @@ async fn only_a_client_with_several_addresses_leaves_by_default() {
 }
 
 #[tokio::test]
-async fn a_cluster_without_a_quorum_gets_one_round_even_if_a_node_is_down() {
-    let (broker, mut addresses) = cluster().await;
-    let down = tokio::net::TcpSocket::new_v4().unwrap();
-    down.bind(([127, 0, 0, 1], 0).into()).unwrap();
-    addresses[1] = down.local_addr().unwrap().to_string();
-    let options = Options::new().max_reconnects(0).backoff(SECOND * 600, SECOND * 600);
-    let client = options.connect_any(addresses).await.unwrap();
-    let producer = client.producer(A).await.unwrap();
-    broker.change(|state| state.cut_off = (0..NODES).collect());
-    let receipt = producer.post(&[], "a").await.unwrap();
-    while client.counters().reconnects < 2 {
-        soon(client.state().changed()).await.unwrap();
+async fn a_client_does_not_go_back_to_a_leader_that_would_acknowledge_its_repetition() {
+    for (unreachable, visited) in [(1..2, &[0, 2][..]), (2..3, &[0, 1]), (1..3, &[0])] {
+        let (broker, mut addresses) = cluster().await;
+        // A bound socket that does not listen refuses connections.
+        let down = tokio::net::TcpSocket::new_v4().unwrap();
+        down.bind(([127, 0, 0, 1], 0).into()).unwrap();
+        addresses[unreachable].fill(down.local_addr().unwrap().to_string());
+        let options = Options::new().max_reconnects(0).stall_timeout(SECOND / 20);
+        let client = options.connect_any(addresses).await.unwrap();
+        let producer = client.producer(A).await.unwrap();
+        broker.fail(A, Fault::SwallowsNew);
+        broker.change(|state| state.cut_off = [1, 2].into());
+        let mut receipt = producer.post(&[], "a").await.unwrap();
+        while broker.state().connections.len() < visited.len() {
+            soon(client.state().changed()).await.unwrap();
+        }
+        assert!(timeout(SECOND * 3 / 2, &mut receipt).await.is_err());
+        assert_eq!(broker.state().connections, visited);
+        assert!(matches!(*client.state().borrow(), State::Connected));
     }
-    sleep(SECOND).await;
-    broker.change(|state| state.cut_off.clear());
-    soon(receipt).await.unwrap();
-    assert_eq!(broker.state().connections, [0, 2, 0]);
 }
 
 #[tokio::test]
@@ -189,11 +192,12 @@ async fn leaving_waits_for_a_message_that_cannot_be_repeated() {
 async fn a_producer_that_is_dropped_between_two_nodes_keeps_its_messages() {
     let (broker, _client, producer, _) = with_messages(leaving(), 0).await;
     cut_off(&broker);
-    broker.change(|state| state.is_down = true);
+    broker.change(|state| state.delays_login = true);
     let receipt = producer.post(&[], "a").await.unwrap();
     sleep(STALL + SECOND).await;
     drop(producer);
-    broker.come_up().await;
+    assert_eq!(broker.state().disconnects, 1);
+    broker.change(|state| state.delays_login = false);
     receipt.await.unwrap();
 }
 
@@ -256,4 +260,28 @@ async fn a_leader_that_acknowledges_only_repetitions_does_not_restart_the_search
     sleep(STALL * 5).await;
     assert_eq!(client.counters().acknowledged, 1);
     assert_eq!(client.counters().reconnects, 1);
+}
+
+#[tokio::test(start_paused = true)]
+async fn an_open_that_all_nodes_ignore_moves_on_only_after_ten_times_as_long() {
+    let (broker, client, ..) = with_messages(leaving().request_timeout(Duration::ZERO), 0).await;
+    broker.fail(B, Fault::IgnoresOpen);
+    assert!(timeout(STALL * 12, client.producer(B)).await.is_err());
+    let attempts = broker.state().attempts.clone();
+    let waits: Vec<_> = attempts.windows(2).map(|pair| (pair[1] - pair[0]).as_secs()).collect();
+    assert_eq!(waits, [30, 300]);
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_node_that_recovers_while_the_next_one_is_unreachable_keeps_its_client() {
+    let log = Log::new();
+    let (broker, client, producer, _) = with_messages(leaving(), 0).await;
+    cut_off(&broker);
+    broker.change(|state| state.is_down = true);
+    let receipt = producer.post(&[], "a").await.unwrap();
+    sleep(STALL * 2).await;
+    broker.change(|state| state.cut_off.clear());
+    broker.come_up().await;
+    receipt.await.unwrap();
+    assert!(client.counters().reconnects == 0 && log.count("cannot leave") > 0);
 }

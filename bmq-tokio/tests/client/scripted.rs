@@ -86,6 +86,8 @@ pub struct State {
     pub connections: Vec<usize>,
     pub logins: Vec<String>,
     pub refuses_login: bool,
+    /// True while the broker reads nothing from a client that has no queue.
+    pub delays_login: bool,
     pub disconnects: usize,
     /// The number of clients that the broker has taken for dead.
     pub silent_clients: usize,
@@ -202,7 +204,8 @@ impl Scripted {
         let mut unsent = Vec::new();
         let mut next_write = Instant::now();
         while self.state().cuts == cuts {
-            let is_frozen = self.state().is_frozen;
+            let is_delayed = self.state().delays_login && connection.handles.is_empty();
+            let is_frozen = self.state().is_frozen || is_delayed;
             connection.output.transmit_into(&mut unsent);
             let deadline = connection.output.deadline().map(|deadline| connection.start + deadline);
             let may_write = next_write <= Instant::now();

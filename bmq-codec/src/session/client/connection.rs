@@ -350,7 +350,6 @@ impl Output {
             has_answered_disconnect: false,
             heartbeat_limit: interval.saturating_mul(most.saturating_add(1)),
         };
-        self.stalls.is_changing_node = false;
         self.stalls.login_transmission = self.transmission;
         self.link = Link::Open;
         self.guard.logged_in();

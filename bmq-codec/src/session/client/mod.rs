@@ -44,7 +44,7 @@
 //! |---|---|
 //! | send without an ACK, or compressed | [`Output::put_with`] |
 //! | replace the credentials for the next renewal or reconnect | [`Output::set_credentials`] |
-//! | leave a node that is cut off from its cluster | [`Output::leave_stalled_nodes`] |
+//! | leave a node that is cut off from its cluster | [`Output::detect_stalls`] |
 //! | send a long payload without a copy | [`Output::put_shared`] with [`Output::transmit_vectored`], in a loop without `Connection` |
 //! | keep a delivered message, which borrows from the receive buffer | [`OwnedMessage`](crate::OwnedMessage); [`Output::copy_message`] copies it once into reused memory |
 //!

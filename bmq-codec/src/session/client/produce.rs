@@ -198,7 +198,7 @@ impl Output {
         !queue.is_broadcast && !queue.deduplication.is_zero() && self.unacknowledged.has_guids()
     }
 
-    fn backlog(&mut self, handle: Handle) -> Vec<MessageGuid> {
+    pub(super) fn backlog(&mut self, handle: Handle) -> Vec<MessageGuid> {
         self.queues.get_mut(handle).map_or_else(Vec::new, |queue| queue.backlog.ids(&self.unacknowledged))
     }
 

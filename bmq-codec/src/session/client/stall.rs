@@ -11,7 +11,7 @@ use core::time::Duration;
 /// earlier, and a stall of the application counts only once.
 const CHECKS: u32 = 10;
 
-/// The number of checks after all other nodes have failed at the same work.
+/// The number of checks after which the client may go back to a node that has failed at the same work.
 const PATIENT_CHECKS: u32 = 10 * CHECKS;
 
 const REASON: &str = "the node has answered only heartbeats while a message or a request to open waited";
@@ -19,14 +19,13 @@ const REASON: &str = "the node has answered only heartbeats while a message or a
 /// The settings, and the search for a node that works. Both outlast a connection.
 #[derive(Debug, Default)]
 pub(super) struct Stalls {
-    /// 0 if the session never leaves a node.
+    /// 0 if the session does not look for stalls.
     nodes: usize,
     timeout: Option<Duration>,
-    /// The number of nodes that were left without any progress in between.
-    left: usize,
+    /// The number of nodes that were left or skipped without any progress in between.
+    passed: usize,
     /// The work for which the last node was left.
     cause: Option<Work>,
-    pub(super) is_changing_node: bool,
     /// The number of the transmission at the last login. Messages of an earlier one are repetitions.
     pub(super) login_transmission: u64,
     pub(super) silence: Silence,
@@ -52,29 +51,51 @@ pub(super) struct Silence {
     checks: u32,
     /// The number of those that have found it in a queue that has worked on this node.
     new_trouble_checks: u32,
+    /// The work that the last of them has found.
+    work: Option<Work>,
     /// The number of the transmission at the last check.
     transmission: Option<u64>,
+    /// The next result of `take_stall`.
+    nodes_to_try: usize,
 }
 
 /// # Clusters
+///
+/// A node that is cut off from its cluster still answers heartbeats. To leave it, call `detect_stalls` once. Whenever
+/// `take_stall` returns more than 0, connect to the next address, and call `leave_node` when you have that socket.
 impl Output {
-    /// Lets the session leave a node that has sent nothing but heartbeats for `timeout` while a message or a request
-    /// to open waited. A node that is cut off from its cluster behaves like that. By default, the session stays.
+    /// Makes the session notice a node that has sent nothing but heartbeats for `timeout` while a message or a request
+    /// to open waited. A slow write does not count.
     ///
-    /// `nodes` is the number of addresses among which you change. Once it has reached the last of them for the same
-    /// work, the session waits ten times as long. A `timeout` of `None` means the broker's heartbeat limit, and 0 means never.
-    ///
-    /// The session disconnects in order, and then reports a fatal error: reconnect to the next address. It stays
-    /// during a slow write, and while a message waits that it could not send again, unless one has already timed out.
-    pub const fn leave_stalled_nodes(&mut self, nodes: usize, timeout: Option<Duration>) {
+    /// `nodes` is the number of addresses among which you change. A `timeout` of `None` means the broker's heartbeat
+    /// limit, and 0 means never.
+    pub const fn detect_stalls(&mut self, nodes: usize, timeout: Option<Duration>) {
         self.stalls.nodes = nodes;
         self.stalls.timeout = timeout;
     }
 
-    /// Returns true from the moment that the session [leaves a node](Self::leave_stalled_nodes) until the next login.
-    #[must_use]
-    pub const fn is_changing_node(&self) -> bool {
-        self.stalls.is_changing_node
+    /// Returns how many of the following addresses you should try, or 0 to stay. While a stall lasts, the session
+    /// reports it again after each tenth of the timeout.
+    ///
+    /// Addresses that have failed at the same work count only after ten times the timeout, and only when no repeated
+    /// message waits. A leader without a quorum would acknowledge such a message, although no other node has it.
+    pub fn take_stall(&mut self) -> usize {
+        mem::take(&mut self.stalls.silence.nodes_to_try)
+    }
+
+    /// Leaves a node that has stalled. `skipped` is the number of addresses that you could not reach.
+    ///
+    /// The session disconnects in order, and then reports a fatal error: reconnect with your new socket. It returns
+    /// false and stays if the stall has ended meanwhile.
+    pub fn leave_node(&mut self, skipped: usize) -> bool {
+        if self.link != Link::Open || self.stalls.silence.is_broken || self.nodes_to_try() == 0 {
+            return false;
+        }
+        let stalls = &mut self.stalls;
+        stalls.passed = stalls.passed.saturating_add(skipped).saturating_add(1);
+        stalls.cause = stalls.silence.work.or(stalls.cause);
+        self.abandon(REASON);
+        true
     }
 
     /// Runs the checks that are due. This must precede the heartbeat, which resets the progress of a write.
@@ -112,15 +133,14 @@ impl Output {
         });
         if is_done {
             self.stalls.cause = None;
-            self.stalls.left = 0;
+            self.stalls.passed = 0;
         }
     }
 
     #[cold]
     fn check_node(&mut self) {
-        let mut cause = None;
+        let mut found = None;
         let mut is_new_trouble = false;
-        let mut must_stay = false;
         let has_timeout = mem::take(&mut self.stalls.silence.has_timeout);
         for handle in self.queues.handles() {
             let Some(queue) = self.queues.get(handle) else { continue };
@@ -131,46 +151,60 @@ impl Output {
             let has_sends = has_timed_out || !queue.backlog.is_empty();
             let work = if has_sends { Work::Send(handle) } else { Work::Open(handle) };
             // All queues wait on a node that is cut off. A healthy one must not end the search for a stuck one.
-            if cause.is_none() || self.stalls.cause == Some(work) {
-                cause = Some(work);
+            if found.is_none() || self.stalls.cause == Some(work) {
+                found = Some(work);
             }
             is_new_trouble |= queue.remote.has_ack;
-            must_stay |= self.would_lose_messages(queue);
         }
-        let stalls = &mut self.stalls;
-        stalls.silence.transmission = Some(self.transmission);
-        if !has_timeout && cause.is_none() {
+        let silence = &mut self.stalls.silence;
+        silence.transmission = Some(self.transmission);
+        if !has_timeout && found.is_none() {
             return;
         }
+        silence.work = found;
+        silence.checks = silence.checks.saturating_add(1);
         // A single check can meet a healthy message in flight.
-        stalls.silence.new_trouble_checks =
-            stalls.silence.new_trouble_checks.saturating_add(is_new_trouble.into());
-        if stalls.silence.new_trouble_checks >= CHECKS {
-            stalls.left = 0;
+        silence.new_trouble_checks = silence.new_trouble_checks.saturating_add(is_new_trouble.into());
+        if silence.new_trouble_checks >= CHECKS {
+            self.stalls.passed = 0;
         }
-        stalls.silence.checks = stalls.silence.checks.saturating_add(1);
-        // The round ends on the last node. The first may be a leader without a quorum, which would acknowledge the
-        // repetition of a message that only it has stored. With the default times, the long wait outlasts that message.
-        let is_round_over = stalls.left >= stalls.nodes.saturating_sub(1).max(1);
-        let needed = if is_round_over { PATIENT_CHECKS } else { CHECKS };
-        if stalls.silence.checks >= needed && !must_stay {
-            stalls.left = stalls.left.saturating_add(1);
-            stalls.cause = cause.or(stalls.cause);
-            stalls.is_changing_node = true;
-            self.abandon(REASON);
+        self.stalls.silence.nodes_to_try = self.nodes_to_try();
+    }
+
+    fn nodes_to_try(&mut self) -> usize {
+        let checks = self.stalls.silence.checks;
+        if checks < CHECKS {
+            return 0;
         }
+        let handles = self.queues.handles();
+        if handles.iter().any(|handle| self.would_lose_messages(*handle)) {
+            return 0;
+        }
+        // A single address may lead to any node.
+        let others = self.stalls.nodes.saturating_sub(1).max(1);
+        let may_go_back =
+            checks >= PATIENT_CHECKS && !handles.iter().any(|handle| self.has_repetition(*handle));
+        if may_go_back { others } else { others.saturating_sub(self.stalls.passed) }
     }
 
     /// Returns true if the end of the connection would fail messages of a queue that the node may still store.
-    fn would_lose_messages(&self, queue: &Queue) -> bool {
-        if queue.backlog.is_empty() {
+    fn would_lose_messages(&self, handle: Handle) -> bool {
+        let Some(queue) = self.queues.get(handle).filter(|queue| !queue.backlog.is_empty()) else {
             return false;
-        }
+        };
         // Closing has its own timeout. Other messages could keep the session here forever, although they all fail.
         queue.goal == Goal::Close
             || (queue.remote.stage == Stage::Ready
                 && !self.can_repeat(queue)
                 && self.stalls.silence.lost_message.is_none())
+    }
+
+    /// Returns true if a queue has a message that was already sent on an earlier connection.
+    fn has_repetition(&mut self, handle: Handle) -> bool {
+        let oldest = self.backlog(handle).first().and_then(|id| self.unacknowledged.messages.get(*id));
+        oldest
+            .and_then(|message| message.transmission)
+            .is_some_and(|sent| sent < self.stalls.login_transmission)
     }
 }
 
