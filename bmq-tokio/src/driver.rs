@@ -2,7 +2,7 @@
 
 use std::convert::Infallible;
 use std::future::{pending, poll_fn};
-use std::io::{self, ErrorKind};
+use std::io;
 use std::mem;
 use std::pin::{Pin, pin};
 use std::sync::Arc;
@@ -17,11 +17,12 @@ use tokio::task::{coop, yield_now};
 use tokio::time::{Instant, Sleep, sleep, timeout};
 
 use crate::attempts::Attempts;
-use crate::nodes::{self, Nodes};
+use crate::nodes::{self, Fresh, Nodes};
 use crate::options::FreshCredentials;
 use crate::session::Session;
 use crate::shared::Shared;
-use crate::{Error, State, transport};
+use crate::transport::{self, lost, not_at_end};
+use crate::{Credentials, Error, State};
 
 /// The longest sleep, so that no sum of times overflows.
 const IDLE: Duration = Duration::from_secs(3600);
@@ -126,24 +127,24 @@ impl Driver {
     async fn use_next_node<F, S>(
         &mut self,
         nodes: &mut Nodes<impl FnMut(usize) -> F>,
-        stream: Option<S>,
-    ) -> (Error, Option<S>)
+        fresh: Option<Fresh<S>>,
+    ) -> (Error, Option<Fresh<S>>)
     where
         F: Future<Output = io::Result<S>>,
         S: AsyncRead + AsyncWrite,
     {
         let shared = self.shared.clone();
-        let stream = stream.ok_or_else(|| nodes.connect_next());
+        let fresh = fresh.ok_or_else(|| nodes.take_turn());
         let mut attempt = pin!(self.attempt(async {
-            match stream {
-                Ok(stream) => Ok(stream),
-                Err(connecting) => connecting.await,
+            match fresh {
+                Ok(fresh) => Ok(fresh),
+                Err(stream) => nodes::connect(stream, &shared.options).await,
             }
         }));
         let replacement = tokio::select! {
             biased;
             Err(error) = &mut attempt => return (error, None),
-            stream = nodes.replace_stalled(&shared) => stream,
+            fresh = nodes.replace_stalled(&shared) => fresh,
         };
         let Err(error) = attempt.await;
         (error, Some(replacement))
@@ -152,18 +153,16 @@ impl Driver {
     /// Opens a connection, and uses it until it ends.
     async fn attempt<S: AsyncRead + AsyncWrite>(
         &mut self,
-        stream: impl Future<Output = io::Result<S>>,
+        opening: impl Future<Output = Result<Fresh<S>, Error>>,
     ) -> Result<Infallible, Error> {
-        let shared = self.shared.clone();
-        let opening = nodes::in_time(&shared.options, async {
-            if let Some(get) = &shared.options.credentials {
-                let credentials = get().await?;
-                shared.lock().output.set_credentials(credentials);
-            }
-            Ok(stream.await?)
-        });
-        let mut stream = pin!(self.offline(opening).await??);
-        self.reconnect()?;
+        let Fresh { mut stream, credentials, login } = self.offline(opening).await??;
+        self.reconnect(credentials)?;
+        for answer in login {
+            // The node has already got this part of the handshake.
+            drop(self.shared.lock().output.transmit());
+            self.input.space()[..answer.len()].copy_from_slice(&answer);
+            self.turn(answer.len(), Instant::now(), false)?;
+        }
         let result = self.online(&mut stream).await;
         // TLS announces the end. A dead peer must not delay the next attempt.
         let _ = timeout(Duration::ZERO, stream.shutdown()).await;
@@ -355,10 +354,13 @@ impl Driver {
     }
 
     /// Starts the handshake, unless the client was closed since the last turn.
-    fn reconnect(&mut self) -> Result<(), Error> {
+    fn reconnect(&mut self, credentials: Option<Credentials>) -> Result<(), Error> {
         let mut session = self.shared.lock();
         if session.end.is_some() {
             return Err(lost(CLOSED_OFFLINE));
+        }
+        if let Some(credentials) = credentials {
+            session.output.set_credentials(credentials);
         }
         self.input.reconnect(self.start.elapsed(), &mut session.output);
         Ok(())
@@ -404,15 +406,4 @@ async fn refresh_readiness() -> Instant {
         }
     }
     Instant::now()
-}
-
-fn not_at_end(read: io::Result<usize>) -> Result<usize, Error> {
-    match read? {
-        0 => Err(lost("the broker closed the connection")),
-        len => Ok(len),
-    }
-}
-
-fn lost(reason: &str) -> Error {
-    io::Error::new(ErrorKind::ConnectionAborted, reason).into()
 }

@@ -21,7 +21,7 @@ pub(crate) type FreshCredentials = Pin<Box<dyn Future<Output = Result<Credential
 #[derive(Clone)]
 #[must_use]
 pub struct Options {
-    settings: Settings,
+    pub(crate) settings: Settings,
     pub(crate) credentials: Option<Arc<dyn Fn() -> FreshCredentials + Send + Sync>>,
     pub(crate) connect_timeout: Duration,
     pub(crate) close_timeout: Duration,
@@ -126,7 +126,7 @@ impl Options {
     /// usually 33 seconds. With one address, with [`connect_with`](Self::connect_with), or with a broker that has
     /// turned heartbeats off, the client leaves only if you set this time.
     ///
-    /// The client leaves only when another address has accepted its connection. It then logs a warning, disconnects in
+    /// The client leaves only when another node has accepted its login. It then logs a warning, disconnects in
     /// order, so that no delivery counts as a failed attempt, and repeats its unacknowledged messages on the new node.
     /// Jobs that it has received from the old node can run again.
     ///
@@ -236,7 +236,7 @@ impl Options {
 
     /// `open` gets the index of one of the `addresses`.
     async fn start<F, S>(
-        self,
+        mut self,
         open: impl FnMut(usize) -> F + Send + 'static,
         addresses: usize,
     ) -> Result<Client, Error>
@@ -249,8 +249,8 @@ impl Options {
         getrandom::fill(&mut id).map_err(io::Error::from)?;
         let hex: String = id.iter().map(|byte| format!("{byte:02X}")).collect();
         let name = format!("{}/{hex}", self.settings.identity.process_name);
-        let settings = Settings { guid_client_id: Some(id), ..self.settings.clone() };
-        let (mut input, mut output) = client::connect(settings, Duration::ZERO);
+        self.settings.guid_client_id = Some(id);
+        let (mut input, mut output) = client::connect(self.settings.clone(), Duration::ZERO);
         input.connection_lost(Duration::ZERO, &mut output);
         output.set_timeout(Timeout::Connect, self.connect_timeout);
         output.set_timeout(Timeout::Close, self.close_timeout);

@@ -192,12 +192,13 @@ async fn leaving_waits_for_a_message_that_cannot_be_repeated() {
 async fn a_producer_that_is_dropped_between_two_nodes_keeps_its_messages() {
     let (broker, _client, producer, _) = with_messages(leaving(), 0).await;
     cut_off(&broker);
-    broker.change(|state| state.delays_login = true);
     let receipt = producer.post(&[], "a").await.unwrap();
-    sleep(STALL + SECOND).await;
+    sleep(STALL - SECOND).await;
+    // The client waits five seconds for the answer to its disconnect.
+    broker.change(|state| state.frozen_node = Some(0));
+    sleep(SECOND * 2).await;
     drop(producer);
-    assert_eq!(broker.state().disconnects, 1);
-    broker.change(|state| state.delays_login = false);
+    assert_eq!(broker.state().connections, [0, 1]);
     receipt.await.unwrap();
 }
 
@@ -273,15 +274,25 @@ async fn an_open_that_all_nodes_ignore_moves_on_only_after_ten_times_as_long() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_node_that_recovers_while_the_next_one_is_unreachable_keeps_its_client() {
-    let log = Log::new();
-    let (broker, client, producer, _) = with_messages(leaving(), 0).await;
-    cut_off(&broker);
-    broker.change(|state| state.is_down = true);
-    let receipt = producer.post(&[], "a").await.unwrap();
-    sleep(STALL * 2).await;
-    broker.change(|state| state.cut_off.clear());
-    broker.come_up().await;
-    receipt.await.unwrap();
-    assert!(client.counters().reconnects == 0 && log.count("cannot leave") > 0);
+async fn a_client_stays_until_another_node_has_accepted_its_login() {
+    let troubles: [fn(&mut crate::scripted::State, bool); 3] = [
+        |state, is_on| state.is_down = is_on,
+        |state, is_on| state.refuses_login = is_on,
+        |state, is_on| state.frozen_node = is_on.then_some(1),
+    ];
+    for set_trouble in troubles {
+        let log = Log::new();
+        let login = || async { Ok(Credentials { mechanism: "BASIC".into(), data: "secret".into() }) };
+        let (broker, client, producer, _) = with_messages(leaving().credentials(login), 0).await;
+        broker.change(|state| state.cut_off = [0].into());
+        broker.change(|state| set_trouble(state, true));
+        let receipt = producer.post(&[], "a").await.unwrap();
+        sleep(STALL + SECOND * 5).await;
+        assert!(client.is_ready() && broker.state().disconnects == 0);
+        sleep(SECOND * 6).await;
+        assert!(log.count("another address fails") > 0);
+        broker.change(|state| set_trouble(state, false));
+        soon(receipt).await.unwrap();
+        assert_eq!(broker.state().disconnects as u64, client.counters().reconnects);
+    }
 }

@@ -67,6 +67,8 @@ pub struct State {
     pub is_down: bool,
     /// True while the broker reads nothing. If its connection ends meanwhile, the unread bytes are lost.
     pub is_frozen: bool,
+    /// One node that reads nothing.
+    pub frozen_node: Option<usize>,
     /// True while the broker rests for a second after each read.
     pub is_slow: bool,
     /// True while the broker rests for a second after each write.
@@ -86,8 +88,6 @@ pub struct State {
     pub connections: Vec<usize>,
     pub logins: Vec<String>,
     pub refuses_login: bool,
-    /// True while the broker reads nothing from a client that has no queue.
-    pub delays_login: bool,
     pub disconnects: usize,
     /// The number of clients that the broker has taken for dead.
     pub silent_clients: usize,
@@ -204,8 +204,7 @@ impl Scripted {
         let mut unsent = Vec::new();
         let mut next_write = Instant::now();
         while self.state().cuts == cuts {
-            let is_delayed = self.state().delays_login && connection.handles.is_empty();
-            let is_frozen = self.state().is_frozen || is_delayed;
+            let is_frozen = self.state().is_frozen || self.state().frozen_node == Some(node);
             connection.output.transmit_into(&mut unsent);
             let deadline = connection.output.deadline().map(|deadline| connection.start + deadline);
             let may_write = next_write <= Instant::now();

@@ -62,7 +62,7 @@ pub(super) struct Silence {
 /// # Clusters
 ///
 /// A node that is cut off from its cluster still answers heartbeats. To leave it, call `detect_stalls` once. Whenever
-/// `take_stall` returns more than 0, connect to the next address, and call `leave_node` when you have that socket.
+/// `take_stall` returns more than 0, try the next addresses, and call `leave_node` when one of them works.
 impl Output {
     /// Makes the session notice a node that has sent nothing but heartbeats for `timeout` while a message or a request
     /// to open waited. A slow write does not count.
@@ -85,7 +85,7 @@ impl Output {
 
     /// Leaves a node that has stalled. `skipped` is the number of addresses that you could not reach.
     ///
-    /// The session disconnects in order, and then reports a fatal error: reconnect with your new socket. It returns
+    /// The session disconnects in order, and then reports a fatal error: reconnect to the new node. It returns
     /// false and stays if the stall has ended meanwhile.
     pub fn leave_node(&mut self, skipped: usize) -> bool {
         if self.link != Link::Open || self.stalls.silence.is_broken || self.nodes_to_try() == 0 {
