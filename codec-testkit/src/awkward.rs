@@ -1,12 +1,13 @@
 //! Generates envelopes with values at and beyond the limits of brokers. The tests with real brokers use them too.
 
+use arbitrary::Unstructured;
 use bridge_codec::{Envelope, HeaderValue, Identity, Payload, Timestamp};
 use proptest::collection::vec;
 use proptest::prelude::*;
 use proptest::sample::select;
+use std::fmt::Debug;
 
-/// The time at which the envelopes are created.
-pub const NOW: Timestamp = Timestamp::from_millis(1_772_366_400_000);
+pub use crate::generate::bridge::NOW;
 
 /// Names that mean something to a sender or a broker.
 const NAMES: &str = "CC BCC x-death Subject AWS.x a..b _x traceparent gobridge.subject gobridge.message-id \
@@ -19,6 +20,22 @@ const CHARACTERS: [&str; 12] =
     ["", " ", "å", "🌍", "a\nb", "\t", "\u{7F}", "\u{85}", "\u{FDD0}", "\u{FEFF}", "\u{FFFF}", "\u{1FFFE}"];
 const WORDS: [&str; 9] =
     ["a/#", "+", "$share/g/t", "-1", "1500.5", "+5", "315360000001", "json", "amq.rabbitmq.reply-to"];
+
+/// Returns the values that a function of [`generate`](crate::generate) makes from random bytes.
+pub fn generated<T: Debug>(
+    generate: fn(&mut Unstructured<'_>) -> arbitrary::Result<T>,
+) -> impl Strategy<Value = T> {
+    // A generated text ends at the first byte that is not UTF-8, so uniform bytes would give hardly any text.
+    let piece = prop_oneof![
+        20 => vec(any::<u8>(), 1..12),
+        10 => vec(select(&b"abcxyzABC019._-"[..]), 1..12),
+        4 => vec(any::<char>(), 1..12).prop_map(|text| String::from_iter(text).into_bytes()),
+        1 => (b' '..=b'~', 200..300_usize).prop_map(|(byte, len)| vec![byte; len]),
+    ];
+    vec(piece, 0..150).prop_filter_map("the bytes give no value", move |pieces| {
+        generate(&mut Unstructured::new(&pieces.concat())).ok()
+    })
+}
 
 /// Returns texts that are empty, long, or special to a broker.
 pub fn text() -> impl Strategy<Value = String> {

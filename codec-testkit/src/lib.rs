@@ -8,7 +8,7 @@ pub mod alloc_count;
 pub mod awkward;
 pub mod fila;
 pub mod fixtures;
-#[cfg(feature = "oracles")]
+#[cfg(any(feature = "awkward", feature = "oracles"))]
 pub mod generate;
 pub mod mx;
 #[cfg(feature = "oracles")]

@@ -8,22 +8,27 @@
 )]
 
 mod accepted;
-mod make;
 mod reported;
 
 use bridge_codec::{
-    Amqp091Sender, AmqpBody, AmqpId, AmqpSender, AsbReceiver, AsbSender, Code, DeliveryMode, Envelope,
-    FilaSender, HeaderValue, Headers, Identity, MqttReceiver, MqttSender, SqsSender, SqsValue, Timestamp,
-    amqp_to_envelope, amqp091_to_envelope, asb_to_envelope, envelope_to_amqp, envelope_to_amqp091,
+    Amqp091Sender, AmqpBody, AmqpId, AmqpSender, AmqpValue, AsbReceiver, AsbSender, Code, DeliveryMode,
+    Envelope, FilaSender, HeaderValue, Headers, Identity, MqttReceiver, MqttSender, SqsSender, SqsValue,
+    Timestamp, amqp_to_envelope, amqp091_to_envelope, asb_to_envelope, envelope_to_amqp, envelope_to_amqp091,
     envelope_to_asb, envelope_to_fila, envelope_to_mqtt, envelope_to_sqs, mqtt, mqtt_to_envelope, names, sqs,
     sqs_to_envelope,
 };
-use codec_testkit::awkward::NOW;
-use make::{amqp_message, envelope, publish, route, sqs_message};
+use codec_testkit::awkward::{NOW, generated};
+use codec_testkit::generate::bridge as generate;
 use proptest::prelude::*;
 
 fn new_id() -> Identity {
     Identity::new("fresh").unwrap()
+}
+
+/// Returns envelopes whose identity all brokers accept. The other modules try the limits.
+fn envelope() -> impl Strategy<Value = Envelope> {
+    let is_plain = |made: &Envelope| made.id().len() <= 128 && mqtt::is_safe(made.id());
+    generated(generate::envelope).prop_filter("an awkward identity", is_plain)
 }
 
 /// Returns the names of headers that are in `after` but not in `before`.
@@ -110,6 +115,7 @@ proptest! {
 
     #[test]
     fn amqp091_and_service_bus_send_payload_and_public_headers(made in envelope()) {
+        prop_assume!(made.headers.text("asb.session-id").is_none_or(|id| id.len() <= 128));
         let sender = Amqp091Sender { routing_key: Some("k".into()), ..Amqp091Sender::default() };
         let amqp091 = envelope_to_amqp091(&made, &sender, NOW).unwrap().value;
         let asb = envelope_to_asb(&made, &AsbSender::default(), NOW).unwrap().value;
@@ -127,7 +133,7 @@ proptest! {
     }
 
     #[test]
-    fn a_route_changes_only_its_own_headers(made in envelope(), route in route()) {
+    fn a_route_changes_only_its_own_headers(made in envelope(), route in generated(generate::route)) {
         match route.carry(made.clone(), NOW, new_id) {
             Err(error) => {
                 let expected = if made.is_expired(NOW) { Code::MessageExpired } else { Code::InvalidPayload };
@@ -158,8 +164,10 @@ proptest! {
     }
 
     #[test]
-    fn mqtt_arrives_with_an_identity_and_safe_headers(made in publish()) {
-        let got = mqtt_to_envelope(made.clone(), &MqttReceiver::default(), NOW, new_id).unwrap().value;
+    fn mqtt_arrives_with_an_identity_and_safe_headers(made in generated(generate::publish)) {
+        let got = mqtt_to_envelope(made.clone(), &MqttReceiver::default(), NOW, new_id);
+        prop_assert_eq!(got.is_err(), made.user_properties.len() > 128);
+        let Ok(got) = got.map(|got| got.value) else { return Ok(()) };
         prop_assert_eq!(&got.payload, &made.payload);
         prop_assert!(!got.id().is_empty());
         prop_assert_eq!(got.expires_at.is_some(), made.message_expiry_interval.is_some());
@@ -188,7 +196,7 @@ proptest! {
     }
 
     #[test]
-    fn sqs_arrives_with_its_identity_and_body(made in sqs_message()) {
+    fn sqs_arrives_with_its_identity_and_body(made in generated(generate::sqs)) {
         let got = sqs_to_envelope(made.clone(), &Default::default(), NOW, new_id).value;
         prop_assert_eq!(&*got.payload, made.body.as_bytes());
         let own = made.message_id.filter(|id| !id.is_empty()).unwrap_or_else(|| "fresh".into());
@@ -205,14 +213,18 @@ proptest! {
     }
 
     #[test]
-    fn amqp_messages_keep_what_the_tables_promise(made in amqp_message()) {
-        let got = amqp_to_envelope(made.clone(), &Default::default(), NOW, new_id).unwrap().value;
-        let joined: Vec<u8> = match &made.body {
-            Some(AmqpBody::Data(sections)) => sections.iter().flat_map(|section| section.to_vec()).collect(),
-            _ => Vec::new(),
+    fn amqp_messages_keep_what_the_tables_promise(made in generated(generate::amqp)) {
+        let payload = match &made.body {
+            None | Some(AmqpBody::Value(AmqpValue::Null)) => Some(Vec::new()),
+            Some(AmqpBody::Data(sections)) => Some(sections.iter().flat_map(|section| section.to_vec()).collect()),
+            Some(AmqpBody::Value(AmqpValue::Binary(bytes))) => Some(bytes.to_vec()),
+            Some(AmqpBody::Value(AmqpValue::String(text) | AmqpValue::Symbol(text))) => Some(text.clone().into()),
+            Some(_) => None,
         };
-        prop_assert_eq!(&*got.payload, &joined[..]);
-        let before = made.properties.unwrap();
+        let got = amqp_to_envelope(made.clone(), &Default::default(), NOW, new_id).ok().map(|got| got.value);
+        prop_assert_eq!(got.as_ref().map(|got| got.payload.to_vec()), payload);
+        let Some(got) = got else { return Ok(()) };
+        let before = made.properties.unwrap_or_default();
         let sent = envelope_to_amqp(&got, &AmqpSender::default()).unwrap().value;
         let after = sent.properties.unwrap();
         let subject = before.subject.filter(|subject| !subject.is_empty());
@@ -222,7 +234,8 @@ proptest! {
         prop_assert_eq!((&after.to, &after.content_type), (&before.to, &content_type));
         prop_assert_eq!(after.group_sequence, before.group_sequence);
         prop_assert_eq!(after.creation_time, before.creation_time.or(Some(NOW)));
-        if before.absolute_expiry_time.is_some() {
+        // 0 means no expiry.
+        if before.absolute_expiry_time.is_some_and(|time| time.as_millis() != 0) {
             prop_assert_eq!(after.absolute_expiry_time, before.absolute_expiry_time);
         }
         if got.headers.get(names::GENERATED_ID).is_some() {
@@ -236,13 +249,15 @@ proptest! {
     /// unchanged or not at all.
     #[test]
     fn payloads_never_change(
-        sqs in sqs_message(), publish in publish(), amqp in amqp_message(), route in route(), from in 0..3, to in 0..3,
+        sqs in generated(generate::sqs), publish in generated(generate::publish), amqp in generated(generate::amqp),
+        route in generated(generate::route), from in 0..3, to in 0..3,
     ) {
         let received = match from {
-            0 => sqs_to_envelope(sqs, &Default::default(), NOW, new_id),
-            1 => mqtt_to_envelope(publish, &Default::default(), NOW, new_id).unwrap(),
-            _ => amqp_to_envelope(amqp, &Default::default(), NOW, new_id).unwrap(),
+            0 => Ok(sqs_to_envelope(sqs, &Default::default(), NOW, new_id)),
+            1 => mqtt_to_envelope(publish, &Default::default(), NOW, new_id),
+            _ => amqp_to_envelope(amqp, &Default::default(), NOW, new_id),
         };
+        let Ok(received) = received else { return Ok(()) };
         let payload = received.value.payload.clone();
         let Ok(carried) = route.carry(received.value, NOW, new_id) else { return Ok(()) };
         let arrived = match to {

@@ -1,8 +1,9 @@
 //! Everything that is lost or changed is in the report, and nothing else is.
 
-use super::{NOW, make, new_id};
+use super::{NOW, new_id};
 use bridge_codec::*;
-use codec_testkit::awkward::envelope;
+use codec_testkit::awkward::{envelope, generated};
+use codec_testkit::generate::bridge as generate;
 use mx_codec::json::Object;
 use proptest::prelude::*;
 use std::fmt::Debug;
@@ -97,8 +98,9 @@ proptest! {
     }
 
     #[test]
-    fn for_the_types_of_amqp_ids(made in make::amqp_message(), route in make::route()) {
-        let before = made.properties.clone().unwrap();
+    fn for_the_types_of_amqp_ids(made in generated(generate::amqp), route in generated(generate::route)) {
+        let before = made.properties.clone().unwrap_or_default();
+        let made = AmqpMessage { body: None, ..made };
         let Mapped { value: got, mut report } = amqp_to_envelope(made, &AmqpReceiver::default(), NOW, new_id).unwrap();
         let has_id = before.message_id.is_some();
         let Ok(carried) = route.carry(got, NOW, new_id) else { return Ok(()) };

@@ -1,4 +1,4 @@
-//! Generates messages of the bridge's transports, envelopes and routes from the bytes of a fuzzer.
+//! Generates messages of the bridge's transports, envelopes and routes from any bytes.
 
 use arbitrary::{Result, Unstructured};
 use bridge_codec::{
@@ -6,6 +6,9 @@ use bridge_codec::{
     AsbMessage, DeliveryMode, Envelope, HeaderValue, Identity, Lifted, MqttPublish, MqttText, Payload,
     RetryHeaders, Route, SqsAttribute, SqsMessage, Timestamp, names,
 };
+
+/// The time of the mappings. Most generated times are close to it.
+pub const NOW: Timestamp = Timestamp::from_millis(1_772_366_400_000);
 
 /// Names that have a meaning for one of the transports.
 const KNOWN: [&str; 16] = [
@@ -78,11 +81,10 @@ pub fn route(u: &mut Unstructured<'_>) -> Result<Route> {
 }
 
 fn name(u: &mut Unstructured<'_>) -> Result<String> {
+    let known = [&KNOWN[..], &names::INTERNAL_ONLY, &names::BRIDGE_TO_BRIDGE, &names::RETRY_COUNTS].concat();
     Ok(match u.int_in_range(0..=5)? {
-        0 => (*u.choose(&KNOWN)?).into(),
-        1 => (*u.choose(&names::INTERNAL_ONLY)?).into(),
-        2 => (*u.choose(&names::BRIDGE_TO_BRIDGE)?).into(),
-        3 => u.choose(&names::BRIDGE_TO_BRIDGE)?.to_uppercase(),
+        0..=2 => (*u.choose(&known)?).into(),
+        3 => u.choose(&known)?.to_uppercase(),
         _ => u.arbitrary()?,
     })
 }
@@ -108,10 +110,15 @@ fn bytes(u: &mut Unstructured<'_>) -> Result<Payload> {
 }
 
 fn time(u: &mut Unstructured<'_>) -> Result<Timestamp> {
-    u.arbitrary().map(Timestamp::from_millis)
+    let millis: i64 = u.arbitrary()?;
+    Ok(if millis % 4 == 0 { Timestamp::from_millis(millis) } else { NOW.plus_millis(millis % 200_000) })
 }
 
-fn sqs(u: &mut Unstructured<'_>) -> Result<SqsMessage> {
+/// Generates an SQS message.
+///
+/// # Errors
+/// Returns an error if there are not enough bytes.
+pub fn sqs(u: &mut Unstructured<'_>) -> Result<SqsMessage> {
     let system = ["SentTimestamp", "ApproximateReceiveCount", "MessageGroupId", "MessageDeduplicationId"];
     Ok(SqsMessage {
         message_id: u.arbitrary()?,
@@ -129,7 +136,11 @@ fn sqs(u: &mut Unstructured<'_>) -> Result<SqsMessage> {
     })
 }
 
-fn publish(u: &mut Unstructured<'_>) -> Result<MqttPublish> {
+/// Generates an MQTT message.
+///
+/// # Errors
+/// Returns an error if there are not enough bytes.
+pub fn publish(u: &mut Unstructured<'_>) -> Result<MqttPublish> {
     Ok(MqttPublish {
         topic: u.arbitrary()?,
         qos: u.int_in_range(0..=2)?,
@@ -150,7 +161,11 @@ fn publish(u: &mut Unstructured<'_>) -> Result<MqttPublish> {
     })
 }
 
-fn amqp(u: &mut Unstructured<'_>) -> Result<AmqpMessage> {
+/// Generates an AMQP 1.0 message.
+///
+/// # Errors
+/// Returns an error if there are not enough bytes.
+pub fn amqp(u: &mut Unstructured<'_>) -> Result<AmqpMessage> {
     Ok(AmqpMessage {
         header: maybe(u, |u| {
             Ok(AmqpHeader {
@@ -259,7 +274,11 @@ fn value(u: &mut Unstructured<'_>, depth: u8) -> Result<AmqpValue> {
     })
 }
 
-fn envelope(u: &mut Unstructured<'_>) -> Result<Envelope> {
+/// Generates an envelope.
+///
+/// # Errors
+/// Returns an error if the bytes give an empty identity.
+pub fn envelope(u: &mut Unstructured<'_>) -> Result<Envelope> {
     let id = Identity::new(u.arbitrary::<String>()?).ok_or(arbitrary::Error::IncorrectFormat)?;
     let payload = if u.arbitrary()? { bytes(u)? } else { u.arbitrary::<String>()?.into() };
     let mut envelope = Envelope::new(id, payload, time(u)?);
@@ -270,7 +289,7 @@ fn envelope(u: &mut Unstructured<'_>) -> Result<Envelope> {
 }
 
 fn header(u: &mut Unstructured<'_>) -> Result<HeaderValue> {
-    Ok(match u.int_in_range(0..=9)? {
+    Ok(match u.int_in_range(0..=15)? {
         0 => HeaderValue::Int(u.arbitrary()?),
         1 => HeaderValue::Uint(u.arbitrary()?),
         2 => HeaderValue::Float(u.arbitrary()?),
@@ -279,6 +298,8 @@ fn header(u: &mut Unstructured<'_>) -> Result<HeaderValue> {
         5 => HeaderValue::Bytes(bytes(u)?),
         6 => HeaderValue::Null,
         7 => HeaderValue::Short(u.arbitrary()?),
+        8 if u.arbitrary()? => HeaderValue::List(several(u, 2, |u| u.arbitrary().map(HeaderValue::Uint))?),
+        8 => HeaderValue::Map([u.arbitrary::<(String, String)>()?].into_iter().collect()),
         _ => HeaderValue::Text(u.arbitrary()?),
     })
 }
