@@ -119,16 +119,18 @@ fn a_kept_subscription_can_be_cancelled() {
     assert_eq!(client.reconnect(&node(2)), NOTHING);
 }
 
+/// Runs the timers, and returns what the client has sent.
+fn wait_until(client: &mut Client, seconds: u32) -> Vec<String> {
+    while let Some(due) = client.output.deadline().filter(|due| *due <= START + SECOND * seconds) {
+        client.output.timed_out(due);
+    }
+    client.sent_opcodes()
+}
+
 #[test]
 fn an_idle_subscription_is_renewed_unless_it_may_lack_credit() {
     let (mut client, [message]) = consumer();
     client.output.set_idle_interval(SECOND * 5);
-    let wait_until = |client: &mut Client, seconds| {
-        while let Some(due) = client.output.deadline().filter(|due| *due <= START + SECOND * seconds) {
-            client.output.timed_out(due);
-        }
-        client.sent_opcodes()
-    };
     assert_eq!(wait_until(&mut client, 7), NOTHING);
     client.receive_at(&delivery(1, &[2]), START + SECOND * 7).unwrap();
     client.output.ack(message);
@@ -139,6 +141,16 @@ fn an_idle_subscription_is_renewed_unless_it_may_lack_credit() {
     assert_eq!(client.answer(&specified(ConsumeOk::default(), 1)), NOTHING);
     assert_eq!(wait_until(&mut client, 17).len(), 2);
     assert_eq!(client.answer(&error(ErrorCode::NotLeader, 1)), ["1: NotLeader "]);
+}
+
+#[test]
+fn no_subscription_is_renewed_while_reading_is_paused() {
+    let (mut client, []) = consumer();
+    client.output.set_idle_interval(SECOND * 5);
+    client.output.pause_reading();
+    assert_eq!(wait_until(&mut client, 11), NOTHING);
+    client.output.resume_reading();
+    assert_eq!(wait_until(&mut client, 16), ["1 0x16 CancelConsume", "1 0x12 Consume"]);
 }
 
 #[test]
