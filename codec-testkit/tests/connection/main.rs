@@ -1,17 +1,21 @@
 //! `Connection` with all six sessions: one test for each rule of the loop, and a simulation.
 
+mod failures;
 mod network;
 mod protocols;
 mod simulation;
+mod timers;
 mod world;
 
 use std::time::Duration;
 
-use codec_common::session::{Progress, Session};
+use codec_common::session::{Progress, Session, SessionLimits};
 use codec_testkit::alloc_count;
+use failures::*;
 use network::Side::{Client, Server};
 use protocols::{Bmq, Fila, Mx, Outcome, Protocol};
 use simulation::keeps_the_laws_in_any_order_of_calls;
+use timers::*;
 use world::{ALL, End, SECOND, World};
 
 codec_testkit::count_allocations!();
@@ -116,7 +120,11 @@ fn a_slow_reader_stays_connected<P: Protocol>() {
     let mut world = World::<P>::ready();
     // Answers need no room, so this is how a server gets congested.
     let consumer = world.consumer.unwrap();
-    (1..=4).for_each(|number| assert!(P::deliver(world.server.session_mut(), consumer, number, 900_000)));
+    for number in 1..=4 {
+        assert!(P::deliver(world.server.session_mut(), consumer, number, 900_000));
+        world.turn(Server, NOTHING);
+    }
+    assert!(world.server.session().is_congested());
     for _ in 0..250 {
         world.now += SECOND;
         for _ in 0..3 {
@@ -137,6 +145,7 @@ fn a_pause_holds_the_events_back<P: Protocol>() {
     world.server.session_mut().pause_reading();
     world.run(5 * SECOND);
     assert_eq!(world.stored.len(), 1);
+    assert!(world.server.wait(world.now).unwrap().unwrap().read.is_empty());
     world.server.session_mut().resume_reading();
     world.run(Duration::ZERO);
     assert!(world.has_stored_all());
@@ -183,6 +192,11 @@ fn the_last_answers_and_the_last_write_have_a_time_limit<P: Protocol>() {
         world.network.up.is_shut_down = true;
         world.run_sides(&[Server], limit - MOMENT);
         assert!(world.server.is_closing() && world.server_end.is_none());
+        let mut wait = world.server.wait(world.now).unwrap().unwrap();
+        if wait.write.is_empty() {
+            // A write that was not offered gains no time.
+            wait.report(Progress::Wrote(9), world.now);
+        }
         world.run_sides(&[Server], MOMENT);
         assert_eq!(world.server_end, Some(End::TimedOut));
     }
@@ -298,6 +312,40 @@ fn debug_shows_no_payload<P: Protocol>() {
     let wait = format!("{:?}", world.client.wait(world.now).unwrap());
     let shown = format!("{wait} {:?}", world.client);
     assert!(!shown.contains("xxx") && !shown.contains("120, 120"), "{shown}");
+    assert!(wait.contains("timeout") && shown.contains("unwritten"), "{shown}");
+}
+
+#[test]
+fn an_error_that_is_not_fatal_takes_the_place_of_an_event() {
+    let mut world = World::<Bmq>::ready();
+    world.client.session_mut().set_limits(SessionLimits::new().with_max_message(100));
+    assert!(world.deliver(200) && world.deliver(10));
+    world.turn(Server, ALL);
+    world.wait(Client, ALL);
+    assert!(world.client.next_event().unwrap().0.unwrap_err().is_over_limit());
+    world.run(MOMENT);
+    assert_eq!((&world.received[..], world.client_end), (&[2][..], None));
+}
+
+#[test]
+fn a_late_answer_can_cause_an_event_in_a_closing_fila_server() {
+    use fila_codec::message::{CancelConsume, Consume, ConsumeOk, Message};
+    use fila_codec::session::server::ServerEvent;
+
+    let mut world = World::<Fila>::ready();
+    let id = world.client.session_mut().send(&Consume { queue: "r".into(), ..Consume::default() }).unwrap();
+    world.turn(Client, ALL);
+    let mut cancel = Vec::new();
+    fila_codec::FrameEncoder::default().encode(&Message::from(CancelConsume {}), id, &mut cancel).unwrap();
+    world.network.up.bytes.extend(cancel);
+    world.network.up.is_shut_down = true;
+    world.wait(Server, ALL);
+    let Some((Ok(ServerEvent::Consume(request, _)), _)) = world.server.next_event() else { panic!() };
+    world.run_sides(&[Server], MOMENT);
+    assert!(world.server.is_closing());
+    world.server.session_mut().accept(request, &ConsumeOk::default());
+    assert!(world.wait(Server, NOTHING).is_zero());
+    assert!(matches!(world.server.next_event(), Some((Ok(ServerEvent::Cancel(other)), _)) if other == id));
 }
 
 #[test]
@@ -364,4 +412,15 @@ protocols! {
     a_disconnect_that_is_cut_is_not_clean
     a_busy_connection_keeps_its_buffer_for_a_second
     debug_shows_no_payload
+    a_timer_runs_after_a_last_chance_to_read
+    the_rest_of_a_frame_in_the_socket_beats_the_timeout_of_a_server
+    a_write_does_not_end_the_reads_after_a_stall
+    the_reads_after_a_stall_have_limits
+    complete_writes_do_not_keep_a_dead_peer
+    calls_time_out_without_a_connection
+    received_results_survive_a_failure_during_a_pause_or_after_a_stall
+    a_paused_client_without_input_is_lost_at_once
+    a_client_reads_for_a_second_after_a_failed_write
+    a_server_ends_at_once_if_its_socket_fails
+    a_failure_after_the_last_answer_is_a_clean_end
 }

@@ -163,7 +163,7 @@ fn end_after_all_work<P: Protocol>(world: &mut World<P>) {
     assert!(world.settled.iter().eq(&world.delivered));
 
     P::disconnect(world.client.session_mut());
-    world.run(SECOND);
+    world.run(Duration::ZERO);
     assert_eq!((world.client_end, world.server_end), (Some(End::Clean), Some(End::Clean)));
 }
 

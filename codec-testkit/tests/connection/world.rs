@@ -55,8 +55,12 @@ fn wait<S: Session>(
 ) -> Result<Duration, End> {
     let end = match connection.wait(now) {
         Ok(Some(mut wait)) => {
+            let reads = !wait.read.is_empty();
             let has_moved = uncounted(|| network.transfer(side, &mut wait, most, now));
-            return Ok(if has_moved { Duration::ZERO } else { wait.timeout });
+            let timeout = if has_moved { Duration::ZERO } else { wait.timeout };
+            let is_congested = connection.session().is_congested();
+            assert!(!(reads && is_congested) || connection.is_closing(), "a congested server reads");
+            return Ok(timeout);
         }
         Ok(None) => End::Clean,
         Err(ConnectionError::Session(_)) => End::Session,
@@ -97,7 +101,7 @@ impl<P: Protocol> World<P> {
     pub fn ready() -> Self {
         let mut world = Self::new();
         world.run(Duration::ZERO);
-        assert!(world.consumer.is_some());
+        assert!(world.consumer.is_some() && !world.client.is_closing() && !world.server.is_closing());
         world
     }
 
@@ -206,9 +210,9 @@ impl<P: Protocol> World<P> {
 
     /// Does one turn of the documented loop. Returns how long the side would sleep.
     pub fn turn(&mut self, side: Side, most: [usize; 2]) -> Duration {
-        let mut timeout = self.wait(side, most);
+        let timeout = self.wait(side, most);
         while self.event(side) {
-            timeout = Duration::ZERO;
+            assert!(timeout.is_zero(), "the loop sleeps while an event waits");
         }
         timeout
     }

@@ -8,7 +8,8 @@ use crate::SECOND;
 use crate::sides::{End, Seen, Server, Side};
 
 /// The lengths of the messages in a batch.
-const BATCHES: [&[usize]; 3] = [&[64 << 10; 16], &[1_000_000], &[700_000, 100, 150_000, 20_000, 150_000]];
+const BATCHES: [&[usize]; 4] =
+    [&[64 << 10; 16], &[300_000], &[1_000_000], &[700_000, 100, 150_000, 20_000, 150_000]];
 
 const ROUNDS: usize = 12;
 
@@ -78,6 +79,16 @@ pub fn a_busy_receiver_keeps_its_buffers_for_a_second<S: Side>() {
         assert!(allocated < 20_000, "{allocated} bytes for {batch:?}");
         assert_given_back(receiver.end);
     }
+}
+
+pub fn neither_a_short_transmission_nor_an_empty_read_keeps_buffers<S: Server>() {
+    let (mut end, mut peer) = End::<S>::ready();
+    end.feed(&peer.message(30_000)[..20_000]);
+    end.wait(SECOND, true);
+    end.read(&mut &[][..]);
+    end.message(30_000);
+    end.wait(Duration::ZERO, true);
+    assert!(end.output.deadline().unwrap() > end.now + SECOND);
 }
 
 pub fn a_stranger_gets_no_kept_buffers<S: Server>() {

@@ -26,6 +26,57 @@ pub fn the_default_timeout_starts_again_while_an_upload_makes_progress<S: Side>(
     upload::<S>(LIMITS, 10_000).assert_over_limit();
 }
 
+pub fn the_default_timeout_starts_again_with_every_64_kib<S: Side>() {
+    let (mut end, mut peer) = End::<S>::ready();
+    let mut message = peer.message(200_000);
+    // Single bytes satisfy the heartbeats.
+    let mut pass = |end: &mut End<S>, len: usize, seconds: usize| {
+        end.feed(message.drain(..len).as_slice());
+        for _ in 0..seconds / 10 {
+            end.feed(message.drain(..1).as_slice());
+            end.wait(10 * SECOND, true);
+        }
+    };
+    for len in [100, 70_000, (128 << 10) - 70_000] {
+        pass(&mut end, len, 590);
+        assert!(end.error.is_none(), "{:?}", end.error);
+    }
+    pass(&mut end, 0, 10);
+    end.assert_over_limit();
+}
+
+pub fn only_the_bytes_after_the_current_frame_count_as_buffered<S: Side>() {
+    let (mut end, mut peer) = End::<S>::ready();
+    let message = peer.message(1000);
+    end.output.set_limits(LIMITS.with_max_buffered(2 * message.len()));
+    (0..3).for_each(|_| end.read(&mut &message[..]));
+    end.take_events();
+    // A read that the session has asked for always fits.
+    end.feed(&message.repeat(7));
+    assert_eq!(end.seen, [Seen::Message; 10], "{:?}", end.error);
+}
+
+pub fn the_limits_of_unsent_bytes_are_exact<S: Server>() {
+    let (mut end, _) = End::<S>::ready();
+    end.output.send_message(1 << 19);
+    let first = end.output.fill().unsent_bytes;
+    let overhead = first - (1 << 19);
+    end.output.send_message((1 << 20) - first - overhead);
+    assert_eq!(end.output.fill().unsent_bytes, 1 << 20);
+    assert!(!end.output.is_congested());
+    end.output.send_message(1);
+    assert!(end.output.is_congested());
+
+    let (mut end, _) = End::<S>::ready();
+    end.output.send_message(1000);
+    let unsent = end.output.fill().unsent_bytes;
+    for (max, is_congested) in [(2 * unsent, false), (2 * unsent - 2, true), (unsent, true)] {
+        end.output.set_limits(LIMITS.with_max_unsent(max));
+        end.feed(&[0]);
+        assert!(end.output.is_congested() == is_congested && end.error.is_none());
+    }
+}
+
 pub fn a_timeout_that_was_set_stays_absolute<S: Side>() {
     upload::<S>(LIMITS.with_input_timeout(LIMITS.input_timeout()), 100_000).assert_over_limit();
 }

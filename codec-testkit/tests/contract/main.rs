@@ -48,6 +48,7 @@ fn ends_if_a_frame_stays_unfinished<S: Side>() {
         end.wait(SECOND, true);
     }
     end.assert_over_limit();
+    assert!(end.error.unwrap().to_string().contains("did not finish"));
 }
 
 fn times_each_frame_by_itself<S: Side>() {
@@ -226,6 +227,26 @@ fn a_client_with_a_slow_download_keeps_itself_alive<S: Server>() {
     assert!(serves_a_slow_reader::<S>(false, false, |_| {}));
 }
 
+fn a_congested_server_waits_for_a_client_that_takes_bytes<S: Server>() {
+    for takes_all in [true, false] {
+        let (mut end, mut peer) = End::<S>::ready();
+        end.output.set_limits(LIMITS.with_max_unsent(1000).with_input_timeout(2 * SECOND));
+        end.feed(&peer.message(100)[..50]);
+        for _ in 0..200 {
+            if !end.output.is_congested() {
+                end.output.send_message(600);
+            }
+            if takes_all {
+                end.transmit();
+            } else {
+                end.output.wrote_part();
+            }
+            end.wait(SECOND, true);
+        }
+        assert!(end.error.is_none(), "{:?}", end.error);
+    }
+}
+
 fn a_partial_write_keeps_neither_a_stranger_nor_a_dead_client<S: Server>() {
     let mut stranger = End::<S>::new();
     for _ in 0..200 {
@@ -338,6 +359,8 @@ contract! {
         an_unfinished_frame_gets_its_full_time_after_a_pause
         waiting_events_are_due_when_a_pause_ends
         the_default_timeout_starts_again_while_an_upload_makes_progress
+        the_default_timeout_starts_again_with_every_64_kib
+        only_the_bytes_after_the_current_frame_count_as_buffered
         a_timeout_that_was_set_stays_absolute
         a_limit_that_is_not_set_keeps_the_default_of_the_session
         a_busy_sender_keeps_its_buffers_for_a_second
@@ -349,9 +372,12 @@ contract! {
         stops_reading_from_a_client_that_does_not_read
         keeps_a_slow_reader_if_partial_writes_are_reported
         a_client_with_a_slow_download_keeps_itself_alive
+        the_limits_of_unsent_bytes_are_exact
+        a_congested_server_waits_for_a_client_that_takes_bytes
         a_partial_write_keeps_neither_a_stranger_nor_a_dead_client
         wants_no_input_that_would_wait_for_the_login
         the_fill_counts_credentials
+        neither_a_short_transmission_nor_an_empty_read_keeps_buffers
         a_stranger_gets_no_kept_buffers;
     clients:
         an_answer_that_has_arrived_beats_its_timeout

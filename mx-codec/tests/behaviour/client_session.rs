@@ -601,7 +601,7 @@ fn a_disconnect_does_not_repeat_a_cancel_and_does_not_wait_for_a_dead_broker() {
 fn a_pause_hands_over_what_is_on_its_way_and_survives_a_reconnect() {
     let mut client = Client::logged_in(1);
     client.consume();
-    assert!(!client.output.is_drained());
+    assert!(!client.output.is_paused() && !client.output.is_drained());
     client.output.pause();
     let message = client.deliver("1").unwrap();
     assert!(client.output.is_paused() && !client.output.is_drained());

@@ -44,7 +44,9 @@ fn credentials_expire_while_bytes_arrive() {
     broker.output.accept_with(request, &AcceptOptions::new().lifetime(lifetime));
     assert_eq!(broker.output.deadline(), Some(lifetime));
     codec_testkit::receive!(broker.input, broker.output, HEARTBEAT_REQ, lifetime);
-    assert_eq!(broker.receive(&[]), Err(Error::Ended("the credentials of the client have expired")));
+    let error = broker.receive(&[]).unwrap_err();
+    assert_eq!(error, Error::Ended("the credentials of the client have expired"));
+    assert!(!error.is_over_limit());
 }
 
 #[test]
