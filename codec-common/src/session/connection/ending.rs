@@ -134,7 +134,7 @@ impl<S: Session> Connection<S> {
     }
 
     pub(super) fn plan_closing(&mut self, now: Duration) -> Option<Plan> {
-        if self.has_released_input() {
+        if self.has_late_events() {
             self.has_events = true;
             if self.takes_events() {
                 return None;
@@ -162,8 +162,8 @@ impl<S: Session> Connection<S> {
         None
     }
 
-    /// Returns true if a server has answered the login of a client that has closed its writing side since.
-    fn has_released_input(&self) -> bool {
+    /// Returns true if an answer has caused an event after the client closed its writing side.
+    fn has_late_events(&self) -> bool {
         !self.session.has_ended() && self.session.deadline().is_some_and(|due| due <= self.session_time)
     }
 
@@ -172,9 +172,7 @@ impl<S: Session> Connection<S> {
         let fill = self.session.fill();
         let can_answer = matches!(self.session.connection_role(), Role::Server { can_answer: true });
         let owes_answers = can_answer && fill.pending > 0;
-        let has_unread_input =
-            !self.session.has_ended() && !self.session.wants_input() && fill.buffered_bytes > 0;
-        self.is_written() && fill.unsent_bytes == 0 && !owes_answers && !has_unread_input
+        self.is_written() && fill.unsent_bytes == 0 && !owes_answers
     }
 
     fn fatal_error(&mut self) -> Option<S::Error> {
