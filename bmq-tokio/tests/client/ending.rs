@@ -3,6 +3,7 @@
 use bmq_tokio::*;
 use tokio::time::{Instant, sleep, timeout};
 
+use crate::log::Log;
 use crate::scripted::{A, B, Fault, SECOND, with_messages};
 use crate::{BROADCAST, Broker, soon, text, uri};
 
@@ -36,10 +37,15 @@ async fn drain_ends_in_time_and_says_what_it_gave_up() {
         broker.change(|state| state.is_frozen = is_frozen);
         let _receipt = producer.post(&[], "a").await.unwrap();
         let start = Instant::now();
-        let result = client.drain().await;
+        let again = async {
+            sleep(SECOND).await;
+            client.drain().await
+        };
+        let result = tokio::join!(client.drain(), again).0;
         assert!(matches!(result, Err(Error::Unfinished { sends: 1, in_work: 1, .. })), "{result:?}");
         assert!(start.elapsed() >= SECOND * 30 && start.elapsed() < SECOND * 30 + SECOND / 5);
         assert!(matches!(job.try_confirm(), Err(Error::Closed)));
+        assert_eq!(broker.state().disconnects, usize::from(!is_frozen));
     }
 }
 
@@ -48,6 +54,7 @@ async fn drain_waits_until_deliveries_have_stopped_but_disconnects_in_time() {
     let (broker, client, _producer, mut consumer) = with_messages(Options::new(), 1).await;
     let job = consumer.receive().await.unwrap();
     broker.change(|state| state.ignores_configure = true);
+    let start = Instant::now();
     let work = async {
         sleep(SECOND).await;
         job.confirm();
@@ -55,7 +62,36 @@ async fn drain_waits_until_deliveries_have_stopped_but_disconnects_in_time() {
         assert_eq!(broker.state().disconnects, 0);
     };
     tokio::join!(biased; client.drain(), work).0.unwrap();
-    assert_eq!(broker.state().disconnects, 1);
+    assert_eq!((broker.state().disconnects, start.elapsed().as_secs()), (1, 30));
+}
+
+#[tokio::test(start_paused = true)]
+async fn drain_takes_no_sends_after_the_last_job() {
+    let log = Log::new();
+    let (broker, client, producer, _) = with_messages(Options::new(), 0).await;
+    broker.go_down().await;
+    let _receipt = producer.post(&[], "early").await.unwrap();
+    let work = async {
+        assert!(matches!(producer.post(&[], "late").await, Err(Error::Closed)));
+        broker.come_up().await;
+    };
+    tokio::join!(biased; client.drain(), work).0.unwrap();
+    assert_eq!(log.count("in work"), 0);
+}
+
+#[tokio::test(start_paused = true)]
+async fn drain_counts_a_lost_confirmation_once() {
+    let (broker, client, _, mut consumer) = with_messages(Options::new(), 2).await;
+    let (first, second) = (consumer.receive().await.unwrap(), consumer.receive().await.unwrap());
+    consumer.close().await;
+    let work = async {
+        first.confirm();
+        broker.go_down().await;
+        broker.come_up().await;
+        second.confirm();
+    };
+    let result = tokio::join!(biased; client.drain(), work).0;
+    assert!(matches!(result, Err(Error::Unfinished { confirmations: 2, .. })), "{result:?}");
 }
 
 #[tokio::test]
@@ -147,15 +183,17 @@ async fn close_fails_if_a_confirmation_was_never_written() {
 
 #[tokio::test(start_paused = true)]
 async fn close_fails_if_a_message_was_given_up() {
-    let (broker, client, producer, _) = with_messages(Options::new(), 0).await;
+    let (broker, client, producer, _) = with_messages(Options::new().max_unacknowledged_bytes(1), 0).await;
     broker.fail(A, Fault::Swallows);
     let _receipt = producer.post(&[], "unacknowledged").await.unwrap();
-    assert!(matches!(client.close().await, Err(Error::Unfinished { sends: 1, .. })));
+    let result = tokio::join!(biased; producer.send("waits for room"), client.close()).1;
+    assert!(matches!(result, Err(Error::Unfinished { sends: 2, .. })), "{result:?}");
 
     let (broker, client, producer, _) = with_messages(Options::new(), 0).await;
     broker.go_down().await;
     drop((producer.post(&[], "dropped with its queue").await.unwrap(), producer));
     broker.come_up().await;
+    assert!(client.flush().await.is_err() && client.flush().await.is_ok());
     assert!(matches!(client.close().await, Err(Error::Unfinished { sends: 1, .. })));
 }
 

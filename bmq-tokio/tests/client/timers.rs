@@ -108,6 +108,19 @@ async fn in_a_long_outage_sent_messages_expire_and_closing_fails_the_others() {
 }
 
 #[tokio::test(start_paused = true)]
+async fn a_send_that_waits_for_a_blocked_socket_ends_at_its_timeout() {
+    let timeout = SECOND * 7 / 10;
+    let options = Options::new().max_unacknowledged_bytes(1).send_timeout(timeout);
+    let (broker, _client, producer, _) = with_messages(options, 0).await;
+    broker.change(|state| state.is_frozen = true);
+    for _ in 0..3 {
+        let start = Instant::now();
+        assert!(producer.send(vec![7; 100_000]).await.is_err());
+        assert!((timeout..timeout + SECOND / 100).contains(&start.elapsed()), "{:?}", start.elapsed());
+    }
+}
+
+#[tokio::test(start_paused = true)]
 async fn closing_gives_up_on_a_silent_broker() {
     let (broker, client, producer, _) = with_messages(Options::new().close_timeout(SECOND * 2), 0).await;
     let start = Instant::now();
