@@ -13,8 +13,8 @@ use anyhow::{Context, Result, bail, ensure};
 use base64::prelude::{BASE64_STANDARD, Engine as _};
 
 use crate::toolchain::{self, NIGHTLY};
-use crate::tools;
 use crate::workspace::{FUZZ, Workspace};
+use crate::{replay, tools};
 
 /// The maximum number of lines that are shown from the log of a failed target.
 const SHOWN_LINES: usize = 40;
@@ -24,6 +24,14 @@ const SECONDS: u32 = 15;
 
 /// The target that needs the most time, because it reads the most kinds of input. It runs first.
 const LONG: (&str, u32) = ("wirescope_capture", 300);
+
+/// The options of cargo-fuzz for the usual build. Our crates have no unsafe code, and the sanitizer and traced
+/// comparisons take more time than the codecs.
+const FAST: &str = "--sanitizer none --no-trace-compares";
+
+/// The options of libFuzzer for the sessions. Without them, each longer script would count as new, because its loops
+/// run more often.
+const SESSION: &str = "-use_counters=0 -entropic=0";
 
 /// The folder of kept inputs. Each target has a file with one input per line, in Base64 as libFuzzer prints
 /// it.
@@ -50,12 +58,21 @@ pub(crate) struct Args {
     /// Add inputs that reach new code to testdata/fuzz. The tests replay them
     #[arg(long)]
     keep: bool,
+    /// Build with nightly Rust, AddressSanitizer and traced comparisons. This checks the unsafe code of dependencies
+    #[arg(long)]
+    sanitizer: bool,
+    /// Instead of fuzzing, run one target with this file or Base64 text. A session prints its steps
+    #[arg(long, value_name = "INPUT", requires = "target")]
+    replay: Option<String>,
+    /// Instead of fuzzing, print the share of lines that the seeds and kept inputs reach
+    #[arg(long, conflicts_with_all = ["target", "replay"])]
+    coverage: bool,
 }
 
 impl Args {
     /// Returns the options of the step `fuzz`.
     pub(crate) fn brief() -> Self {
-        Self { seconds: Some(5), ..Self::default() }
+        Self { seconds: Some(3), ..Self::default() }
     }
 }
 
@@ -74,14 +91,26 @@ struct Run {
 /// Runs the targets. A finding is an error.
 pub(crate) fn run(ws: &Workspace, args: &Args) -> Result<()> {
     let mut targets = chosen(discover(&ws.root.join(FUZZ).join("fuzz_targets"))?, &args.target)?;
+    if args.coverage {
+        return replay::coverage(ws);
+    }
+    if let Some(input) = &args.replay {
+        let [target] = &targets[..] else { bail!("--replay needs exactly one --target") };
+        return replay::one(ws, target, input);
+    }
     targets.sort_by_key(|target| target != LONG.0);
-    toolchain::ensure_toolchain(ws, NIGHTLY)?;
+    if args.sanitizer {
+        toolchain::ensure_toolchain(ws, NIGHTLY)?;
+    }
     tools::ensure_tool(ws, &tools::FUZZ)?;
     // cargo-fuzz has no `--locked`.
     ws.cmd("cargo fetch --locked --manifest-path fuzz/Cargo.toml").run()?;
     let has_inspector = targets.iter().any(|target| target.starts_with("wirescope_"));
     let features = if has_inspector { "--features inspector" } else { "" };
-    let [build, start] = ["build", "run"].map(|verb| format!("cargo +{NIGHTLY} fuzz {verb} {features}"));
+    let [build, start] = ["build", "run"].map(|verb| match args.sanitizer {
+        true => format!("cargo +{NIGHTLY} fuzz {verb} {features}"),
+        false => format!("cargo fuzz {verb} {FAST} {features}"),
+    });
     match &args.target[..] {
         [] => ws.cmd(&build).run()?,
         asked => asked.iter().try_for_each(|target| ws.cmd(&build).arg(target).run())?,
@@ -90,7 +119,8 @@ pub(crate) fn run(ws: &Workspace, args: &Args) -> Result<()> {
         Some(seed) => seed,
         None => u32::try_from(SystemTime::UNIX_EPOCH.elapsed()?.as_secs() % u64::from(u32::MAX))?,
     };
-    println!("to repeat this run: cargo xtask fuzz --seed {seed}");
+    let sanitizer = if args.sanitizer { " --sanitizer" } else { "" };
+    println!("to repeat this run: cargo xtask fuzz --seed {seed}{sanitizer}");
 
     let logs = ws.target.join("fuzz-logs");
     fs::create_dir_all(&logs)?;
@@ -182,9 +212,10 @@ fn chosen(targets: Vec<String>, asked: &[String]) -> Result<Vec<String>> {
 /// Runs one target.
 fn run_target(ws: &Workspace, start: &str, target: &str, seconds: u32, seed: u32, logs: &Path) -> Run {
     let options = format!("-max_total_time={seconds} -seed={seed} -rss_limit_mb=2048 -print_final_stats=1");
+    let search = if target.starts_with("session_") { SESSION } else { "" };
     let path = logs.join(format!("{target}.log"));
     let run = || -> Result<(String, bool)> {
-        let cmd = ws.cmd(&format!("{start} {target} -- {options}"));
+        let cmd = ws.cmd(&format!("{start} {target} -- {options} {search}"));
         let status = cmd.log(&File::create(&path)?)?;
         Ok((String::from_utf8_lossy(&fs::read(&path)?).into_owned(), status.success()))
     };
@@ -200,7 +231,8 @@ fn run_target(ws: &Workspace, start: &str, target: &str, seconds: u32, seed: u32
         let Some(path) = artifact(&log) else { return "failed without an input".to_owned() };
         match fs::read(ws.root.join(path)) {
             Ok(input) => {
-                format!("failed; to replay it, add to {KEPT}/{target}.txt: {}", BASE64_STANDARD.encode(input))
+                let input = BASE64_STANDARD.encode(input);
+                format!("failed; to see why: cargo xtask fuzz --target {target} --replay '{input}'")
             }
             Err(_) => format!("failed on {path}"),
         }

@@ -17,6 +17,7 @@ mod peers;
 mod pictures;
 mod readme;
 mod record;
+mod replay;
 mod scripts;
 mod semver;
 mod steps;

@@ -13,7 +13,8 @@ use crate::{pictures, steps};
 const READMES: [&str; 3] = ["README.md", "fuzz/README.md", "wirescope/README.md"];
 
 /// Blocks that start with these commands are not run, because other steps do their work.
-const ELSEWHERE: [&str; 5] = ["cargo test", "cargo xtask", "cargo install", "cargo bench", "cargo +nightly"];
+const ELSEWHERE: [&str; 6] =
+    ["cargo test", "cargo fuzz", "cargo xtask", "cargo install", "cargo bench", "cargo +nightly"];
 
 /// A fenced block of a Markdown text.
 #[derive(Debug, Default, PartialEq)]

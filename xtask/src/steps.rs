@@ -126,6 +126,9 @@ fn clippy(ws: &Workspace) -> Result<()> {
         if folder == NO_PANIC {
             toolchain::ensure_target(ws, WASM)?;
             cmd = cmd.arg("--target").arg(WASM);
+        } else {
+            // Clippy links nothing, so libFuzzer's C++ code need not be compiled.
+            cmd = cmd.env("CUSTOM_LIBFUZZER_PATH", "unused/libfuzzer.a");
         }
         cmd.arg("--").arg("-D").arg("warnings").run()?;
     }

@@ -1,10 +1,12 @@
 //! Installs targets and toolchains with rustup.
 
+use std::path::{Path, PathBuf};
+
 use anyhow::Result;
 
 use crate::workspace::Workspace;
 
-/// The toolchain that cargo-fuzz and Miri need.
+/// The toolchain that the sanitizer and Miri need.
 pub(crate) const NIGHTLY: &str = "nightly";
 
 /// A target without an operating system.
@@ -37,6 +39,16 @@ pub(crate) fn ensure_toolchain(ws: &Workspace, version: &str) -> Result<()> {
     ws.cmd("rustup toolchain install --profile minimal --no-self-update")
         .arg(version)
         .install(&format!("Rust {version}"))
+}
+
+/// Installs the LLVM programs that match the current toolchain if they are missing, and returns their folder.
+pub(crate) fn ensure_llvm_tools(ws: &Workspace) -> Result<PathBuf> {
+    let libraries = ws.cmd("rustc --print target-libdir").output()?;
+    let folder = Path::new(libraries.trim()).with_file_name("bin");
+    if !folder.join("llvm-cov").is_file() {
+        ws.cmd("rustup component add llvm-tools").install("llvm-tools")?;
+    }
+    Ok(folder)
 }
 
 /// Installs Miri if it is missing.

@@ -38,7 +38,7 @@ pub use query::{wirescope_filter, wirescope_stats};
 #[cfg(feature = "inspector")]
 pub use wirescope::wirescope_capture;
 
-use crate::alloc_count;
+use crate::{alloc_count, simulation};
 use codec_common::{DecodeError, Reason};
 use core::fmt;
 use std::cell::RefCell;
@@ -77,6 +77,16 @@ pub const ALL: &[(&str, Oracle)] = &[
     ("wirescope_filter", wirescope_filter),
     #[cfg(feature = "inspector")]
     ("wirescope_stats", wirescope_stats),
+];
+
+/// The simulations of the sessions, by the names of their fuzz targets. The test `session` runs them.
+pub const SIMULATIONS: &[(&str, Oracle)] = &[
+    ("session_bmq_broker", simulation::bmq::broker::run),
+    ("session_bmq_client", simulation::bmq::client::run),
+    ("session_fila_client", simulation::fila::client::run),
+    ("session_fila_server", simulation::fila::server::run),
+    ("session_mx_broker", simulation::mx::broker::run),
+    ("session_mx_client", simulation::mx::client::run),
 ];
 
 thread_local! {

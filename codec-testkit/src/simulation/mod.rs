@@ -3,6 +3,9 @@
 //! A function `run` reads calls, frames, times and lost connections from any bytes, and panics if the session
 //! breaks a law of `docs/sessions.md`. Property tests and the fuzz targets `session_*` call it.
 
+#[cfg(any(feature = "bmq", feature = "fila", feature = "mx"))]
+pub mod trace;
+
 /// BlazingMQ.
 #[cfg(feature = "bmq")]
 pub mod bmq {

@@ -4,6 +4,7 @@
 //! of a session compare them with the events, the results of calls and all further bytes.
 
 use crate::alloc_count;
+use crate::simulation::trace::{self, Step, call};
 use bmq_codec::build::{HEARTBEAT_REQ, authentication_event, control_event, negotiation_event};
 use bmq_codec::schema::{
     AuthenticationMessage, AuthenticationRequest, ClientIdentity, ClientType, CloseQueue, ConfigureStream,
@@ -152,6 +153,7 @@ impl World {
             negotiation_timeout: NEGOTIATION,
             ..Settings::new([1; 6])
         };
+        trace::report(Step::Connection("bmq"));
         let (input, mut output) = accept(settings, Duration::ZERO);
         let limits =
             SessionLimits::new().with_max_message(MAX_MESSAGE).with_max_subscriptions(MAX_SUBSCRIPTIONS);
@@ -182,7 +184,7 @@ impl World {
                 self.now += Duration::from_millis(40) * script.byte().into();
                 // Under load, the time arrives only with bytes.
                 if script.below(2) == 0 {
-                    self.output.timed_out(self.now)
+                    call!(self.output.timed_out(self.now))
                 } else {
                     self.send(&HEARTBEAT_REQ, script)
                 }
@@ -204,13 +206,14 @@ impl World {
 
     fn toggle_pause(&mut self) {
         self.is_paused = !self.is_paused;
-        if self.is_paused { self.output.pause_reading() } else { self.output.resume_reading() }
+        if self.is_paused { call!(self.output.pause_reading()) } else { call!(self.output.resume_reading()) }
     }
 
     /// Passes an event to the session in pieces.
     fn send(&mut self, event: &[u8], script: &mut Script<'_>) {
         for piece in event.chunks(usize::from(script.byte()) + 1) {
             self.heard = self.now;
+            trace::report(Step::Received(piece, self.now));
             crate::receive!(self.input, self.output, piece, self.now);
             self.handle_events();
         }
@@ -225,7 +228,7 @@ impl World {
             let (login, _) = self.application.requests.pop().expect("the handshake was skipped");
             assert!(!self.output.wants_input());
             // The scripted client cannot foresee the effect of an event that waits.
-            self.output.refuse(login, StatusCategory::E_REFUSED, "no");
+            call!(self.output.refuse(login, StatusCategory::E_REFUSED, "no"));
             self.handle_events();
         }
     }
@@ -349,10 +352,10 @@ impl World {
     fn answer(&mut self, script: &mut Script<'_>) {
         let Some((request, opens)) = script.take(&mut self.application.requests) else { return };
         if script.below(8) == 7 {
-            self.output.refuse(request, StatusCategory(-i32::from(script.below(10))), "no");
+            call!(self.output.refuse(request, StatusCategory(-i32::from(script.below(10))), "no"));
         } else {
             let lifetime = Duration::from_secs(20) * script.below(3).into();
-            self.output.accept_with(request, &AcceptOptions::new().lifetime(lifetime));
+            call!(self.output.accept_with(request, &AcceptOptions::new().lifetime(lifetime)));
             self.application.open.extend(opens);
         }
         assert_eq!(self.output.fill().unsent_bytes > 0, !self.has_ended, "an answer is sent at once");
@@ -365,7 +368,7 @@ impl World {
         if queue.is_some_and(|queue| queue.unacknowledged.remove(&put.guid().0)) {
             self.expected_bytes.push_back(Effect::Ack(put.handle().queue_id, put.guid(), status));
         }
-        self.output.ack(put, status);
+        call!(self.output.ack(put, status));
     }
 
     fn deliver(&mut self, script: &mut Script<'_>) {
@@ -377,10 +380,14 @@ impl World {
         let mut targets = vec![(handle, subscription)];
         let (sub_queue_id, other) = (script.handle().sub_queue_id, script.below(3).into());
         let result = if sub_queue_id == handle.sub_queue_id {
-            self.output.deliver(&to, &message)
+            call!(self.output.deliver(&to, &message))
         } else {
             targets.push((Handle { sub_queue_id, ..handle }, other));
-            self.output.deliver_with(&to, &message, &DeliverOptions::new().also_to(sub_queue_id, other))
+            call!(self.output.deliver_with(
+                &to,
+                &message,
+                &DeliverOptions::new().also_to(sub_queue_id, other)
+            ))
         };
         let is_known = targets.iter().all(|(handle, id)| {
             self.client.queues.get(handle).is_some_and(|queue| queue.subscriptions.contains(id))
@@ -395,7 +402,7 @@ impl World {
     fn handle_events(&mut self) {
         loop {
             self.read_responses();
-            let result = self.input.next(&mut self.output);
+            let result = trace::next(self.input.next(&mut self.output));
             assert!(
                 self.error.is_none() || self.error.as_ref() == result.as_ref().err(),
                 "a fatal error remains"
@@ -428,7 +435,7 @@ impl World {
                         application.requests.push((request, None));
                     } else {
                         assert_eq!(configure.subscriptions, []);
-                        self.output.accept(request);
+                        call!(self.output.accept(request));
                     }
                 }
                 BrokerEvent::Put(put, _) => {
@@ -472,6 +479,7 @@ impl World {
         }
         let mut bytes = Vec::new();
         self.output.transmit_into(&mut bytes);
+        trace::sent(&bytes);
         let mut decoder = FrameDecoder::new(limits::client());
         let mut frames = decoder.frames(&bytes);
         while let Some(frame) = frames.next().unwrap() {

@@ -1,6 +1,7 @@
 //! Drives a server with a client on the bare codec that does not wait for the welcome. A model predicts each event and frame.
 
 use crate::simulation::is_deadline;
+use crate::simulation::trace::{self, Step, call};
 use fila_codec::message::*;
 use fila_codec::session::server::{Input, Output, ServerEvent, Settings, Unanswered, accept};
 use fila_codec::session::{Error, SessionLimits};
@@ -28,7 +29,7 @@ fn simulate(is_deployed: bool, steps: &[u8]) -> (Input, Output) {
     world.check();
     // Any bytes can follow, but none opens a session.
     world.feed(steps, u8::MAX);
-    while let Ok(Some(event)) = world.input.next(&mut world.output) {
+    while let Ok(Some(event)) = trace::next(world.input.next(&mut world.output)) {
         assert_eq!(world.model.phase, Phase::Ready);
         event.refuse(&mut world.output, ErrorCode::Forbidden, "no");
     }
@@ -179,6 +180,7 @@ struct World {
 
 impl World {
     fn new(is_deployed: bool) -> Self {
+        trace::report(Step::Connection("fila"));
         let (input, mut output) = accept(Settings::default(), Duration::ZERO);
         output.set_limits(SessionLimits::new().with_max_requests(MAX_REQUESTS).with_max_frame(1000));
         let model = Model { is_deployed, events: vec![(0, "Connect")], unanswered: 1, ..Model::default() };
@@ -213,7 +215,7 @@ impl World {
             8 if choice < 16 => self.send(0, Sent::Disconnect, choice),
             8 if choice < 32 => self.send(0, Sent::BadLength, choice),
             8 if choice < 48 => {
-                self.output.disconnect();
+                call!(self.output.disconnect());
                 if !matches!(model.phase, Phase::Silent | Phase::Broken) {
                     model.answer(0, "Disconnect");
                     model.end(Phase::Closed);
@@ -226,7 +228,7 @@ impl World {
                     .get_mut(&known)
                     .filter(|(is_accepted, credit)| *is_accepted && *credit > 0);
                 assert_eq!(
-                    self.output.deliver(RequestId(known), &DeliveredMessage::default()),
+                    call!(self.output.deliver(RequestId(known), &DeliveredMessage::default())),
                     Ok(state.is_some())
                 );
                 if let Some((_, credit)) = state {
@@ -236,12 +238,16 @@ impl World {
             }
             20 | 21 => {
                 model.wait(Duration::from_secs(u64::from(choice % 35)));
-                self.output.timed_out(model.now);
+                call!(self.output.timed_out(model.now));
             }
             22 | 23 if self.output.has_ended() => *self = Self::new(choice.is_multiple_of(2)),
             22 => {
                 model.is_paused = choice < 128;
-                if model.is_paused { self.output.pause_reading() } else { self.output.resume_reading() }
+                if model.is_paused {
+                    call!(self.output.pause_reading())
+                } else {
+                    call!(self.output.resume_reading())
+                }
             }
             _ => {}
         }
@@ -274,12 +280,16 @@ impl World {
         }
         let (first, rest) = bytes.split_at(usize::from(choice) % if id == 0 { 4 } else { bytes.len() });
         self.feed(first, choice);
-        assert!(!matches!(self.input.next(&mut self.output), Ok(Some(_))), "the frame is incomplete");
+        assert!(
+            !matches!(trace::next(self.input.next(&mut self.output)), Ok(Some(_))),
+            "the frame is incomplete"
+        );
         self.feed(rest, choice);
     }
 
     fn feed(&mut self, bytes: &[u8], choice: u8) {
         for chunk in bytes.chunks(1 + usize::from(choice)) {
+            trace::report(Step::Received(chunk, self.model.now));
             crate::receive!(self.input, self.output, chunk, self.model.now);
         }
     }
@@ -289,14 +299,14 @@ impl World {
         model.unanswered -= 1;
         match (open.remove(usize::from(choice) % open.len()), choice >= 32) {
             (Open::Connect(request), true) => {
-                output.welcome(request);
+                call!(output.welcome(request));
                 if model.phase == Phase::Deciding {
                     (model.phase, model.since) = (Phase::Ready, model.now);
                     model.answer(0, "HandshakeOk");
                 }
             }
             (Open::Connect(request), false) => {
-                output.refuse(request, ErrorCode::Unauthorized, "no");
+                call!(output.refuse(request, ErrorCode::Unauthorized, "no"));
                 model.answer(0, "Error");
                 if model.phase == Phase::Deciding {
                     model.end(Phase::Closed);
@@ -305,16 +315,21 @@ impl World {
             (Open::Enqueue(request), is_complete) => {
                 model.answer(request.id().0, if is_complete { "EnqueueResult" } else { "Error" });
                 let results = vec![EnqueueItemResult::default(); is_complete.into()];
-                output.accept(request, &EnqueueResult { results: results[..].into(), ..Default::default() });
+                call!(
+                    output.accept(
+                        request,
+                        &EnqueueResult { results: results[..].into(), ..Default::default() }
+                    )
+                );
             }
             (Open::Consume(request), true) => {
                 model.subscribe(request.id().0);
-                output.accept(request, &ConsumeOk::default());
+                call!(output.accept(request, &ConsumeOk::default()));
             }
             (Open::Consume(request), false) => {
                 model.answer(request.id().0, "Error");
                 model.cancel(request.id().0);
-                output.refuse(request, ErrorCode::Forbidden, "no");
+                call!(output.refuse(request, ErrorCode::Forbidden, "no"));
             }
         }
     }
@@ -327,7 +342,7 @@ impl World {
             model.read(id, sent);
         }
         for expected in model.events.drain(..) {
-            let (id, name, request) = match input.next(output).unwrap().unwrap() {
+            let (id, name, request) = match trace::next(input.next(output)).unwrap().unwrap() {
                 ServerEvent::Connect(request, _) => (request.id(), "Connect", Some(Open::Connect(request))),
                 ServerEvent::Enqueue(request, _) => (request.id(), "Enqueue", Some(Open::Enqueue(request))),
                 ServerEvent::Consume(request, _) => (request.id(), "Consume", Some(Open::Consume(request))),
@@ -339,7 +354,7 @@ impl World {
             assert_eq!((id.0, name), expected);
             open.extend(request);
         }
-        match (input.next(output), model.phase) {
+        match (trace::next(input.next(output)), model.phase) {
             (Err(Error::Silent), Phase::Silent) | (Err(Error::Frame(_)), Phase::Broken) => {}
             (Ok(None), Phase::Deciding | Phase::Ready | Phase::ClientLeft | Phase::Closed) => {}
             other => panic!("{other:?}"),
@@ -353,6 +368,7 @@ impl World {
         let layout = if model.is_deployed { Layout::DEPLOYED } else { Layout::SPECIFIED };
         let mut buffer = Vec::new();
         output.transmit_into(&mut buffer);
+        trace::sent(&buffer);
         let mut bytes = &buffer[..];
         for (id, name) in model.frames.drain(..) {
             let Ok(Split::Frame { frame, rest }) = split_frame(bytes, &LIMITS) else {

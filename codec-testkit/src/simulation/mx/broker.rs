@@ -2,6 +2,7 @@
 //! session after every step.
 
 use crate::simulation::is_deadline;
+use crate::simulation::trace::{self, Step, call};
 use std::collections::VecDeque;
 use std::time::Duration;
 
@@ -47,6 +48,7 @@ pub fn run(bytes: &[u8]) {
 
 fn run_steps(first: u8, steps: &[u8]) -> (Input, Output) {
     let login_timeout = [None, Some(0), Some(5), Some(60)][usize::from(first % 4)].map(Duration::from_secs);
+    trace::report(Step::Connection("mx"));
     let (mut input, mut output) =
         accept(Settings { connection_id: "c".into(), login_timeout }, Duration::ZERO);
     let max_requests = [100_000, 1, 3, 9][usize::from(first / 4 % 4)];
@@ -65,7 +67,7 @@ fn run_steps(first: u8, steps: &[u8]) -> (Input, Output) {
             6 | 7 => world.answer(choice, &mut output),
             8 => {
                 world.now += Duration::from_millis(choice as u64 * 40);
-                output.timed_out(world.now);
+                call!(output.timed_out(world.now));
             }
             10 if action < 64 => world.stall(choice, &mut input, &mut output),
             9 if action < 32 && choice < 32 => world.damage(step[1]),
@@ -114,6 +116,7 @@ struct World {
 fn responses(output: &mut Output) -> Vec<(String, String)> {
     let (mut bytes, mut responses) = (Vec::new(), Vec::new());
     output.transmit_into(&mut bytes);
+    trace::sent(&bytes);
     let mut rest = &bytes[..];
     while let Split::Frame { frame, rest: next } = split_frame(rest, &LIMITS).unwrap() {
         rest = next;
@@ -155,20 +158,21 @@ impl World {
                 self.arrived.push_back(self.wire.pop_front().unwrap().1);
             }
         }
+        trace::report(Step::Received(&bytes, self.now));
         crate::receive!(input, *output, bytes, self.now);
     }
 
     /// Reads, and then lets time pass while the application takes no events.
     fn stall(&mut self, choice: usize, input: &mut Input, output: &mut Output) {
         self.receive(choice, input, output);
-        output.pause_reading();
+        call!(output.pause_reading());
         let time = Duration::from_millis(choice as u64 * 40);
         self.now += time;
         self.unfinished = self.unfinished.map(|start| start + time);
-        output.timed_out(self.now);
+        call!(output.timed_out(self.now));
         assert!(!output.wants_input() && output.deadline().is_none_or(|deadline| deadline > self.now));
-        output.resume_reading();
-        output.timed_out(self.now);
+        call!(output.resume_reading());
+        call!(output.timed_out(self.now));
     }
 
     fn answer(&mut self, choice: usize, output: &mut Output) {
@@ -178,19 +182,19 @@ impl World {
             let code = if self.is_logged_in { "" } else { ERR_AUTH_FAILED };
             if self.is_logged_in {
                 self.deadline = None;
-                output.accept(
+                call!(output.accept(
                     command,
                     &AuthOk { authenticated: true, username: text, connection_id: text, message: text },
-                );
+                ));
             } else {
                 self.failed_logins += 1;
-                output.refuse(command, code, "");
+                call!(output.refuse(command, code, ""));
             }
             assert_eq!(responses(output), [(id, code.to_owned())]);
             assert!(self.arrived.is_empty() || output.deadline() == Some(self.now), "commands are stuck");
         } else if !self.publishes.is_empty() {
             let (id, command) = self.publishes.remove(choice % self.publishes.len());
-            output.accept(command, &PublishOk { exchange_name: text, routed_queues: 1 });
+            call!(output.accept(command, &PublishOk { exchange_name: text, routed_queues: 1 }));
             assert_eq!(responses(output), [(id, String::new())]);
         }
     }
@@ -214,7 +218,7 @@ impl World {
     fn take_events(&mut self, input: &mut Input, output: &mut Output) -> bool {
         let is_late = self.deadline.is_some_and(|deadline| deadline <= self.now);
         loop {
-            let event = input.next(output);
+            let event = trace::next(input.next(output));
             for (id, code) in responses(output) {
                 let (sent, expected) = self.next_command();
                 let is_excess =
@@ -236,9 +240,9 @@ impl World {
                     let is_over_limit = (is_slow || is_locked_out) && error.is_over_limit();
                     assert!(is_late || is_damaged || is_over_limit, "{error}");
                     if let Some((_, command)) = self.auth.take() {
-                        output.refuse(command, ERR_AUTH_FAILED, "");
+                        call!(output.refuse(command, ERR_AUTH_FAILED, ""));
                     }
-                    assert_eq!(input.next(output).unwrap_err().to_string(), error.to_string());
+                    assert_eq!(trace::next(input.next(output)).unwrap_err().to_string(), error.to_string());
                     assert!(error.is_fatal() && output.deadline().is_none());
                     return false;
                 }

@@ -1,16 +1,18 @@
 //! An application that keeps a record of its calls, and compares each result with it.
 
 use super::peer::Peer;
-use bmq_codec::MessageGuid;
+use crate::simulation::trace::call;
 use bmq_codec::schema::{QueueFlags, StatusCategory};
 use bmq_codec::session::client::{
     ClientEvent, Output, PutError, PutOptions, QueueState, Refusal, Unconfirmed,
 };
 use bmq_codec::session::{Error, Handle, Subscription};
+use bmq_codec::{MessageGuid, NewProperty};
 use std::collections::{BTreeMap, VecDeque};
 
 pub(super) const MAX_BYTES: usize = 600;
 
+const NO_PROPERTIES: &[NewProperty<'_>] = &[];
 const BOTH: QueueFlags = QueueFlags(QueueFlags::READ.0 | QueueFlags::WRITE.0);
 const QUEUES: [(&str, QueueFlags); 5] = [
     ("bmq://priority/q", BOTH),
@@ -66,7 +68,7 @@ impl Application {
     pub(super) fn open(&mut self, output: &mut Output, choice: usize) {
         let (uri, flags) = QUEUES[choice % QUEUES.len()];
         let (subscriptions, priorities) = self.subscriptions([1, 1, 2, 0][choice % 4]);
-        let result = output.open(uri, flags, &subscriptions);
+        let result = call!(output.open(uri, flags, &subscriptions));
         assert_eq!(result.is_ok(), !self.is_leaving && self.queues.values().all(|queue| queue.uri != uri));
         if let Ok(handle) = result {
             assert!(
@@ -78,13 +80,13 @@ impl Application {
     pub(super) fn configure(&mut self, output: &mut Output, handle: Handle, choice: usize) {
         let (subscriptions, priorities) = self.subscriptions(choice % 3);
         let is_free = matches!(output.queue_state(handle), Some(QueueState::Open | QueueState::Opening));
-        let is_accepted = output.configure(handle, &subscriptions).is_ok();
+        let is_accepted = call!(output.configure(handle, &subscriptions)).is_ok();
         assert_eq!(is_accepted, is_free && !self.is_leaving);
         self.queue(handle).changes.extend(is_accepted.then_some(priorities));
     }
 
     pub(super) fn close(&mut self, output: &mut Output, handle: Handle) {
-        let is_accepted = output.close(handle).is_ok();
+        let is_accepted = call!(output.close(handle)).is_ok();
         assert_eq!(is_accepted, !self.is_leaving && !self.queue(handle).is_closing);
         self.queue(handle).is_closing |= is_accepted;
     }
@@ -94,7 +96,7 @@ impl Application {
         let (payload, queue) = (self.counter.to_be_bytes(), &self.queues[&handle]);
         let options = if wants_ack { PutOptions::default() } else { PutOptions::default().without_ack() };
         let is_allowed = !self.is_leaving && !queue.is_closing && queue.flags.contains(QueueFlags::WRITE);
-        match output.put_with(handle, &[], &payload, options) {
+        match call!(output.put_with(handle, NO_PROPERTIES, &payload, options)) {
             Ok(number) => {
                 assert!(is_allowed && self.puts.insert(number, (handle, payload, wants_ack)).is_none())
             }

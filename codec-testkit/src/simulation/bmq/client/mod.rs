@@ -5,6 +5,7 @@ mod application;
 pub mod peer;
 
 use crate::alloc_count;
+use crate::simulation::trace::{self, Step, call};
 use application::{Application, MAX_BYTES, Trouble};
 use bmq_codec::schema::StatusCategory;
 use bmq_codec::session::client::{Input, Output, Settings, connect};
@@ -49,6 +50,7 @@ fn simulate(bytes: &[u8]) {
         ..Peer::default()
     };
     let (now, application) = (Duration::ZERO, Application::default());
+    trace::report(Step::Connection("bmq"));
     let (input, mut output) = connect(settings, now);
     if is_set(0x02) {
         let limits = SessionLimits::new().with_max_frame(4096).with_max_buffered(4096);
@@ -65,7 +67,7 @@ fn simulate(bytes: &[u8]) {
     }
     world.recover();
     world.application.is_leaving = true;
-    world.output.disconnect();
+    call!(world.output.disconnect());
     world.answer_all();
     assert!(world.application.has_left && world.output.deadline().is_none());
     assert!(alloc_count::owned_by((world.input, world.output)) < 1 << 20);
@@ -80,7 +82,7 @@ impl World {
             (3..=5, Some(handle)) => application.configure(output, handle, choice),
             (6, Some(handle)) => application.close(output, handle),
             (7..=10, Some(handle)) => application.put(output, handle, choice >= 50),
-            (11, _) => application.unconfirmed.drain(..).for_each(|message| output.confirm(message)),
+            (11, _) => application.unconfirmed.drain(..).for_each(|message| call!(output.confirm(message))),
             (12..=14, Some(handle)) if !peer.connection.has_ended => {
                 self.pushes += 1;
                 let guid = MessageGuid(self.pushes.to_be_bytes());
@@ -106,7 +108,7 @@ impl World {
             (30, _) if choice >= 192 => self.pause(TIMEOUT / 4 * (choice as u32 % 8)),
             (30, _) if choice < 40 => {
                 application.is_leaving = true;
-                output.disconnect();
+                call!(output.disconnect());
             }
             (31, _) if choice < 64 => self.recover(),
             _ => {}
@@ -118,7 +120,7 @@ impl World {
         let trouble = &mut self.application.trouble;
         trouble.has_refused |= !self.peer.refusals.is_empty();
         for round in 0.. {
-            while let Some(result) = self.input.next(&mut self.output).transpose() {
+            while let Some(result) = trace::next(self.input.next(&mut self.output)).transpose() {
                 let trouble = &mut self.application.trouble;
                 match result {
                     Ok(event) => self.application.handle(event, &self.output, &self.peer),
@@ -133,12 +135,12 @@ impl World {
                     }
                 }
             }
-            self.peer.read(&self.output.transmit(), self.now);
+            self.peer.read(&trace::sent(self.output.transmit()), self.now);
             if self.output.deadline().is_none_or(|deadline| deadline > self.now) {
                 break;
             }
             assert!(round < 5, "the loop never sleeps");
-            self.output.timed_out(self.now);
+            call!(self.output.timed_out(self.now));
         }
         self.application.check(&self.output, &self.peer);
     }
@@ -146,6 +148,7 @@ impl World {
     fn receive(&mut self, most: usize) {
         let wire = &mut self.peer.connection.wire;
         let len = most.min(wire.len());
+        trace::report(Step::Received(&wire.make_contiguous()[..len], self.now));
         self.input.space().iter_mut().zip(wire.drain(..len)).for_each(|(to, from)| *to = from);
         self.input.received(len, self.now, &mut self.output);
     }
@@ -160,7 +163,7 @@ impl World {
             self.calm_at = self.now;
         }
         self.application.trouble.is_slow |= self.now >= self.calm_at + TIMEOUT;
-        if is_busy { self.receive(1) } else { self.output.timed_out(self.now) }
+        if is_busy { self.receive(1) } else { call!(self.output.timed_out(self.now)) }
     }
 
     fn answer_all(&mut self) {
@@ -174,17 +177,17 @@ impl World {
 
     /// Runs only the timers for a while.
     fn pause(&mut self, time: Duration) {
-        self.output.pause_reading();
+        call!(self.output.pause_reading());
         self.wait(time, false);
         for round in 0.. {
             if self.output.deadline().is_none_or(|deadline| deadline > self.now) {
                 break;
             }
             assert!(round < 5, "the paused loop never sleeps");
-            self.output.timed_out(self.now);
+            call!(self.output.timed_out(self.now));
         }
         assert!(!self.output.wants_input());
-        self.output.resume_reading();
+        call!(self.output.resume_reading());
     }
 
     fn cut(&mut self) {
@@ -198,6 +201,7 @@ impl World {
 
     fn lose_connection(&mut self) {
         self.cut();
+        trace::report(Step::Call("connection_lost()"));
         self.input.connection_lost(self.now, &mut self.output);
         assert!(self.output.transmit().is_empty() && !self.output.wants_input());
         self.turn();
@@ -207,6 +211,7 @@ impl World {
 
     fn reconnect(&mut self) {
         self.cut();
+        trace::report(Step::Connection("bmq"));
         self.input.reconnect(self.now, &mut self.output);
         self.turn();
         let application = &mut self.application;
@@ -240,10 +245,12 @@ impl World {
         wire.extend(tail);
         self.receive(4096);
         for _ in 0..4 {
-            while self.input.next(&mut self.output).map_or_else(|e| !e.is_fatal(), |event| event.is_some()) {}
-            self.output.disconnect();
+            while trace::next(self.input.next(&mut self.output))
+                .map_or_else(|e| !e.is_fatal(), |event| event.is_some())
+            {}
+            call!(self.output.disconnect());
             self.wait(TIMEOUT, false);
-            self.output.timed_out(self.now);
+            call!(self.output.timed_out(self.now));
         }
         assert_eq!(self.output.fill().pending, 0);
     }

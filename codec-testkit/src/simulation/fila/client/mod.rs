@@ -4,6 +4,7 @@ mod cluster;
 mod peer;
 mod worker;
 
+use crate::simulation::trace::{self, Step, call};
 use fila_codec::message::{Consume, Disconnect, Enqueue, Ping};
 use fila_codec::session::Error;
 use fila_codec::session::client::{ClientEvent, Input, Output, Settings, Unsettled, connect};
@@ -23,6 +24,7 @@ pub fn run(bytes: &[u8]) {
 }
 
 fn simulate(first: u8, steps: &[u8]) -> (Input, Output) {
+    trace::report(Step::Connection("fila"));
     let (input, output) =
         connect(Settings { max_pending: MAX_PENDING, ..Settings::default() }, Duration::ZERO);
     let peer = Peer { is_deployed: first.is_multiple_of(2), node_id: u64::from(first % 4) };
@@ -38,13 +40,14 @@ fn simulate(first: u8, steps: &[u8]) -> (Input, Output) {
         world.receive(chunk);
     }
     for _ in 0..2 {
-        while let Ok(Some(event)) = world.input.next(&mut world.output) {
+        while let Ok(Some(event)) = trace::next(world.input.next(&mut world.output)) {
             if let ClientEvent::Response(id, _) | ClientEvent::Unanswered(id) = event {
                 let is_subscription =
                     world.app.subscriptions.contains(&id) || world.link.restoring.contains(&id);
                 assert!(world.app.calls.remove(&id).is_some() || is_subscription);
             }
         }
+        trace::report(Step::Connection("fila"));
         world.input.reconnect(world.now, &mut world.output);
     }
     assert!(world.app.calls.is_empty());
@@ -106,25 +109,29 @@ impl World {
             21..=24 if !self.app.unsettled.is_empty() => {
                 let message = self.app.unsettled.remove(choice % self.app.unsettled.len());
                 self.app.settling.insert(message.id(), self.now);
-                if choice < 128 { self.output.ack(message) } else { self.output.nack(message, "no") }
+                if choice < 128 {
+                    call!(self.output.ack(message))
+                } else {
+                    call!(self.output.nack(message, "no"))
+                }
             }
             25 if choice < 64 => {
                 let Some(id) = self.app.subscriptions.pop_first() else { return };
-                self.output.cancel(id);
+                call!(self.output.cancel(id));
                 self.app.calls.remove(&id);
                 self.link.restoring.remove(&id);
             }
             26 | 27 => {
-                self.output.timed_out(self.now);
+                call!(self.output.timed_out(self.now));
                 self.now += Duration::from_secs(choice as u64 % 20);
                 if is_ready && choice < 64 {
                     self.feed(&self.peer.shared(RequestId(u32::MAX), Ping {}), choice);
                 } else {
-                    self.output.timed_out(self.now);
+                    call!(self.output.timed_out(self.now));
                 }
             }
             28 if choice < 32 => {
-                self.output.disconnect();
+                call!(self.output.disconnect());
                 self.link.is_leaving = true;
                 self.link.restoring.clear();
                 self.app.subscriptions.clear();
@@ -144,8 +151,8 @@ impl World {
 
     fn call(&mut self, is_consume: bool) {
         let result = match is_consume {
-            true => self.output.send(&Consume { credit: 3, ..Default::default() }),
-            false => self.output.send(&Enqueue::default()),
+            true => call!(self.output.send(&Consume { credit: 3, ..Default::default() })),
+            false => call!(self.output.send(&Enqueue::default())),
         };
         if self.link.is_leaving || self.link.has_ended {
             result.unwrap_err();
@@ -165,7 +172,7 @@ impl World {
 
     fn transmit(&mut self) {
         let Self { app, link, .. } = self;
-        for (id, request) in self.peer.read(&self.output.transmit()) {
+        for (id, request) in self.peer.read(&trace::sent(self.output.transmit())) {
             assert!(!link.has_sent_disconnect && !link.has_ended, "{request:?} follows the end");
             match request {
                 Request::Ping | Request::Pong => {}
@@ -243,6 +250,7 @@ impl World {
     fn reconnect(&mut self, choice: usize) {
         let mut kept = self.app.settling.clone();
         kept.retain(|id, _| !self.app.transmitted_settlements.contains(id));
+        trace::report(Step::Connection("fila"));
         self.input.reconnect(self.now, &mut self.output);
         self.link = Link { began: self.now, heard: self.now, is_ending: true, ..Link::default() };
         self.events();
@@ -254,6 +262,7 @@ impl World {
     }
 
     fn receive(&mut self, bytes: &[u8]) {
+        trace::report(Step::Received(bytes, self.now));
         crate::receive!(self.input, self.output, bytes, self.now);
     }
 
@@ -277,7 +286,7 @@ impl World {
         let is_silent = *now >= link.heard + if link.is_connected { TIMEOUT * 2 } else { TIMEOUT };
         let is_lost = link.is_ending || is_silent;
         loop {
-            let event = match input.next(output) {
+            let event = match trace::next(input.next(output)) {
                 Ok(Some(event)) => event,
                 Ok(None) => return,
                 Err(error) => {
@@ -312,7 +321,7 @@ impl World {
                     }
                     app.subscriptions.remove(&id);
                     // The simulation of a worker covers subscriptions that are kept.
-                    output.cancel(id);
+                    call!(output.cancel(id));
                 }
                 ClientEvent::NotSettled(id, code) => {
                     let is_late = app.settling.remove(&id).unwrap() + TIMEOUT <= *now;

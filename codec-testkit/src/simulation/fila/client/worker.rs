@@ -2,6 +2,7 @@
 
 use super::cluster::Cluster;
 use super::peer::Request;
+use crate::simulation::trace::{self, Step, call};
 use fila_codec::message::Consume;
 use fila_codec::session::SessionLimits;
 use fila_codec::session::client::{ClientEvent, Input, Output, Settings, Unsettled, connect};
@@ -13,6 +14,7 @@ const IDLE: Duration = Duration::from_secs(5);
 pub(super) fn simulate(first: u8, steps: &[u8]) -> (Input, Output) {
     // Without timeouts, only a lost connection can leave a result unknown.
     let settings = Settings { timeout: Duration::ZERO, ping_interval: Duration::ZERO, ..Settings::default() };
+    trace::report(Step::Connection("fila"));
     let (input, mut output) = connect(settings, Duration::ZERO);
     output.set_idle_interval(IDLE);
     output
@@ -61,37 +63,39 @@ impl Worker {
             3..=5 => self.cluster.select(choice % 8),
             6..=12 => self.exchange(1 + choice % 3),
             13 | 14 => self.acknowledge(choice % 4),
-            15 => self.output.pause(),
-            16 => self.output.resume(),
+            15 => call!(self.output.pause()),
+            16 => call!(self.output.resume()),
             17 => self.wait(Duration::from_secs(choice as u64 % 8)),
             18 if choice < 64 => self.cluster.change_leader(),
             18 if choice < 80 => self.cluster.expire_leases(),
             19 if choice < 64 => {
+                trace::report(Step::Call("connection_lost()"));
                 self.input.connection_lost(self.now, &mut self.output);
                 self.cluster.connect(0);
                 self.is_online = false;
             }
             20 if choice < 64 || !self.is_online => self.reconnect(choice as u64 % 3 + 1),
             21 if self.is_redirected => self.reconnect(self.cluster.leader),
-            22 if choice < 64 => self.output.pause_reading(),
-            22 | 23 => self.output.resume_reading(),
+            22 if choice < 64 => call!(self.output.pause_reading()),
+            22 | 23 => call!(self.output.resume_reading()),
             _ => {}
         }
     }
 
     fn acknowledge(&mut self, count: usize) {
         for message in self.jobs.drain(..count.min(self.jobs.len())) {
-            self.output.ack(message);
+            call!(self.output.ack(message));
             self.unsent += 1;
         }
     }
 
     fn wait(&mut self, time: Duration) {
         self.now += time;
-        self.output.timed_out(self.now);
+        call!(self.output.timed_out(self.now));
     }
 
     fn reconnect(&mut self, node_id: u64) {
+        trace::report(Step::Connection("fila"));
         self.input.reconnect(self.now, &mut self.output);
         self.cluster.connect(node_id);
         self.is_online = true;
@@ -99,7 +103,7 @@ impl Worker {
     }
 
     fn exchange(&mut self, deliveries: usize) {
-        let requests = self.cluster.peer().read(&self.output.transmit());
+        let requests = self.cluster.peer().read(&trace::sent(self.output.transmit()));
         assert!(self.is_online || requests.is_empty());
         for (_, request) in &requests {
             if let Request::Ack(ids) = request {
@@ -111,13 +115,14 @@ impl Worker {
             return;
         }
         for chunk in self.cluster.turn(deliveries).chunks(8000) {
+            trace::report(Step::Received(chunk, self.now));
             crate::receive!(self.input, self.output, chunk, self.now);
             self.events();
         }
     }
 
     fn events(&mut self) {
-        while let Some(event) = self.input.next(&mut self.output).unwrap() {
+        while let Some(event) = trace::next(self.input.next(&mut self.output)).unwrap() {
             match event {
                 ClientEvent::Delivered(unsettled, _) => self.jobs.push(unsettled),
                 ClientEvent::Response(_, Ok(_)) => self.is_subscribed = true,
@@ -131,7 +136,7 @@ impl Worker {
         }
         // The limit on requests makes the session full while a `Consume` waits.
         if !self.is_subscribed && !self.is_redirected && !self.output.is_full() {
-            self.output.send(&Consume { credit: 1, ..Default::default() }).unwrap();
+            call!(self.output.send(&Consume { credit: 1, ..Default::default() })).unwrap();
         }
     }
 
@@ -146,8 +151,8 @@ impl Worker {
 
     /// Once the cluster is stable, the worker must find its leader and empty the queue.
     fn finish(&mut self) {
-        self.output.resume();
-        self.output.resume_reading();
+        call!(self.output.resume());
+        call!(self.output.resume_reading());
         for _ in 0..16 {
             if self.is_redirected || !self.is_online {
                 self.reconnect(self.cluster.leader);

@@ -3,8 +3,10 @@
 mod peer;
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::fmt::Debug;
 use std::time::Duration;
 
+use crate::simulation::trace::{self, Step, call};
 use mx_codec::json::{Object, Raw};
 use mx_codec::payload::{Cancel, Consume, Publish, Request};
 use mx_codec::session::Error;
@@ -101,6 +103,7 @@ impl World {
         let timeout = Duration::from_secs([15, 15, 2, 0][choice % 4]);
         let settings = Settings { timeout, max_concurrent: 1 + choice / 4 % 4, ..Settings::default() };
         let (now, limit) = (Duration::ZERO, [1, 600, 2000, 1 << 20][choice / 16 % 4]);
+        trace::report(Step::Connection("mx"));
         let (input, mut output) = connect(settings.clone(), now);
         output.set_max_stored_bytes(limit);
         output.set_limits(output.limits().with_input_timeout(Duration::ZERO).with_max_requests(MAX_REQUESTS));
@@ -128,28 +131,28 @@ impl World {
         self.set_paused(true);
         self.calm_down();
         assert!(self.output.is_drained());
-        self.output.disconnect();
+        call!(self.output.disconnect());
         assert!(self.output.has_ended());
     }
 
     fn set_paused(&mut self, is_paused: bool) {
         self.model.is_paused = is_paused;
         self.model.connection.was_paused |= is_paused;
-        if is_paused { self.output.pause() } else { self.output.resume() }
+        if is_paused { call!(self.output.pause()) } else { call!(self.output.resume()) }
     }
 
     /// Lets time pass while the application does not read.
     fn stall(&mut self, choice: usize) {
         self.is_reading = false;
-        self.output.pause_reading();
+        call!(self.output.pause_reading());
         for _ in 0..4 {
             self.now += Duration::from_millis(choice as u64 * 80);
-            self.output.timed_out(self.now);
+            call!(self.output.timed_out(self.now));
             let is_idle = self.output.deadline().is_none_or(|deadline| deadline > self.now);
             assert!(is_idle && !self.output.wants_input(), "the loop spins");
             self.take_events(Vec::new());
         }
-        self.output.resume_reading();
+        call!(self.output.resume_reading());
         self.is_reading = true;
     }
 
@@ -182,14 +185,14 @@ impl World {
             14 | 15 => self.receive(choice),
             16 | 17 => {
                 self.now += Duration::from_millis(choice as u64 * 80);
-                if choice & 1 == 0 { self.output.timed_out(self.now) } else { self.receive(1) }
+                if choice & 1 == 0 { call!(self.output.timed_out(self.now)) } else { self.receive(1) }
             }
             18 if choice < 80 || self.model.connection.is_over || self.model.connection.is_down => {
                 self.reconnect()
             }
             19 if choice < 24 => {
                 self.model.connection.is_leaving = true;
-                self.output.disconnect();
+                call!(self.output.disconnect());
             }
             20 if action < 24 && !self.model.connection.is_down => self.peer.damage(choice),
             21 if choice < 40 => self.lose_connection(),
@@ -211,10 +214,10 @@ impl World {
         }
     }
 
-    fn send(&mut self, request: &impl Request, call: Call) {
+    fn send(&mut self, request: &(impl Request + Debug), call: Call) {
         let is_over = self.model.connection.is_over || self.model.connection.is_leaving;
         let fill = self.output.fill();
-        match self.output.send(request) {
+        match call!(self.output.send(request)) {
             Ok(id) => {
                 assert!(!is_over && fill.stored_bytes < self.limit && fill.pending < MAX_REQUESTS);
                 self.model.last_call = number(id);
@@ -242,7 +245,11 @@ impl World {
         let call = Call::Settle((*last_call > before).then_some(*last_call));
         assert_eq!(self.output.can_settle(&message), is_possible);
         let unsent = self.output.fill().unsent_bytes;
-        let id = if choice < 128 { self.output.ack(message) } else { self.output.nack(message, true) };
+        let id = if choice < 128 {
+            call!(self.output.ack(message))
+        } else {
+            call!(self.output.nack(message, true))
+        };
         self.called(id, call);
         assert!(!is_urgent || self.output.fill().unsent_bytes > unsent, "a settlement waits");
         if !is_possible {
@@ -251,6 +258,7 @@ impl World {
     }
 
     fn lose_connection(&mut self) {
+        trace::report(Step::Call("connection_lost()"));
         self.input.connection_lost(self.now, &mut self.output);
         self.peer = self.peer.next_connection();
         let connection = &mut self.model.connection;
@@ -268,7 +276,7 @@ impl World {
             connection.is_leaving || sent.contains(id) || matches!(call, Call::Cancel(_) | Call::Settle(_))
         };
         let mut lost: BTreeSet<u64> = open.iter().filter(is_lost).map(|(id, _)| *id).collect();
-        while let Some(event) = self.input.next(&mut self.output).unwrap() {
+        while let Some(event) = trace::next(self.input.next(&mut self.output)).unwrap() {
             let ClientEvent::Unanswered(id) = event else { panic!("nothing caused {event:?}") };
             assert!(lost.remove(&number(id)), "an unsent command is given up");
             self.model.unanswered(id, &self.output);
@@ -277,6 +285,7 @@ impl World {
     }
 
     fn reconnect(&mut self) {
+        trace::report(Step::Connection("mx"));
         self.input.reconnect(self.now, &mut self.output);
         if self.model.connection.is_down {
             self.take_lost()
@@ -303,7 +312,7 @@ impl World {
     fn take_given_up(&mut self, first: u64) {
         while self.model.open.range(first..).next().is_some() {
             assert!(self.output.deadline().unwrap() <= self.now);
-            let Ok(Some(ClientEvent::Unanswered(id))) = self.input.next(&mut self.output) else {
+            let Ok(Some(ClientEvent::Unanswered(id))) = trace::next(self.input.next(&mut self.output)) else {
                 panic!("a call has no result")
             };
             assert_eq!(self.output.was_never_sent(id), !self.model.sent.contains(&number(id)));
@@ -312,7 +321,7 @@ impl World {
     }
 
     fn transmit(&mut self, succeeds: bool) {
-        let bytes = self.output.transmit();
+        let bytes = trace::sent(self.output.transmit());
         let (mut rest, model) = (&bytes[..], &mut self.model);
         while let Split::Frame { frame, rest: next } = split_frame(rest, &LIMITS).unwrap() {
             rest = next;
@@ -371,6 +380,7 @@ impl World {
                 arrived.push(self.peer.wire.pop_front().unwrap().1);
             }
         }
+        trace::report(Step::Received(&bytes, self.now));
         crate::receive!(self.input, self.output, bytes, self.now);
         self.take_events(arrived);
         assert!(self.output.deadline().is_none_or(|deadline| deadline >= self.now), "a timer did not run");
@@ -389,7 +399,7 @@ impl World {
         let has_waited = |since: Duration, times: u32| !timeout.is_zero() && now >= since + timeout * times;
         let mut is_early = false;
         let error = loop {
-            match self.input.next(&mut self.output) {
+            match trace::next(self.input.next(&mut self.output)) {
                 Ok(Some(ClientEvent::Unanswered(id))) => {
                     is_early |= !has_waited(model.unanswered(id, &self.output), 1);
                     model.connection.had_timeout = true;
@@ -438,11 +448,11 @@ impl World {
         let connection = &mut model.connection;
         match meaning {
             Meaning::Response(1 | 2, false) => {
-                assert!(matches!(input.next(output), Ok(Some(ClientEvent::Refused(_)))));
+                assert!(matches!(trace::next(input.next(output)), Ok(Some(ClientEvent::Refused(_)))));
                 connection.is_over = true;
             }
             Meaning::Response(2, true) if !connection.is_logged_in => {
-                assert!(matches!(input.next(output), Ok(Some(ClientEvent::Connected))));
+                assert!(matches!(trace::next(input.next(output)), Ok(Some(ClientEvent::Connected))));
                 connection.is_logged_in = true;
             }
             Meaning::Response(id, succeeded) => {
@@ -451,12 +461,12 @@ impl World {
                     && !connection.is_leaving
                 {
                     assert!(
-                        matches!(input.next(output), Err(Error::NotRestored { queue, .. }) if queue == name)
+                        matches!(trace::next(input.next(output)), Err(Error::NotRestored { queue, .. }) if queue == name)
                     );
                     model.wanted.remove(&name);
                 }
                 let Some((call, _)) = model.open.remove(&id) else { return };
-                let Ok(Some(ClientEvent::Response(command, result))) = input.next(output) else {
+                let Ok(Some(ClientEvent::Response(command, result))) = trace::next(input.next(output)) else {
                     panic!("a response is lost")
                 };
                 assert_eq!((number(command), result.is_ok()), (id, succeeded));
@@ -470,7 +480,7 @@ impl World {
                 connection.is_over = output.has_ended();
             }
             Meaning::Delivery(id) => {
-                let Ok(Some(ClientEvent::Delivered(message, _))) = input.next(output) else {
+                let Ok(Some(ClientEvent::Delivered(message, _))) = trace::next(input.next(output)) else {
                     connection.is_over = true;
                     return assert!(connection.is_leaving && connection.had_timeout, "a message is lost");
                 };
