@@ -142,9 +142,10 @@ impl Application {
                     Err(PutError::Unknown) => {
                         let is_interrupted =
                             peer.seen.get(&payload[..]).is_some_and(|seen| seen.1 < peer.connection.since);
-                        // A fatal error during `disconnect` only ends it early.
-                        let has_failed =
-                            self.trouble.has_failed || (self.is_leaving && self.trouble.has_refused);
+                        // After some refusals the session disconnects by itself, and reports its error only at the
+                        // end. During the application's `disconnect`, they only end it early.
+                        let is_ending = self.is_leaving || peer.connection.has_ended;
+                        let has_failed = self.trouble.has_failed || (is_ending && self.trouble.has_refused);
                         assert!(wants_ack && (is_interrupted || self.trouble.is_slow || has_failed));
                     }
                     result => assert!(status == ack.status && (wants_ack || result.is_err()), "{result:?}"),
