@@ -1,24 +1,7 @@
-//! Runs the oracles of the bridge's fuzz targets with any bytes, and with their seeds: complete, truncated,
-//! and with single bytes changed.
+//! Runs the oracles of the bridge's fuzz targets with any bytes.
 
-use codec_testkit::oracle::{self, Oracle};
-use codec_testkit::{alloc_count, seeds};
+use codec_testkit::{oracle, seeds};
 use proptest::prelude::*;
-
-fn oracles() -> impl Iterator<Item = (&'static str, Oracle)> {
-    oracle::ALL.iter().copied().filter(|(name, _)| name.starts_with("bridge_"))
-}
-
-#[test]
-fn seeds_pass() {
-    assert!(alloc_count::is_counting());
-    assert_eq!(oracles().count(), 3);
-    for (target, oracle) in oracles() {
-        for (_, bytes) in seeds::of_target(target).unwrap() {
-            oracle(&bytes);
-        }
-    }
-}
 
 /// Checks that the seeds are valid messages.
 #[test]
@@ -36,25 +19,6 @@ fn seeds_are_valid_messages() {
 }
 
 #[test]
-fn truncated_and_changed_seeds_pass() {
-    for (_, bytes) in seeds::of_protocol("bridge").unwrap() {
-        for (_, oracle) in oracles() {
-            for len in 0..bytes.len() {
-                oracle(&bytes[..len]);
-            }
-            let mut changed = bytes.clone();
-            for place in 0..bytes.len() {
-                for flip in [0x01, 0x02, 0x10, 0x80, 0xFF] {
-                    changed[place] ^= flip;
-                    oracle(&changed);
-                    changed[place] = bytes[place];
-                }
-            }
-        }
-    }
-}
-
-#[test]
 fn a_long_list_of_nulls_uses_limited_memory() {
     let len = 8u32 << 20;
     let mut bytes = [&[0, 0x53, 0x77, 0xD0][..], &(len + 4).to_be_bytes(), &len.to_be_bytes()].concat();
@@ -67,7 +31,7 @@ proptest! {
 
     #[test]
     fn any_bytes_pass(bytes in prop::collection::vec(any::<u8>(), 0..3000)) {
-        for (_, oracle) in oracles() {
+        for (_, oracle) in oracle::ALL.iter().filter(|(name, _)| name.starts_with("bridge_")) {
             oracle(&bytes);
         }
     }

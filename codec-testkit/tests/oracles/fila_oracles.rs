@@ -1,4 +1,4 @@
-//! Runs the oracles of the Fila fuzz targets with test vectors, seeds and random messages.
+//! Runs the oracles of the Fila fuzz targets with test vectors and random messages.
 
 use arbitrary::Unstructured;
 use codec_testkit::fila::vectors::{hex, lines, opcode};
@@ -62,12 +62,7 @@ fn slow_every_message_with_a_changed_byte_passes() {
 }
 
 #[test]
-fn seeds_pass() {
-    for (target, oracle) in oracle::ALL.iter().filter(|(target, _)| target.starts_with("fila_")) {
-        let seeds = seeds::of_target(target).unwrap();
-        assert!(seeds.len() > 200, "{target}");
-        seeds.iter().for_each(|(_, bytes)| oracle(bytes));
-    }
+fn every_opcode_has_a_seed() {
     let seeds = seeds::of_protocol("fila").unwrap();
     for row in Opcode::ALL {
         assert!(

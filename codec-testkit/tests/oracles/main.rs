@@ -2,8 +2,8 @@
 
 codec_testkit::count_allocations!();
 
+mod all_oracles;
 mod bmq_control;
-mod bmq_oracles;
 mod bmq_properties;
 mod bridge_messagex;
 mod bridge_oracles;

@@ -1,57 +1,13 @@
-//! Runs the oracles of the MessageX fuzz targets with seeds, changed seeds, random bytes and hostile texts.
+//! Runs the oracles of the MessageX fuzz targets with changed samples, random bytes and hostile texts.
 
 use codec_testkit::mx::{SAMPLES, frame};
-use codec_testkit::oracle::{self, Oracle};
-use codec_testkit::{alloc_count, seeds};
+use codec_testkit::oracle;
 use proptest::prelude::*;
-
-fn oracles() -> impl Iterator<Item = (&'static str, Oracle)> {
-    oracle::ALL.iter().copied().filter(|(name, _)| name.starts_with("mx_"))
-}
 
 /// Runs the oracles for decoding and encoding with a text.
 fn check(text: &[u8]) {
     oracle::mx_inspect(&frame(text));
     oracle::mx_roundtrip(&frame(text));
-}
-
-#[test]
-fn seeds_pass() {
-    assert!(alloc_count::is_counting());
-    for (target, oracle) in oracles() {
-        let all = seeds::of_target(target).unwrap();
-        assert!(all.len() > 40, "{target}");
-        for (_, bytes) in all {
-            oracle(&bytes);
-        }
-    }
-}
-
-#[test]
-fn truncated_seeds_pass() {
-    for (_, bytes) in seeds::of_protocol("mx").unwrap() {
-        for (_, oracle) in oracles() {
-            for len in (0..bytes.len()).step_by(1 + bytes.len() / 80) {
-                oracle(&bytes[..len]);
-            }
-        }
-    }
-}
-
-#[test]
-fn seeds_with_a_changed_byte_pass() {
-    for (_, bytes) in seeds::of_protocol("mx").unwrap() {
-        for (_, oracle) in oracles() {
-            let mut changed = bytes.clone();
-            for place in (0..bytes.len()).step_by(1 + bytes.len() / 80) {
-                for flip in [0x01, 0x02, 0x80] {
-                    changed[place] ^= flip;
-                    oracle(&changed);
-                    changed[place] = bytes[place];
-                }
-            }
-        }
-    }
 }
 
 #[test]

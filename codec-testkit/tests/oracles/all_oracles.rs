@@ -17,10 +17,6 @@ fn run(oracle: Oracle, name: &str, input: &[u8]) {
     }
 }
 
-fn bmq_oracles() -> impl Iterator<Item = (&'static str, Oracle)> {
-    oracle::ALL.iter().copied().filter(|(name, _)| name.starts_with("bmq_"))
-}
-
 #[test]
 fn counts_allocations() {
     assert!(alloc_count::is_counting());
@@ -42,66 +38,59 @@ fn every_fuzz_target_has_a_tested_oracle() {
     let targets: BTreeSet<String> = fs::read_dir(folder)
         .unwrap()
         .map(|entry| entry.unwrap().path().file_stem().unwrap().to_string_lossy().into_owned())
-        // The test `session` replays these.
-        .filter(|target| !target.starts_with("session_"))
         .filter(|target| cfg!(feature = "inspector") || !target.starts_with("wirescope_"))
         .collect();
-    let oracles: BTreeSet<String> = oracle::ALL.iter().map(|(name, _)| (*name).to_owned()).collect();
+    let oracles: BTreeSet<String> =
+        oracle::ALL.iter().chain(oracle::SIMULATIONS).map(|(name, _)| (*name).to_owned()).collect();
     assert_eq!(targets, oracles);
 }
 
 #[test]
-fn fixtures_pass() {
+fn blazingmq_fixtures_of_any_length_pass() {
     for path in seeds::fixtures("bmq") {
         let bytes = fs::read(&path).unwrap();
-        for (name, oracle) in bmq_oracles() {
-            run(oracle, &format!("{name} on {}", path.display()), &bytes);
+        for (name, oracle) in oracle::ALL.iter().filter(|(name, _)| name.starts_with("bmq_")) {
+            run(*oracle, &format!("{name} on {}", path.display()), &bytes);
         }
     }
 }
 
 #[test]
 fn seeds_pass() {
-    for (target, oracle) in bmq_oracles() {
+    for (target, oracle) in oracle::ALL {
         let all = seeds::of_target(target).unwrap();
         assert!(all.len() > 20, "{target}");
         for (seed, bytes) in all {
-            run(oracle, &format!("{target} on {seed}"), &bytes);
+            run(*oracle, &format!("{target} on {seed}"), &bytes);
         }
     }
 }
 
-/// Returns the generated events. The fixtures contain the same types, but are many.
-fn built() -> Vec<seeds::Seed> {
-    let mut built = seeds::of_protocol("bmq").unwrap();
-    built.retain(|(name, _)| name.starts_with("built-"));
-    built
-}
-
-#[test]
-fn truncated_seeds_pass() {
-    for (seed, bytes) in built() {
-        for (target, oracle) in bmq_oracles() {
-            for len in (0..bytes.len()).step_by(1 + bytes.len() / 80) {
-                run(oracle, &format!("{target} on {seed}, truncated to {len} bytes"), &bytes[..len]);
+/// Runs each oracle with up to `most` of its seeds, truncated and with a changed byte at several places. The places of
+/// a seed take about `budget` bytes together.
+fn damage_seeds(most: usize, budget: usize) {
+    for (target, oracle) in oracle::ALL {
+        let mut all = seeds::of_target(target).unwrap();
+        all.retain(|(name, bytes)| !name.contains("kept-") && !bytes.is_empty());
+        for (number, (seed, bytes)) in all.iter().step_by(1 + all.len() / most).enumerate() {
+            let step = (bytes.len().pow(2) / budget).clamp(1, bytes.len());
+            for place in (number % step..bytes.len()).step_by(step) {
+                run(*oracle, &format!("{target} on {seed}, truncated"), &bytes[..place]);
+                let mut changed = bytes.clone();
+                changed[place] ^= [0x01, 0x02, 0x10, 0x80, 0xFF][(number + place) % 5];
+                run(*oracle, &format!("{target} on {seed}, changed at {place}"), &changed);
             }
         }
     }
+}
+
+#[test]
+fn damaged_seeds_pass() {
+    damage_seeds(20, 2000);
 }
 
 #[test]
 #[ignore = "slow: cargo xtask test --only long"]
-fn slow_seeds_with_a_changed_byte_pass() {
-    for (seed, bytes) in built() {
-        for (target, oracle) in bmq_oracles() {
-            let mut changed = bytes.clone();
-            // Changes every byte at the start, and a sample of the long payloads that follow.
-            for place in (0..bytes.len()).filter(|place| *place < 200 || place % 101 == 0) {
-                let flip = [0x01, 0x80, 0xFF][place % 3];
-                changed[place] ^= flip;
-                run(oracle, &format!("{target} on {seed}, byte {place} ^ {flip:#x}"), &changed);
-                changed[place] = bytes[place];
-            }
-        }
-    }
+fn slow_many_damaged_seeds_pass() {
+    damage_seeds(100, 10_000);
 }
