@@ -3,6 +3,10 @@
 //!
 //! `Cargo.toml` describes the features.
 
+// For the file of bmq-codec that the oracle `bmq_inflate` includes.
+#[cfg(feature = "oracles")]
+extern crate alloc;
+
 pub mod alloc_count;
 #[cfg(feature = "awkward")]
 pub mod awkward;

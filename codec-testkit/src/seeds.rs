@@ -5,6 +5,12 @@ use crate::fixtures::{bins, testdata};
 use crate::generate::bmq::samples;
 use crate::mx::captures;
 use crate::oracle::stream;
+use crate::simulation::stranger;
+use arbitrary::Unstructured;
+use bmq_codec::compression::Deflater;
+use fila_codec::Layout;
+use fila_codec::message::{Delivery, MessageType};
+use fila_codec::shape::Style;
 use std::fs;
 use std::io;
 use std::path::{Path, PathBuf};
@@ -31,9 +37,15 @@ pub fn of_target(target: &str) -> io::Result<Vec<Seed>> {
     let protocol = target.split('_').next().unwrap_or(target);
     let mut seeds = match target {
         "bmq_expression" => expressions(),
+        "bmq_inflate" => zlib_streams(),
+        "bridge_readers" => bridge_inputs()?,
+        "session_bytes" => strangers()?,
+        #[cfg(feature = "inspector")]
+        "wirescope_ledger" => captures_to_merge(),
         "wirescope_filter" => filters(),
         "wirescope_stats" => streams()?,
         _ if target.ends_with("_stream") => of_protocol(protocol)?.iter().flat_map(cut).collect(),
+        "fila_roundtrip" => [of_protocol(protocol)?, vectors::recorded(), fila_json()].concat(),
         _ if protocol == "fila" => [of_protocol(protocol)?, vectors::recorded()].concat(),
         _ => of_protocol(protocol)?,
     };
@@ -69,7 +81,7 @@ pub fn kept(target: &str, most: usize) -> Vec<Seed> {
     (1..).map(|number| format!("kept-{number}")).zip(crate::fixtures::kept(target)).take(most).collect()
 }
 
-/// Returns subscription expressions with every operator between every kind of operand.
+/// Returns subscription expressions with every operator between every kind of operand, and queue URIs.
 fn expressions() -> Vec<Seed> {
     let operators = "|| && == != < <= > >= + - * / %".split(' ');
     let texts = operators.flat_map(|operator| {
@@ -80,7 +92,106 @@ fn expressions() -> Vec<Seed> {
             format!("true {operator} ~a && b != false"),
         ]
     });
-    texts.enumerate().map(|(index, text)| (format!("expression-{index}"), text.into_bytes())).collect()
+    let uris = ["bmq://d/q", "bmq://my.domain.~tier-1/queue_1?id=app"].map(String::from);
+    numbered(texts.chain(uris).map(String::into_bytes))
+}
+
+/// Gives inputs their numbers as names.
+fn numbered(inputs: impl IntoIterator<Item = Vec<u8>>) -> Vec<Seed> {
+    inputs.into_iter().enumerate().map(|(index, input)| (format!("built-{index}"), input)).collect()
+}
+
+/// Returns zlib streams with each kind of block.
+fn zlib_streams() -> Vec<Seed> {
+    let texts = [&b"hello"[..], &[b'x'; 1500], &crate::mx::SAMPLES.concat().into_bytes()];
+    numbered([0, 1, 9].into_iter().flat_map(|level| {
+        texts.map(|text| {
+            let mut stream = vec![0];
+            Deflater::new(level).deflate(text, &mut stream);
+            stream
+        })
+    }))
+}
+
+/// Returns inputs for each reader of the bridge, after the byte that chooses it.
+fn bridge_inputs() -> io::Result<Vec<Seed>> {
+    const TEXTS: [(u8, &str); 13] = [
+        (
+            0,
+            r#"{"Messages":[{"MessageId":"m","ReceiptHandle":"r","Body":"","MD5OfBody":"d41d8cd98f00b204e9800998ecf8427e",
+            "Attributes":{"SentTimestamp":"1","MessageGroupId":"g"},"MessageAttributes":{"a":{"DataType":"Number",
+            "StringValue":"1"},"b":{"DataType":"Binary","BinaryValue":"AA=="}}},{"Attributes":{"ApproximateReceiveCount":"3"}}]}"#,
+        ),
+        (
+            0,
+            r#"{"Messages":[{"Body":"{\"Type\":\"Notification\",\"TopicArn\":\"t\",\"Subject\":\"s\",\"Message\":\"m\",\"MessageAttributes\":{\"a\":{\"Type\":\"Binary\",\"Value\":\"AA==\"}}}"},
+            {"Body":"x","MD5OfMessageAttributes":"0"}]}"#,
+        ),
+        (1, r#"{"MessageId":"m","SequenceNumber":"1","MD5OfMessageBody":"0","MD5OfMessageAttributes":"0"}"#),
+        (
+            1,
+            r#"{"Successful":[{"Id":"0","MessageId":"m"}],"Failed":[{"Id":"1","Code":"c","SenderFault":true}]}"#,
+        ),
+        (1, r#"{"__type":"com.amazonaws.sqs#QueueDoesNotExist","message":"m"}"#),
+        (
+            2,
+            r#"{"messageId":"m","queueName":"q","deliveryCount":2,"createdAt":"2026-03-01T12:00:00Z","body":"AA==",
+            "headers":{"gobridge.payload-encoding":"base64","gobridge.subject":"s","x-bridge.a":1,"b":1.5,"c":null}}"#,
+        ),
+        (2, r#"{"body":[1],"headers":{"gobridge.message-id":"i","a":"\ud800","b":true,"c":{}}}"#),
+        (5, "wss://user@[::1]:8443/a%2Fb/é?c=d"),
+        (5, "MQTT://Broker"),
+        (5, "amqp:resource-limit-exceeded"),
+        (5, "00-4bf92f3577b34da6a3ce929d0e0e4736-00f067aa0ba902b7-01"),
+        (5, "x/{a}/{c}/{b}"),
+        (5, "2024-02-29T23:59:59.125+01:30"),
+    ];
+    let texts = TEXTS.map(|(reader, text)| (reader, text.as_bytes().to_vec()));
+    let pushes = of_protocol("bmq")?
+        .into_iter()
+        .filter(|(_, event)| event.len() < 2000 && event.get(4) == Some(&0x44));
+    let deliveries =
+        of_protocol("fila")?.into_iter().filter(|(_, frame)| frame.get(4) == Some(&Delivery::OPCODE.0));
+    let inputs = texts
+        .into_iter()
+        .chain(pushes.map(|(_, event)| (3, event)))
+        .chain(deliveries.filter_map(|(_, frame)| Some((4, frame.get(10..)?.to_vec()))));
+    Ok(numbered(inputs.map(|(reader, bytes)| [vec![reader], bytes].concat())))
+}
+
+/// Returns each recorded conversation for the side that received it, and other frames for both sides after the login.
+fn strangers() -> io::Result<Vec<Seed>> {
+    let mut inputs = Vec::new();
+    for (protocol, recorded) in [("bmq", Vec::new()), ("fila", vectors::recorded()), ("mx", Vec::new())] {
+        for (name, frames) in [of_protocol(protocol)?, recorded].concat() {
+            let input = |is_client, is_logged_in| stranger::input(protocol, is_client, is_logged_in, &frames);
+            match name.split('.').nth(1) {
+                _ if frames.len() > 2000 => {}
+                Some("c2b" | "c2s") => inputs.push(input(false, false)),
+                Some("b2c" | "s2c") => inputs.push(input(true, false)),
+                _ => inputs.extend([input(false, true), input(true, true)]),
+            }
+        }
+    }
+    Ok(numbered(inputs))
+}
+
+/// Returns a frame of each message of Fila whose body is replaced by its JSON text.
+fn fila_json() -> Vec<Seed> {
+    numbered(Layout::ALL.iter().flat_map(|layout| layout.opcodes()).filter_map(|row| {
+        let mut body = Vec::new();
+        row.shape.generate(&mut Unstructured::new(&[1; 100]), &mut body).ok()?;
+        let json = serde_json::to_vec(&row.shape.json(&body, Style { secrets: true, names: true })).ok()?;
+        Some(crate::oracle::fila::frame(row.opcode, &json))
+    }))
+}
+
+/// Returns captures of whole sessions: each alone, and together with the next one.
+#[cfg(feature = "inspector")]
+fn captures_to_merge() -> Vec<Seed> {
+    let files: Vec<_> = files(&["operators", "partial"]).into_iter().map(|(_, bytes)| bytes).collect();
+    let pairs = files.windows(2).map(|pair| pair.join(crate::oracle::ledger::SEPARATOR));
+    numbered(files.iter().cloned().chain(pairs).map(|bytes| [vec![99], bytes].concat()))
 }
 
 /// Returns filters that use the whole grammar.
@@ -95,8 +206,7 @@ fn filters() -> Vec<Seed> {
         "a < 18446744073709551615 and b > -9223372036854775808",
         "x = null or y == true or z <= false",
     ];
-    let seed = |(index, text): (usize, &&str)| (format!("filter-{index}"), text.as_bytes().to_vec());
-    FILTERS.iter().enumerate().map(seed).collect()
+    numbered(FILTERS.map(Vec::from))
 }
 
 /// Returns streams of all protocols, captures and hex dumps, each after the bytes that choose how it is read
@@ -191,7 +301,10 @@ fn mx() -> Vec<Seed> {
     let good = captures::good().into_iter().map(|case| (case.name, case.frame));
     let bad = captures::bad().into_iter().map(|case| (case.name, case.bytes));
     let short = |(_, bytes): &Seed| bytes.len() as u64 <= MAX_SEED;
+    // The scanner has another way to remember more than 128 levels.
+    let deep = format!("{}0{}", r#"{"a":["#.repeat(70), "]}".repeat(70));
     good.chain(bad)
+        .chain([("deep".into(), crate::mx::frame(deep.as_bytes()))])
         .filter(short)
         .map(|(name, bytes)| (format!("built-{}", name.replace('/', "-")), bytes))
         .collect()
@@ -199,13 +312,19 @@ fn mx() -> Vec<Seed> {
 
 /// Returns captures and hex dumps, each after the bytes that choose how it is read.
 fn inputs() -> Vec<Seed> {
-    let folders = ["pcap", "hexdump", "everyday"].map(|name| testdata().join(name));
-    let files = folders.iter().filter_map(|folder| fs::read_dir(folder).ok()).flatten().flatten();
+    let files = files(&["pcap", "hexdump", "everyday"]);
+    files.into_iter().map(|(name, bytes)| (name, [vec![0, 6], bytes].concat())).collect()
+}
+
+/// Returns the short files in folders of `testdata`, sorted by name.
+fn files(folders: &[&str]) -> Vec<Seed> {
+    let files =
+        folders.iter().filter_map(|folder| fs::read_dir(testdata().join(folder)).ok()).flatten().flatten();
     let mut seeds: Vec<_> = files
         .filter(|file| file.metadata().is_ok_and(|meta| meta.is_file() && meta.len() <= MAX_SEED))
         .filter_map(|file| {
             let bytes = fs::read(file.path()).ok()?;
-            Some((file.file_name().to_string_lossy().into_owned(), [&[0, 6], &bytes[..]].concat()))
+            Some((file.file_name().to_string_lossy().into_owned(), bytes))
         })
         .collect();
     seeds.sort();

@@ -34,6 +34,10 @@ fn valid(target: &str) -> Vec<u8> {
 #[test]
 fn the_smallest_seeds_pass() {
     for (target, oracle) in oracle::ALL {
+        // Two whole sessions would take minutes in Miri.
+        if cfg!(miri) && *target == "session_bytes" {
+            continue;
+        }
         let mut seeds = if cfg!(miri) {
             // Miri is slow: a few seeds take as long as thousands do without it.
             seeds::kept(target, 2)

@@ -148,7 +148,7 @@ pub(crate) fn run(ws: &Workspace, args: &Args) -> Result<()> {
     verdict
 }
 
-/// Adds inputs from the corpus to the kept ones if they reach more code.
+/// Adds inputs from the corpus to the kept ones if they reach more code than those and the seeds.
 fn keep(ws: &Workspace, start: &str, target: &str, logs: &Path) -> Result<()> {
     let path = ws.root.join(KEPT).join(format!("{target}.txt"));
     let mut kept = OpenOptions::new().read(true).append(true).create(true).open(&path)?;
@@ -163,10 +163,18 @@ fn keep(ws: &Workspace, start: &str, target: &str, logs: &Path) -> Result<()> {
     for (index, line) in lines.lines().enumerate() {
         fs::write(folder.join(index.to_string()), BASE64_STANDARD.decode(line)?)?;
     }
+    // The tests run the seeds too. libFuzzer names its own inputs with a hash.
+    let corpus = ws.root.join(FUZZ).join("corpus").join(target);
+    for seed in files(&corpus)? {
+        let name = seed.file_name().unwrap_or_default().to_string_lossy();
+        if !name.starts_with("kept-") && !name.chars().all(|char| char.is_ascii_hexdigit()) {
+            fs::copy(&seed, folder.join(&*name))?;
+        }
+    }
     let known = files(&folder)?;
     // Without counters, only new code matters, and not how often it runs. So fewer inputs are kept.
     let merge = ws.cmd(&format!("{start} {target}")).arg(&folder);
-    let merge = merge.arg(format!("{FUZZ}/corpus/{target}")).arg("--").arg("-merge=1").arg("-use_counters=0");
+    let merge = merge.arg(corpus).arg("--").arg("-merge=1").arg("-use_counters=0");
     let log = logs.join(format!("{target}-merge.log"));
     ensure!(merge.log(&File::create(&log)?)?.success(), "merging failed; log: {}", log.display());
 

@@ -3,14 +3,17 @@
 mod control;
 mod decode;
 mod expression;
+mod inflate;
 mod plain;
 mod roundtrip;
 mod structured;
+mod uri;
 
 use bmq_codec::{AppData, Bmq, Event, Frame, MessageOption, Split, limits, split_frame};
 
 pub use control::{bmq_ber, bmq_control_json, bmq_control_roundtrip, bmq_interbroker};
 pub use expression::bmq_expression;
+pub use inflate::bmq_inflate;
 
 /// Checks that decoding does not panic or allocate, and that errors point at the invalid bytes.
 ///

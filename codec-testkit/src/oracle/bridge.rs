@@ -4,20 +4,25 @@ use super::{show, show_error};
 use crate::alloc_count;
 use crate::generate::bridge::{self as generate, Received};
 use arbitrary::Unstructured;
+use bmq_codec::compression::Inflater;
+use bmq_codec::{NewPut, PutBuilder, PutMessage};
 use bridge_codec::sqs::api::{SqsDestination, attributes_md5, send_message};
 use bridge_codec::{
     Amqp091Sender, AmqpBody, AmqpMessage, AmqpReceiver, AmqpSections, AmqpSender, AsbReceiver, AsbSender,
-    BmqSender, Envelope, FilaSender, Identity, Limits, MapError, MqttPacket, MqttPacketError, MqttReceiver,
-    MqttSender, MxSender, Payload, Poison, SqsReceiver, SqsSender, Timestamp, amqp_to_envelope,
-    amqp091_to_envelope, asb_to_envelope, envelope_to_amqp, envelope_to_amqp091, envelope_to_asb,
-    envelope_to_bmq, envelope_to_fila, envelope_to_mqtt, envelope_to_mx, envelope_to_sqs, mqtt,
-    mqtt_to_envelope, names, sqs_to_envelope,
+    BmqMessage, BmqSender, ContentHash, Envelope, FilaSender, Identity, Limits, MapError, Mapped, MqttPacket,
+    MqttPacketError, MqttProtocol, MqttReceiver, MqttSender, MxSender, Payload, Poison, Report, SqsReceiver,
+    SqsSender, Timestamp, amqp_to_envelope, amqp091_to_envelope, asb_to_envelope, bmq_to_envelope,
+    envelope_to_amqp_at, envelope_to_amqp091, envelope_to_asb, envelope_to_bmq, envelope_to_deployed_fila,
+    envelope_to_fila, envelope_to_mqtt, envelope_to_mx, envelope_to_sqs, fila_to_envelope, mqtt,
+    mqtt_to_envelope, mx_to_envelope, names, sqs_to_envelope,
 };
 use bytes::Bytes;
+use fila_codec::message::{DeliveredMessage, EnqueueMessage};
+use mx_codec::json::Object;
 use serde_json::Value;
 use std::num::NonZeroU16;
 
-const NOW: Timestamp = Timestamp::from_millis(1_772_366_400_000);
+pub(super) const NOW: Timestamp = Timestamp::from_millis(1_772_366_400_000);
 
 /// Returns the memory that decoding may use. A value of one byte takes up to 40 bytes, up to the limit on
 /// items.
@@ -25,7 +30,7 @@ fn bound(len: usize) -> usize {
     32 * len + 64 * len.min(Limits::default().max_items()) + (64 << 10)
 }
 
-fn new_id() -> Identity {
+pub(super) fn new_id() -> Identity {
     Identity::new("fresh").expect("not empty")
 }
 
@@ -38,29 +43,45 @@ fn new_id() -> Identity {
 pub fn bridge_map_any(data: &[u8]) {
     let mut u = Unstructured::new(data);
     let (Ok(route), Ok(received)) = (generate::route(&mut u), generate::received(&mut u)) else { return };
-    let Some(envelope) = receive(received) else { return };
+    let Some(envelope) = receive(received, data.len().is_multiple_of(4)) else { return };
     let payload = envelope.payload.clone();
     let carried = match route.carry(envelope, NOW, new_id) {
         Ok(carried) => carried.envelope,
         Err(error) => return fails(&error),
     };
     assert_eq!(carried.payload, payload);
-    sends_sqs(&carried);
-    sends_mqtt(&carried);
-    sends_amqp(&carried);
-    sends_amqp091(&carried);
-    sends_asb(&carried);
-    sends_own(&carried);
+    sends(&carried);
 }
 
-fn receive(received: Received) -> Option<Envelope> {
+/// Sends an envelope to every transport.
+pub(super) fn sends(envelope: &Envelope) {
+    sends_sqs(envelope, &SqsSender::default());
+    sends_sqs(
+        envelope,
+        &SqsSender { fifo: true, message_group_id: Some("group".into()), ..SqsSender::default() },
+    );
+    sends_mqtt(envelope);
+    sends_amqp(envelope);
+    sends_amqp091(envelope);
+    sends_asb(envelope);
+    sends_fila(envelope);
+    sends_bmq(envelope);
+    sends_mx(envelope);
+}
+
+fn receive(received: Received, is_old_mqtt: bool) -> Option<Envelope> {
     let dropped = |poison: Poison| show_error(&poison);
     match received {
         Received::Sqs(message) => {
             Some(sqs_to_envelope(message, &SqsReceiver { sns_unwrap: true }, NOW, new_id).value)
         }
         Received::Mqtt(publish) => {
-            let got = mqtt_to_envelope(publish, &MqttReceiver::default(), NOW, new_id);
+            let mut receiver = MqttReceiver::default();
+            if is_old_mqtt {
+                receiver.protocol = MqttProtocol::V311;
+                receiver.content_hash = ContentHash::new("client", &["tcp://broker"]).ok();
+            }
+            let got = mqtt_to_envelope(publish, &receiver, NOW, new_id);
             got.map_err(dropped).ok().map(|got| got.value)
         }
         Received::Amqp(message) => {
@@ -84,8 +105,8 @@ fn public(name: &str) {
     assert!(!names::is_internal_only(name), "{name} is private");
 }
 
-fn sends_sqs(envelope: &Envelope) {
-    let sent = match envelope_to_sqs(envelope, &SqsSender::default()) {
+fn sends_sqs(envelope: &Envelope, sender: &SqsSender) {
+    let sent = match envelope_to_sqs(envelope, sender) {
         Ok(sent) => sent.value,
         Err(error) => return fails(&error),
     };
@@ -95,6 +116,8 @@ fn sends_sqs(envelope: &Envelope) {
     let request = send_message(&sent, &SqsDestination::default());
     let value: Value = serde_json::from_str(&request).expect("JSON");
     assert_eq!(value["MessageBody"], sent.body);
+    assert_eq!(value["MessageDeduplicationId"].is_string(), sender.fifo);
+    assert!(sent.size() <= bridge_codec::sqs::MAX_MESSAGE_BYTES);
     for (name, attribute) in &sent.attributes {
         let shown = &value["MessageAttributes"][name];
         assert_eq!(shown["DataType"], attribute.data_type);
@@ -104,6 +127,11 @@ fn sends_sqs(envelope: &Envelope) {
 }
 
 fn sends_mqtt(envelope: &Envelope) {
+    let old =
+        MqttSender { protocol: MqttProtocol::V311, default_topic: Some("t".into()), ..MqttSender::default() };
+    let sent = envelope_to_mqtt(envelope, &old, NOW).map(|sent| sent.value);
+    assert!(sent.iter().all(|sent| sent.user_properties.is_empty()), "MQTT 3.1.1 has no properties");
+    same_payload(sent.map(|sent| sent.payload), envelope);
     for qos in 0..=2 {
         let sender = MqttSender { default_topic: Some("t".into()), qos, ..MqttSender::default() };
         let sent = match envelope_to_mqtt(envelope, &sender, NOW) {
@@ -129,7 +157,7 @@ fn sends_mqtt(envelope: &Envelope) {
 }
 
 fn sends_amqp(envelope: &Envelope) {
-    let sent = match envelope_to_amqp(envelope, &AmqpSender::default()) {
+    let sent = match envelope_to_amqp_at(envelope, &AmqpSender::default(), NOW) {
         Ok(sent) => sent.value,
         Err(error) => return fails(&error),
     };
@@ -151,19 +179,59 @@ fn sends_asb(envelope: &Envelope) {
     same_payload(sent.map(|sent| sent.body), envelope);
 }
 
-/// Checks the transports that gobridge does not support.
-fn sends_own(envelope: &Envelope) {
-    let queue = Some("queue".to_owned());
-    let fila =
-        envelope_to_fila(envelope, &FilaSender { default_queue: queue.clone(), ..FilaSender::default() });
-    same_payload(fila.map(|sent| sent.value.payload), envelope);
-    let bmq = envelope_to_bmq(envelope, &BmqSender { default_queue: queue, ..BmqSender::default() });
-    same_payload(bmq.map(|sent| sent.value.payload), envelope);
-    let mx = envelope_to_mx(envelope, &MxSender { exchange: "exchange".into(), ..MxSender::default() });
-    match mx {
-        Ok(sent) => drop(serde_json::from_str::<Value>(sent.value.as_raw().as_str()).expect("JSON")),
-        Err(error) => fails(&error),
+fn sends_fila(envelope: &Envelope) {
+    let sender = FilaSender { default_queue: Some("queue".into()), ..FilaSender::default() };
+    for send in [envelope_to_fila, envelope_to_deployed_fila] {
+        let Mapped { value: sent, report } = match send(envelope, &sender) {
+            Ok(sent) => sent,
+            Err(error) => return fails(&error),
+        };
+        let delivery = sent.with_view(|EnqueueMessage { queue, headers, payload, .. }| {
+            DeliveredMessage { queue, headers, payload, ..DeliveredMessage::default() }.into()
+        });
+        comes_back(fila_to_envelope(delivery).value, envelope, &report);
     }
+}
+
+fn sends_bmq(envelope: &Envelope) {
+    let sender = BmqSender { default_queue: Some("bmq://d/q".into()), ..BmqSender::default() };
+    let Mapped { value: sent, report } = match envelope_to_bmq(envelope, &sender) {
+        Ok(sent) => sent,
+        Err(error) => return fails(&error),
+    };
+    let mut event = PutBuilder::new(Vec::new());
+    let properties = sent.new_properties();
+    let put = NewPut { properties: properties[..].into(), payload: &sent.payload, ..NewPut::default() };
+    event.push(&put).expect("what is sent can be written");
+    let message = PutMessage::decode(&event.bytes()[8..]).expect("what is written can be read");
+    let mut inflater = Inflater::new();
+    let contents = message.contents(&mut inflater, usize::MAX).expect("what is written can be read");
+    let received = BmqMessage::received(message.guid(), contents.properties, contents.payload);
+    comes_back(bmq_to_envelope(received, NOW, new_id).value, envelope, &report);
+}
+
+fn sends_mx(envelope: &Envelope) {
+    let sender = MxSender { exchange: "exchange".into(), ..MxSender::default() };
+    let Mapped { value: sent, report } = match envelope_to_mx(envelope, &sender) {
+        Ok(sent) => sent,
+        Err(error) => return fails(&error),
+    };
+    let publish = Object::new(sent.as_raw().as_str()).expect("a JSON object");
+    let [body, headers] = ["message", "headers"].map(|name| publish.get(name).expect("a member").as_str());
+    let delivered = format!(r#"{{"body":{body},"headers":{headers}}}"#);
+    comes_back(
+        mx_to_envelope(Object::new(&delivered).expect("a JSON object"), NOW, new_id).value,
+        envelope,
+        &report,
+    );
+}
+
+/// Checks a message that has passed through a broker of one of our protocols. Only the report excuses a loss.
+fn comes_back(received: Envelope, sent: &Envelope, report: &Report) {
+    let is_reported = |name: &str| report.lost().iter().any(|lost| lost.name == name);
+    assert_eq!(received.payload, sent.payload);
+    assert!(received.id() == sent.id() || is_reported("gobridge.message-id"), "{report}");
+    assert!(received.subject() == sent.subject() || is_reported("gobridge.subject"), "{report}");
 }
 
 fn same_payload(sent: Result<Payload, MapError>, envelope: &Envelope) {

@@ -9,14 +9,15 @@
 //! - `<protocol>_stream`: frames do not depend on how the stream is split into chunks;
 //! - `<protocol>_structured`: built frames decode to the values that they were built from.
 //!
-//! BlazingMQ has more, for control messages, expressions and events between brokers: `bmq_ber`,
-//! `bmq_control_json`, `bmq_control_roundtrip`, `bmq_expression`, `bmq_interbroker`. Those of the bridge are
-//! `bridge_map_any`, `bridge_amqp_sections` and `bridge_mqtt_publish`. The feature `inspector` adds those of
-//! the inspector.
+//! [`ALL`] also has those for other parts of BlazingMQ, and for the bridge. The feature `inspector` adds those of the
+//! inspector.
 
 pub mod bmq;
 pub mod bridge;
+pub mod bridge_readers;
 pub mod fila;
+#[cfg(feature = "inspector")]
+pub mod ledger;
 pub mod mx;
 #[cfg(feature = "inspector")]
 pub mod query;
@@ -26,13 +27,16 @@ pub mod stream;
 pub mod wirescope;
 
 pub use bmq::{
-    bmq_ber, bmq_control_json, bmq_control_roundtrip, bmq_decode, bmq_expression, bmq_inspect,
+    bmq_ber, bmq_control_json, bmq_control_roundtrip, bmq_decode, bmq_expression, bmq_inflate, bmq_inspect,
     bmq_interbroker, bmq_roundtrip, bmq_stream, bmq_structured,
 };
 pub use bridge::{bridge_amqp_sections, bridge_map_any, bridge_mqtt_publish};
+pub use bridge_readers::bridge_readers;
 pub use fila::{fila_decode, fila_inspect, fila_roundtrip, fila_stream, fila_structured};
 pub use mx::{mx_decode, mx_inspect, mx_roundtrip, mx_stream, mx_structured};
 
+#[cfg(feature = "inspector")]
+pub use ledger::wirescope_ledger;
 #[cfg(feature = "inspector")]
 pub use query::{wirescope_filter, wirescope_stats};
 #[cfg(feature = "inspector")]
@@ -53,6 +57,7 @@ pub const ALL: &[(&str, Oracle)] = &[
     ("bmq_control_roundtrip", bmq_control_roundtrip),
     ("bmq_decode", bmq_decode),
     ("bmq_expression", bmq_expression),
+    ("bmq_inflate", bmq_inflate),
     ("bmq_interbroker", bmq_interbroker),
     ("bmq_inspect", bmq_inspect),
     ("bmq_roundtrip", bmq_roundtrip),
@@ -61,6 +66,7 @@ pub const ALL: &[(&str, Oracle)] = &[
     ("bridge_amqp_sections", bridge_amqp_sections),
     ("bridge_map_any", bridge_map_any),
     ("bridge_mqtt_publish", bridge_mqtt_publish),
+    ("bridge_readers", bridge_readers),
     ("fila_decode", fila_decode),
     ("fila_inspect", fila_inspect),
     ("fila_roundtrip", fila_roundtrip),
@@ -71,10 +77,13 @@ pub const ALL: &[(&str, Oracle)] = &[
     ("mx_roundtrip", mx_roundtrip),
     ("mx_stream", mx_stream),
     ("mx_structured", mx_structured),
+    ("session_bytes", simulation::stranger::run),
     #[cfg(feature = "inspector")]
     ("wirescope_capture", wirescope_capture),
     #[cfg(feature = "inspector")]
     ("wirescope_filter", wirescope_filter),
+    #[cfg(feature = "inspector")]
+    ("wirescope_ledger", wirescope_ledger),
     #[cfg(feature = "inspector")]
     ("wirescope_stats", wirescope_stats),
 ];

@@ -1,11 +1,14 @@
 //! Checks for any protocol that frames do not depend on how the stream is split into chunks.
 
 use crate::alloc_count;
+use bytes::BytesMut;
 use codec_common::Limits;
 use codec_common::frame::{
-    Frame, FrameDecoder, FrameError, FrameHeader, FrameReason, PREFIX, Split, split_frame,
+    Frame, FrameCodec, FrameCodecError, FrameDecoder, FrameError, FrameHeader, FrameReason, PREFIX, Split,
+    split_frame,
 };
 use std::marker::PhantomData;
+use tokio_util::codec::{Decoder, Encoder};
 
 /// The number of bytes at the end of an input that choose the chunks.
 pub const CUTS: usize = 16;
@@ -26,6 +29,39 @@ pub fn stream<H: FrameHeader>(data: &[u8]) {
     alloc_count::at_most("a stream decoder", 2 * stream.len() + Cut::LARGEST, || {
         in_chunks::<Plain<H>>(stream, cuts, &limits, &items, end);
     });
+    with_tokio::<H>(stream, cuts.first().map_or(1, |cut| Cut::of(*cut).len.max(1)), limits, &items, end);
+}
+
+/// Checks that the codec for tokio finds the same frames, and that it writes them unchanged.
+fn with_tokio<H: FrameHeader>(
+    stream: &[u8],
+    size: usize,
+    limits: Limits,
+    items: &[Item<'_>],
+    end: Result<(), FrameReason>,
+) {
+    let reason = |error| match error {
+        FrameCodecError::Frame(error) => error.reason(),
+        other => panic!("{other}"),
+    };
+    let mut codec = FrameCodec::<H>::new(limits);
+    let mut buffer = BytesMut::new();
+    let mut items = items.iter();
+    for chunk in stream.chunks(size) {
+        buffer.extend_from_slice(chunk);
+        while let Some(given) = codec.decode(&mut buffer).map_err(reason).transpose() {
+            let (_, expected) = items.next().expect("too many frames");
+            assert_eq!(given.as_deref(), expected.map_err(|error| error.reason()).as_deref());
+            if let Ok(frame) = given {
+                let mut written = BytesMut::new();
+                codec.encode(frame.clone(), &mut written).expect("a whole frame");
+                assert_eq!(written, frame);
+            } else if expected.is_err_and(|error| error.is_fatal()) {
+                return;
+            }
+        }
+    }
+    assert_eq!((items.next(), codec.decode_eof(&mut buffer).map_err(reason)), (None, end.map(|()| None)));
 }
 
 /// The frame format `H`, with frames as plain bytes.

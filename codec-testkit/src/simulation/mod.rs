@@ -6,6 +6,9 @@
 #[cfg(any(feature = "bmq", feature = "fila", feature = "mx"))]
 pub mod trace;
 
+#[cfg(feature = "oracles")]
+pub mod stranger;
+
 /// BlazingMQ.
 #[cfg(feature = "bmq")]
 pub mod bmq {

@@ -2,6 +2,7 @@
 
 use std::fmt::Debug;
 use std::sync::OnceLock;
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
 /// A step of the session under test.
@@ -20,6 +21,7 @@ pub enum Step<'a> {
 }
 
 static LISTENER: OnceLock<fn(Step<'_>)> = OnceLock::new();
+static IS_MUTED: AtomicBool = AtomicBool::new(false);
 
 /// Passes all further steps of this program to `listener`.
 ///
@@ -30,7 +32,16 @@ pub fn listen(listener: fn(Step<'_>)) {
 }
 
 pub(crate) fn is_on() -> bool {
-    !cfg!(fuzzing) && LISTENER.get().is_some()
+    !cfg!(fuzzing) && LISTENER.get().is_some() && !IS_MUTED.load(Ordering::Relaxed)
+}
+
+/// Runs the steps of another session than the one under test.
+#[cfg(feature = "oracles")]
+pub(crate) fn muted<R>(work: impl FnOnce() -> R) -> R {
+    IS_MUTED.store(true, Ordering::Relaxed);
+    let result = work();
+    IS_MUTED.store(false, Ordering::Relaxed);
+    result
 }
 
 pub(crate) fn report(step: Step<'_>) {

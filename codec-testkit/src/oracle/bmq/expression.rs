@@ -20,11 +20,13 @@ const VALUES: [PropertyValue<'_>; 9] = [
 ];
 
 /// Checks that errors point into the text, and that evaluation does not allocate and follows the laws of logic.
+/// The text is also parsed as a queue URI.
 ///
 /// # Panics
 /// Panics if a check fails.
 pub fn bmq_expression(data: &[u8]) {
     let text = String::from_utf8_lossy(data);
+    super::uri::check(&text);
     let expression = match Expression::parse(&text) {
         Ok(expression) => expression,
         Err(error) => {
