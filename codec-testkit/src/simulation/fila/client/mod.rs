@@ -272,7 +272,10 @@ impl World {
         let was_connected = self.link.is_connected;
         // `fill` only estimates collected settlements. For a deployed cluster, each becomes a longer frame of its own.
         let settlements = 64 * self.app.settling.len();
-        let max_unsent = self.output.fill().unsent_bytes + settlements + super::max_answer(bytes.len());
+        // The time of these bytes can be the timeout of each subscription, which the application then cancels.
+        let cancellations = 10 * self.app.subscriptions.len();
+        let max_unsent =
+            self.output.fill().unsent_bytes + settlements + cancellations + super::max_answer(bytes.len());
         for chunk in bytes.chunks(1 + choice % 50) {
             self.receive(chunk);
             self.events();
