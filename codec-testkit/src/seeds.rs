@@ -166,7 +166,7 @@ fn strangers() -> io::Result<Vec<Seed>> {
         for (name, frames) in [of_protocol(protocol)?, recorded].concat() {
             let input = |is_client, is_logged_in| stranger::input(protocol, is_client, is_logged_in, &frames);
             match name.split('.').nth(1) {
-                _ if frames.len() > 2000 => {}
+                _ if frames.len() > 3000 => {}
                 Some("c2b" | "c2s") => inputs.push(input(false, false)),
                 Some("b2c" | "s2c") => inputs.push(input(true, false)),
                 _ => inputs.extend([input(false, true), input(true, true)]),

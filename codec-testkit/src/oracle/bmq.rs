@@ -61,6 +61,7 @@ pub fn bmq_stream(data: &[u8]) {
 /// Panics if a check fails.
 pub fn bmq_structured(data: &[u8]) {
     structured::events(data);
+    structured::event_of_type(data);
 }
 
 /// Calls `check` with every event of a stream, and with all of `data` as one event with a corrected length.

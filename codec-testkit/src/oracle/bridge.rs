@@ -229,6 +229,8 @@ fn sends_mx(envelope: &Envelope) {
 /// Checks a message that has passed through a broker of one of our protocols. Only the report excuses a loss.
 fn comes_back(received: Envelope, sent: &Envelope, report: &Report) {
     let is_reported = |name: &str| report.lost().iter().any(|lost| lost.name == name);
+    let text = report.to_string();
+    assert!(report.lost().iter().all(|lost| text.contains(lost.why.name())), "{text} hides a loss");
     assert_eq!(received.payload, sent.payload);
     assert!(received.id() == sent.id() || is_reported("gobridge.message-id"), "{report}");
     assert!(received.subject() == sent.subject() || is_reported("gobridge.subject"), "{report}");
@@ -290,11 +292,17 @@ fn built(message: AmqpMessage) {
 }
 
 /// Checks that decoding any bytes returns a packet or an error, within the memory limit. A packet must
-/// survive writing and reading.
+/// survive writing and reading. The first byte is also read as a reason code.
 ///
 /// # Panics
 /// Panics if a check fails.
 pub fn bridge_mqtt_publish(data: &[u8]) {
+    if let [reason @ 0x80..=0xFF, ..] = *data {
+        assert!(
+            mqtt::publish_reason(reason).is_err() && mqtt::subscribe_reason(reason).is_err(),
+            "an error passes"
+        );
+    }
     let bytes = Bytes::copy_from_slice(data);
     let read = alloc_count::at_most("reading a packet", bound(data.len()), || MqttPacket::decode(&bytes));
     match read {

@@ -5,13 +5,16 @@ use super::{change_json, hides, points_at_the_fault, show, show_error};
 use crate::alloc_count;
 use crate::mx::{fields, frame, payload};
 use arbitrary::Unstructured;
+use bytes::BytesMut;
 use codec_common::{DecodeError, Limits, Reason};
 use mx_codec::generate;
 use mx_codec::json::Raw;
 use mx_codec::{
-    Encode, Envelope, LIMITS, MAX_TEXT, Message, MessageType, Mx, SliceBuffer, Split, Unchecked, split_frame,
+    Encode, Envelope, FrameCodec, LIMITS, MAX_TEXT, Message, MessageType, Mx, SliceBuffer, Split, Unchecked,
+    split_frame,
 };
 use serde::de::IgnoredAny;
+use tokio_util::codec::Encoder;
 
 /// Checks that decoding does not panic or allocate, and that errors point at the invalid bytes.
 ///
@@ -111,6 +114,7 @@ fn json(text: &str) {
     match ours {
         Ok(raw) => {
             assert!(theirs.is_ok(), "only mx-codec takes {text:?}");
+            assert_eq!(serde_json::to_string(&raw).expect("is JSON"), raw.as_str());
             assert_eq!(raw.as_str(), text.trim_matches([' ', '\t', '\r', '\n']));
         }
         Err(error) => {
@@ -223,6 +227,10 @@ fn canonical(checked: &Message<'_>) {
     let written =
         alloc_count::none("encoding", || message.encode(&mut SliceBuffer::new(&mut slice), &LIMITS).is_ok());
     assert!(written && slice == out, "every output gets the same bytes");
+    let too_short = LIMITS.with_max_frame(len - 5);
+    assert!(message.encode(&mut slice, &too_short).is_err() && slice == out, "the limit is exceeded");
+    let mut framed = BytesMut::new();
+    assert!(FrameCodec::new(LIMITS).encode(*checked, &mut framed).is_err() || framed == out);
     let again = Envelope::decode(&out, &LIMITS).expect("what was encoded can be decoded");
     assert_eq!(again.message(), checked);
     assert!(again.unknown_members().next().is_none());

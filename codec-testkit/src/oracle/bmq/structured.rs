@@ -5,8 +5,8 @@ use arbitrary::{Arbitrary, Unstructured};
 use bmq_codec::SliceBuffer;
 use bmq_codec::compression::{Deflater, Inflater};
 use bmq_codec::{
-    Body, CompressionAlgorithmType, CrcScope, Dialect, Event, Item, Items, Kind, Message, Messages,
-    NewProperty, Strictness,
+    Body, CompressionAlgorithmType, CrcScope, Dialect, Event, EventType, Item, Items, Kind, Message,
+    Messages, NewProperty, Strictness,
 };
 use std::cell::RefCell;
 
@@ -36,6 +36,16 @@ pub(super) fn events(data: &[u8]) {
             return;
         }
     }
+}
+
+/// Checks that the generator for one type of event, which `wirescope gen` uses, makes a valid event of that type.
+pub(super) fn event_of_type(data: &[u8]) {
+    let mut u = Unstructured::new(data);
+    let Ok(&event_type) = u.choose(EventType::ALL) else { return };
+    let Ok(event) = AnyEvent::of_type(event_type, &mut u) else { return };
+    let bytes = event.bytes().expect("a generated event can be built");
+    let decoded = Event::decode(&bytes).expect("a built event can be read");
+    assert!(decoded.event_type() == event_type && decoded.body().is_ok(), "{event:?}");
 }
 
 /// Builds the event in a growing buffer, in a slice of the same length, and in one that is too short.

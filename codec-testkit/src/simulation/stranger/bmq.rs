@@ -9,7 +9,8 @@ use bmq_codec::session::broker::{self, AcceptOptions, BrokerEvent, Delivery, Sto
 use bmq_codec::session::client::{self, ClientEvent, PutOptions, Timeout, Unconfirmed};
 use bmq_codec::session::{Credentials, Error, Handle, Subscription};
 use bmq_codec::{
-    AckStatus, Body, EncodingType, NewProperty, OwnedMessage, PropertyValue, Split, limits, split_frame,
+    AckStatus, Body, EncodingType, MessageGuid, NewProperty, NewPut, OwnedMessage, PropertyValue, PutBuilder,
+    PutMessage, Split, limits, split_frame,
 };
 use bytes::Bytes;
 use std::collections::{BTreeMap, VecDeque};
@@ -191,6 +192,22 @@ pub(super) struct Broker {
 }
 
 impl Broker {
+    fn deliver(&mut self, session: &mut broker::Output, message: &PutMessage<'_>, choice: u8) {
+        let sent = contents(OwnedMessage::new(message, &mut Inflater::new(), MAX_INFLATED).ok());
+        for (&handle, &subscription) in self.subscriptions.iter().take(3) {
+            let to = Delivery {
+                handle,
+                subscription,
+                guid: MessageGuid([0x40; 16]),
+                is_redelivery: choice & 16 != 0,
+            };
+            if call!(session.deliver(&to, message)) == Ok(true) {
+                assert!(session.is_subscribed(handle, subscription));
+                self.delivered.push_back(sent.clone());
+            }
+        }
+    }
+
     fn decide(&mut self, session: &mut broker::Output, request: broker::Unanswered, choice: u8) {
         answer(&mut self.later, session, choice, move |session| match choice >> 1 & 7 {
             7 => call!(session.refuse(request, StatusCategory(-i32::from(choice >> 4)), "no")),
@@ -217,8 +234,12 @@ impl Application for Broker {
 
     fn call(&mut self, session: &mut broker::Output, choice: u8) {
         if let Some(answer) = pick(&mut self.later, choice) {
-            answer(session);
+            return answer(session);
         }
+        // A message from another connection, which an old client can read only after a conversion.
+        let mut event = PutBuilder::new(Vec::new());
+        event.push(&NewPut { properties: &PROPERTIES, payload: b"x", ..NewPut::default() }).unwrap();
+        self.deliver(session, &PutMessage::decode(&event.bytes()[8..]).unwrap(), choice);
     }
 
     fn handle(&mut self, session: &mut broker::Output, event: BrokerEvent<'_>, choice: u8) {
@@ -240,16 +261,7 @@ impl Application for Broker {
             }
             BrokerEvent::Put(put, message) => {
                 assert!(session.queue_flags(put.handle()).contains(QueueFlags::WRITE), "a reader writes");
-                let stored = StoredMessage::new(&message);
-                let sent = contents(OwnedMessage::new(&message, &mut Inflater::new(), MAX_INFLATED).ok());
-                for (&handle, &subscription) in self.subscriptions.iter().take(3) {
-                    let to =
-                        Delivery { handle, subscription, guid: put.guid(), is_redelivery: choice & 16 != 0 };
-                    if call!(session.deliver(&to, &stored.message())) == Ok(true) {
-                        assert!(session.is_subscribed(handle, subscription));
-                        self.delivered.push_back(sent.clone());
-                    }
-                }
+                self.deliver(session, &StoredMessage::new(&message).message(), choice);
                 let status = AckStatus(choice >> 5);
                 answer(&mut self.later, session, choice, move |session| call!(session.ack(put, status)));
             }

@@ -1,7 +1,7 @@
 //! One end of a connection: an application, its session and its socket.
 
 use super::Application;
-use crate::oracle::{show, show_error};
+use crate::oracle::show_error;
 use crate::simulation::trace::{self, Step, call};
 use codec_common::session::{Connection, ConnectionError, Progress, Session};
 use std::collections::VecDeque;
@@ -76,6 +76,10 @@ impl<A: Application> End<A> {
                 }
             }
         }
+        assert!(
+            !self.connection.has_room() || !self.connection.is_closing(),
+            "a closing connection has room"
+        );
         has_progress
     }
 
@@ -96,7 +100,7 @@ impl<A: Application> End<A> {
             }
         };
         let has_work = wait.shut_down || !wait.read.is_empty() || !wait.write.is_empty();
-        assert!(!self.has_ended || !has_work, "a closed connection uses its socket");
+        assert!(!self.has_ended || !has_work, "a closed connection uses its socket: {wait:?}");
         if socket.has_failed && has_work {
             trace::report(Step::Call("the socket fails"));
             wait.report(Progress::Failed, now);
@@ -142,7 +146,7 @@ impl<A: Application> End<A> {
                 break;
             }
         }
-        show(&self.connection);
+        assert!(self.connection.is_closing() && !self.connection.has_room(), "{:?}", self.connection);
         self.application.check_written(&self.socket.written);
         assert_eq!(self.application.open_calls(), 0, "calls have no result");
         let fill = self.connection.session().fill();

@@ -7,7 +7,7 @@ use fila_codec::message::{self, *};
 use fila_codec::session::client::{self, ClientEvent, NackOptions, Unsettled};
 use fila_codec::session::server::{self, ServerEvent};
 use fila_codec::session::{Error, Refusal};
-use fila_codec::{ErrorCode, LIMITS, Layout, MaxFrame, RequestId, Split, Uuid, split_frame};
+use fila_codec::{ErrorCode, LIMITS, Layout, MaxFrame, OwnedMessage, RequestId, Split, Uuid, split_frame};
 use std::collections::BTreeSet;
 use std::time::Duration;
 
@@ -37,11 +37,19 @@ impl Client {
     fn settle(&mut self, session: &mut client::Output, choice: u8) -> Option<Result<RequestId, Error>> {
         let message = pick(&mut self.unsettled, choice)?;
         let time = Duration::from_secs(choice.into());
-        match choice % 5 {
+        match choice % 7 {
             0 => call!(session.ack(message)),
             1 => call!(session.nack(message, "no")),
             2 => return Some(call!(session.ack_with_result(&message))),
             3 => return Some(call!(session.nack_with(&message, NackOptions::new("no").retry_after(time)))),
+            4 => {
+                let items = [AckItem { queue: message.queue().into(), message_id: message.id() }];
+                return Some(call!(session.send(&Ack { items: items[..].into() })));
+            }
+            5 => {
+                let items = [NackItem { message_id: message.id(), ..Default::default() }; 2];
+                return Some(call!(session.send(&Nack { items: items[..].into() })));
+            }
             _ => return Some(call!(session.extend_lease(&message, time))),
         }
         None
@@ -128,6 +136,11 @@ impl Application for Client {
             ClientEvent::Delivered(unsettled, message) => {
                 assert!(self.subscriptions.contains(&unsettled.subscription()), "nobody has subscribed");
                 assert_eq!((unsettled.id(), unsettled.queue()), (message.message_id, message.queue.as_str()));
+                let owned = OwnedMessage::from(message);
+                assert_eq!(
+                    (&*owned.payload, owned.headers.len()),
+                    (message.payload.as_bytes(), message.headers.len())
+                );
                 if choice & 1 == 0 { session.ack(unsettled) } else { self.unsettled.push(unsettled) }
             }
             _ => {}
@@ -178,7 +191,11 @@ impl Application for Server {
 
     fn call(&mut self, session: &mut server::Output, choice: u8) {
         match choice {
-            0..64 => self.deliver(session, DeliveredMessage { queue: "q".into(), ..Default::default() }),
+            0..64 => {
+                // A server delivers a message again when its lease has ended.
+                self.last_message = self.last_message.saturating_sub((choice & 1).into());
+                self.deliver(session, DeliveredMessage { queue: "q".into(), ..Default::default() });
+            }
             64..80 => {
                 let error = message::Error { error_code: ErrorCode::NotLeader, ..Default::default() };
                 call!(session.report(self.subscription, &error));

@@ -79,6 +79,7 @@ pub(crate) fn input(protocol: &str, is_client: bool, is_logged_in: bool, frames:
     let mut rest = &stream[..];
     while !take_frame(protocol, &mut rest).is_empty() {
         steps.extend([FRAME, EXCHANGE]);
+        steps.extend((!is_client).then_some(CALL));
     }
     let steps = steps.iter().rev().flat_map(|step| [*step, 0]);
     [server + u8::from(is_client), 0].into_iter().chain(stream).chain(steps).collect()

@@ -7,7 +7,7 @@ use mx_codec::json::{Object, Raw};
 use mx_codec::payload::*;
 use mx_codec::session::broker::{self, BrokerEvent};
 use mx_codec::session::client::{self, ClientEvent, CommandId, Unsettled};
-use mx_codec::{LIMITS, Split, names, split_frame};
+use mx_codec::{LIMITS, OwnedMessage, Split, names, split_frame};
 use std::cell::Cell;
 use std::rc::Rc;
 use std::time::Duration;
@@ -83,8 +83,9 @@ impl Application for Client {
         match event {
             ClientEvent::Response(id, _) | ClientEvent::Unanswered(id) => self.finish_call(id),
             ClientEvent::Delivered(unsettled, message) => {
-                assert_eq!(unsettled.id(), message.message_id.to_cow());
-                assert_eq!(unsettled.queue(), message.queue_name.to_cow());
+                let owned = OwnedMessage::from(message);
+                assert_eq!(owned.body.as_raw(), message.body);
+                assert_eq!([unsettled.id(), unsettled.queue()], [&owned.message_id, &owned.queue_name]);
                 if choice & 1 == 0 {
                     self.open.push(session.ack(unsettled))
                 } else {
