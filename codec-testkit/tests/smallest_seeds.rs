@@ -34,8 +34,8 @@ fn valid(target: &str) -> Vec<u8> {
 #[test]
 fn the_smallest_seeds_pass() {
     for (target, oracle) in oracle::ALL {
-        // Two whole sessions would take minutes in Miri.
-        if cfg!(miri) && *target == "session_bytes" {
+        // Even their shortest inputs are long work for Miri.
+        if cfg!(miri) && ["session_bytes", "wirescope_ledger"].contains(target) {
             continue;
         }
         let mut seeds = if cfg!(miri) {

@@ -56,7 +56,7 @@ const MAX_STEPS: usize = 200;
 /// Runs the connection that the bytes describe, and panics if the session breaks a law.
 pub fn run(bytes: &[u8]) {
     let Some((&[side, options], script)) = bytes.split_first_chunk() else { return };
-    // A step can send a long message, of which both sides and their records keep copies.
+    // A step can send a long message, and both sides keep copies of it.
     alloc_count::at_most("two sessions", (4 << 20) + (16 << 10) * script.len(), || match side % 7 {
         0 => simulate::<bmq::Broker, bmq::Client>(options, script),
         1 => simulate::<bmq::Client, bmq::Broker>(options, script),
