@@ -9,6 +9,7 @@ use bmq_codec::session::client::{
 use bmq_codec::session::{Error, Handle, Subscription};
 use bmq_codec::{MessageGuid, NewProperty};
 use std::collections::{BTreeMap, VecDeque};
+use std::time::Duration;
 
 pub(super) const MAX_BYTES: usize = 600;
 
@@ -47,7 +48,7 @@ pub(super) struct Trouble {
 pub(super) struct Application {
     pub(super) queues: BTreeMap<Handle, Queue>,
     /// The queue and payload of each message without a result, and whether it asked for one.
-    puts: BTreeMap<u64, (Handle, [u8; 4], bool)>,
+    pub(super) puts: BTreeMap<u64, (Handle, [u8; 4], bool)>,
     pub(super) expected: BTreeMap<(MessageGuid, Handle), i32>,
     pub(super) unconfirmed: Vec<Unconfirmed>,
     pub(super) is_leaving: bool,
@@ -103,6 +104,19 @@ impl Application {
             Err(Error::Full) => assert!(output.fill().stored_bytes > MAX_BYTES - 60),
             Err(error) => assert!(!is_allowed, "{error}"),
         }
+    }
+
+    /// Returns the numbers of the unacknowledged messages that the broker would still recognise at this time.
+    pub(super) fn repeatable(&self, peer: &Peer, time: Duration) -> Vec<u64> {
+        let puts = self.puts.iter().filter(|(_, (handle, payload, wants_ack))| {
+            let is_recent =
+                peer.seen.get(&payload[..]).is_some_and(|seen| time < seen.1 + peer.deduplication);
+            *wants_ack
+                && is_recent
+                && peer.connection.has_guids
+                && !self.queues[handle].uri.contains("broadcast")
+        });
+        puts.map(|(number, _)| *number).collect()
     }
 
     fn queue(&mut self, handle: Handle) -> &mut Queue {

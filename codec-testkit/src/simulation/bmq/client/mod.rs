@@ -15,6 +15,8 @@ use peer::{Connection, Peer};
 use std::time::Duration;
 
 const TIMEOUT: Duration = Duration::from_secs(10);
+const STALL: Duration = Duration::from_secs(1);
+const NODES: usize = 3;
 
 struct World {
     input: Input,
@@ -111,6 +113,7 @@ impl World {
                 call!(output.disconnect());
             }
             (31, _) if choice < 64 => self.recover(),
+            (31, _) if choice < 80 => self.stall(choice % 3, choice < 72),
             _ => {}
         }
     }
@@ -188,6 +191,32 @@ impl World {
         }
         assert!(!self.output.wants_input());
         call!(self.output.resume_reading());
+    }
+
+    /// Lets the broker answer nothing for a while, and leaves its node if the session advises that.
+    fn stall(&mut self, skipped: usize, reconnects: bool) {
+        call!(self.output.detect_stalls(NODES, Some(STALL)));
+        // The session counts one check for each tenth of the timeout.
+        for _ in 0..12 {
+            self.wait(STALL / 10, false);
+            self.turn();
+        }
+        let count = call!(self.output.take_stall());
+        assert!(count < NODES && self.output.take_stall() == 0);
+        if count == 0 || !call!(self.output.leave_node(skipped)) {
+            return;
+        }
+        assert!(!self.peer.connection.has_ended, "the session leaves twice");
+        let repeatable = self.application.repeatable(&self.peer, self.now + STALL);
+        self.application.trouble.is_slow = true;
+        self.turn();
+        assert!(self.peer.connection.has_ended, "the session leaves without a disconnect");
+        if reconnects {
+            self.reconnect();
+        }
+        for number in repeatable {
+            assert!(self.application.puts.contains_key(&number), "message {number} could be repeated");
+        }
     }
 
     fn cut(&mut self) {

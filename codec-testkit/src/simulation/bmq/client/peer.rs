@@ -23,7 +23,7 @@ pub struct Open {
 pub struct Connection {
     pub since: Duration,
     is_negotiated: bool,
-    has_guids: bool,
+    pub has_guids: bool,
     pub has_ended: bool,
     pub handles: BTreeMap<Handle, Open>,
     finished_ids: BTreeSet<u32>,
