@@ -23,8 +23,7 @@ fn main() -> Result<(), Box<dyn Error>> {
         }
         [target, input] => {
             let (_, oracle) = targets.find(|(name, _)| name == target).ok_or("unknown fuzz target")?;
-            let input = fs::read(input).or_else(|_| BASE64_STANDARD.decode(input));
-            let input = input.map_err(|_| "the input is neither a readable file nor Base64")?;
+            let input = read(input)?;
             trace::listen(print);
             oracle(&input);
             println!("{target} passes with these {} bytes", input.len());
@@ -32,6 +31,19 @@ fn main() -> Result<(), Box<dyn Error>> {
         _ => return Err("usage: replay [TARGET INPUT]".into()),
     }
     Ok(())
+}
+
+/// Returns the bytes of a file or of Base64 text. It says which, because a mistyped path can be valid Base64.
+fn read(input: &str) -> Result<Vec<u8>, &'static str> {
+    if let Ok(bytes) = fs::read(input) {
+        println!("input  the raw bytes of {input}");
+        return Ok(bytes);
+    }
+    let text: String = input.split_whitespace().collect();
+    let bytes =
+        BASE64_STANDARD.decode(text).map_err(|_| "the input is neither a readable file nor Base64")?;
+    println!("input  Base64, because no readable file has this name");
+    Ok(bytes)
 }
 
 thread_local! {

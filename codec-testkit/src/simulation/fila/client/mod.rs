@@ -346,7 +346,9 @@ impl World {
         assert_eq!(output.has_ended(), link.has_ended);
         assert_eq!(output.is_full(), app.calls.len() == MAX_PENDING);
         if link.is_ending || link.has_ended {
-            assert!(link.has_ended && app.calls.is_empty() && app.settling.is_empty());
+            assert!(link.has_ended, "the session has not ended");
+            assert!(app.calls.is_empty(), "calls without a result: {:?}", app.calls);
+            assert!(app.settling.is_empty(), "settlements without a result: {:?}", app.settling);
             assert_eq!((output.fill(), output.deadline()), Default::default());
         }
         if let Some(oldest) = app.calls.values().min() {
