@@ -9,7 +9,7 @@ use crate::PutError;
 use crate::session::Session;
 use crate::shared::Shared;
 
-/// The time after which a failure is logged whatever its number.
+/// The time without a log line after which the next failure is always logged.
 const QUIET: Duration = Duration::from_secs(10);
 
 /// The result of a failed send, with all that is needed to report it if nobody takes it from the receipt.
