@@ -210,7 +210,8 @@ impl Client {
     /// its result, consumers end, and the calls of all clones fail. Without a connection, it returns at once.
     ///
     /// It does not wait for messages in work, which the broker delivers again. [`drain`](Self::drain) does.
-    /// As there, `Ok` means only that this node has read the confirmations: in a change of leader, jobs can run again.
+    ///
+    /// `Ok` means only that the client's node has read the confirmations. In a change of leader, jobs can run again.
     ///
     /// # Errors
     /// If the broker did not answer, so that it may have missed confirmations. [`Error::Unfinished`] if this call

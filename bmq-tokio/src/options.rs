@@ -106,7 +106,7 @@ impl Options {
     /// default, a message that was not sent waits through any outage.
     ///
     /// After this time, the result is [`PutError::NeverSent`](crate::PutError::NeverSent), and the message is never
-    /// sent later, or [`PutError::Unknown`](crate::PutError::Unknown). In that case, the broker may still store the
+    /// sent later, or [`PutError::Unknown`](crate::PutError::Unknown). After `Unknown`, the broker may still store the
     /// message much later, because it is in a send buffer or in a node that has stalled.
     pub fn send_timeout(self, time: Duration) -> Self {
         Self { send_timeout: time, ..self }
@@ -120,7 +120,7 @@ impl Options {
     }
 
     /// Sets the time after which the client leaves a node that has sent nothing but heartbeats while a send or an
-    /// open waited. A node that is cut off from its cluster behaves like that.
+    /// open waited. A node that is cut off from its cluster behaves like that. A time of 0 turns this off.
     ///
     /// If [`connect_any`](Self::connect_any) got two or more addresses, the default is the broker's heartbeat limit,
     /// usually 33 seconds. With one address, with [`connect_with`](Self::connect_with), or with a broker that has
@@ -130,11 +130,16 @@ impl Options {
     /// order, so that no delivery counts as a failed attempt, and repeats its unacknowledged messages on the new node.
     /// Jobs that it has received from the old node can run again.
     ///
-    /// It goes back to an address that has failed at the same work only after ten times as long, and only when its
-    /// repeated messages have their results. A leader without a quorum would acknowledge them, although no other node
-    /// has them. So set this option for a single address only if each connection reaches the next node.
+    /// If the same send or open stalls on all addresses, the client waits ten times as long before it goes back to one
+    /// of them. It also waits until its repeated messages have their results, because a leader without a quorum would
+    /// acknowledge them although no other node has them. For the same reason, set this option with a single address
+    /// only if each new connection reaches another node.
     ///
-    /// The waits of sends that fail after a shorter [`send_timeout`](Self::send_timeout) add up. The client stays:
+    /// If sends fail earlier, after the [`send_timeout`](Self::send_timeout), the client adds up their waits. Any other
+    /// answer of the node starts the time again. A [drain](Client::drain) gets such an answer when it stops the
+    /// deliveries, so with the default times it fails before the client leaves.
+    ///
+    /// The client stays:
     /// - while it is idle,
     /// - while a slow write makes progress. It cannot see progress in the socket's buffer, so allow time for that,
     /// - while a message waits that it could not repeat, such as a broadcast, until one has timed out,

@@ -15,7 +15,7 @@ const CORE_CRATES: [&str; 5] = ["codec-common", "fila-codec", "bmq-codec", "mx-c
 /// Folders with their own workspace, which `--workspace` does not include.
 const OTHER_WORKSPACES: [&str; 2] = [FUZZ, NO_PANIC];
 
-/// The fuzz targets, which need cargo-fuzz and nightly Rust.
+/// The fuzz targets, which need cargo-fuzz.
 pub(crate) const FUZZ: &str = "fuzz";
 
 /// The check that the codecs without features link no panic, which is built for WebAssembly.

@@ -153,9 +153,10 @@ impl Heartbeat {
         }
     }
 
-    /// Records that this side sent something. From now on, a request is also due after an interval of its own silence.
+    /// Records that this side sent something. A request is then also due if this side sends nothing for an interval.
     ///
-    /// The peer's requests wait in line after its messages, so it would take a client with a slow download for dead.
+    /// A server's requests wait in line after its messages. So in a slow download, the server would hear nothing from the
+    /// client, and take it for dead.
     #[inline]
     pub const fn spoke(&mut self, now: Duration) {
         // Without requests, this is the time limit of a handshake.

@@ -77,8 +77,9 @@ impl Output {
     /// Returns how many of the following addresses you should try, or 0 to stay. While a stall lasts, the session
     /// reports it again after each tenth of the timeout.
     ///
-    /// Addresses that have failed at the same work count only after ten times the timeout, and only when no repeated
-    /// message waits. A leader without a quorum would acknowledge such a message, although no other node has it.
+    /// The number leaves out the addresses on which the same message or request has already stalled. It includes them
+    /// again after ten times the timeout, but not while a repeated message waits. A leader without a quorum would
+    /// acknowledge such a message, although no other node has it.
     pub fn take_stall(&mut self) -> usize {
         mem::take(&mut self.stalls.silence.nodes_to_try)
     }

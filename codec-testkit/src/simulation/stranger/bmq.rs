@@ -181,7 +181,7 @@ fn credentials() -> Credentials {
     Credentials { mechanism: "BASIC".into(), data: b"ada:secret".into() }
 }
 
-/// Delivers each message to the subscriptions of its own connection.
+/// Delivers each message back to the subscriptions of the client that sent it.
 #[derive(Default)]
 pub(super) struct Broker {
     later: Vec<Answer<broker::Output>>,

@@ -160,7 +160,7 @@ impl Application for Client {
     }
 }
 
-/// Delivers each message to the last subscription of its own connection.
+/// Delivers each message back to the last subscription of the client that sent it.
 #[derive(Default)]
 pub(super) struct Server {
     later: Vec<Answer<server::Output>>,

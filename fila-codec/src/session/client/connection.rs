@@ -84,7 +84,7 @@ impl Output {
         if self.state == State::Leaving && self.peer.is_some() && !waits_for_writing {
             self.heartbeat.heard(now);
         }
-        // Bytes that wait to be written say as much as a `Ping`.
+        // Bytes that wait to be written will show that the client is alive, so they replace a `Ping`.
         if !self.outgoing.0.is_empty() {
             self.heartbeat.spoke(now);
         }

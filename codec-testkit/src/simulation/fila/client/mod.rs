@@ -270,7 +270,7 @@ impl World {
         self.link.heard = self.now;
         // The answer to the handshake releases the calls that have waited for it.
         let was_connected = self.link.is_connected;
-        // `fill` only estimates collected settlements. For a deployed cluster, each becomes a longer frame of its own.
+        // `fill` only estimates collected settlements. A deployed cluster needs a separate frame for each, which is longer.
         let settlements = 64 * self.app.settling.len();
         // The time of these bytes can be the timeout of each subscription, which the application then cancels.
         let cancellations = 10 * self.app.subscriptions.len();
