@@ -6,9 +6,10 @@ mod workers;
 use std::collections::BTreeSet;
 use std::io::{BufRead, BufReader};
 use std::process::{Child, Command, Stdio};
+use std::time::Instant;
 
 use crate::scripted::{A, Fault, SECOND, Scripted};
-use crate::{Broker, PRIORITY, soon, text, uri};
+use crate::{Broker, PRIORITY, text, uri};
 
 const TEST: &str = "pool::no_job_is_lost_or_repeated_in_100_stops_under_load";
 
@@ -75,7 +76,13 @@ async fn the_pool_stops_while_it_waits_for_its_queue() {
         tokio::time::sleep(SECOND / 100).await;
     }
     terminate(&pool);
-    assert!(soon(tokio::task::spawn_blocking(move || pool.wait())).await.unwrap().unwrap().success());
+    let start = Instant::now();
+    while pool.try_wait().unwrap().is_none() && start.elapsed() < SECOND * 30 {
+        tokio::time::sleep(SECOND / 100).await;
+    }
+    // This ends a pool that has ignored the signal, so that the test fails instead of waiting for ever.
+    pool.kill().unwrap();
+    assert!(pool.wait().unwrap().success());
 }
 
 #[test]
