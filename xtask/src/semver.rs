@@ -10,7 +10,7 @@ use crate::tools;
 use crate::workspace::{Workspace, read_manifest};
 
 /// The commit of the last release.
-const RELEASE: &str = "95f99ba61f3b022d07ad304cf9d35e54ad0f3a1e";
+const RELEASE: &str = "e576aca442126daec0acb421d796ebe52d0a78a3";
 
 /// The crates that the release published.
 const PUBLISHED: [&str; 8] = [
