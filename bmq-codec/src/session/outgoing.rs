@@ -2,7 +2,7 @@
 
 use super::Transmission;
 use crate::build::{Build, EventBuilder};
-use crate::{EventHeader, EventType};
+use crate::{EventHeader, EventType, Kind, MessageGuid, Put};
 use alloc::vec::Vec;
 use bytes::Bytes;
 use codec_common::invariant::{certain, lossless};
@@ -25,6 +25,11 @@ impl PutEvent {
     #[inline]
     pub(super) fn len(&self) -> usize {
         self.bytes.0.len().saturating_add(self.payload.0.as_ref().map_or(0, Bytes::len))
+    }
+
+    /// Replaces the GUID, which the checksum does not cover.
+    pub(super) fn set_guid(&mut self, guid: MessageGuid) {
+        Put::GUID.set_bytes(certain(self.bytes.0.get_mut(EventHeader::LEN..)), guid.0);
     }
 }
 

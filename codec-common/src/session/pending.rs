@@ -159,6 +159,17 @@ impl<K: Copy + Ord + Hash, V> Pending<K, V> {
         Some(self.slots.get_mut(lossless::<usize>(slot))?.take()?.value)
     }
 
+    /// Moves a value to an unused id, and returns it. Its timer keeps running.
+    pub fn rename(&mut self, old: K, new: K) -> Option<&mut V> {
+        debug_assert!(self.get(new).is_none());
+        let entry = self.index.find_entry(hash(Some(old)), |slot| id_in(&self.slots, *slot) == Some(old));
+        let (slot, _) = entry.ok()?.remove();
+        self.index.insert_unique(hash(Some(new)), slot, |slot| hash(id_in(&self.slots, *slot)));
+        let slot = self.slots.get_mut(lossless::<usize>(slot))?.as_mut()?;
+        slot.id = new;
+        Some(&mut slot.value)
+    }
+
     /// Returns a value.
     pub fn get(&self, id: K) -> Option<&V> {
         let slot = self.index.find(hash(Some(id)), |slot| id_in(&self.slots, *slot) == Some(id))?;
@@ -272,6 +283,18 @@ mod tests {
         pending.start(Duration::ZERO);
         assert_eq!(pending.expire(SECOND * 4), None);
         assert_eq!(pending.drain().collect::<Vec<_>>(), [(2, 'b'), (1, 'c')]);
+    }
+
+    #[test]
+    fn a_renamed_value_keeps_its_timer() {
+        let mut pending = Pending::default();
+        pending.insert(1, 'a', SECOND * 2);
+        pending.start(Duration::ZERO);
+        assert_eq!(pending.rename(1, 2), Some(&mut 'a'));
+        assert_eq!((pending.get(1), pending.get(2)), (None, Some(&'a')));
+        assert_eq!(pending.rename(1, 3), None);
+        pending.start(SECOND);
+        assert_eq!(pending.expire(SECOND * 2), Some((2, 'a')));
     }
 
     #[test]

@@ -19,6 +19,12 @@ pub(super) struct Confirmations {
     pub(super) late: BTreeSet<MessageGuid>,
 }
 
+impl Confirmations {
+    pub(super) fn contains(&self, guid: &MessageGuid) -> bool {
+        self.late.contains(guid) || self.held.contains(guid)
+    }
+}
+
 /// # Settling
 impl Output {
     /// Confirms a processed message. The broker then deletes it, and does not answer.
@@ -37,7 +43,7 @@ impl Output {
     #[inline]
     pub fn try_confirm(&mut self, message: Unconfirmed) -> Result<(), Error> {
         let Unconfirmed { handle, guid, connection, .. } = message;
-        match self.listening_queue(handle) {
+        match self.listening_queue(&message) {
             Some(queue) if queue.is_broadcast => {}
             Some(_) if connection == self.connection => self.send_confirmation(handle, guid),
             Some(_) => self.send_late_confirmation(handle, guid),
@@ -51,7 +57,7 @@ impl Output {
     /// That is not so while the queue opens again, or in the last step of closing or disconnecting.
     #[must_use]
     pub fn can_settle(&self, message: &Unconfirmed) -> bool {
-        self.listening_queue(message.handle).is_some()
+        self.listening_queue(message).is_some()
     }
 
     /// Returns the number of confirmations that wait for their queue to open again.
@@ -86,9 +92,12 @@ impl Output {
     }
 
     #[inline]
-    fn listening_queue(&self, handle: Handle) -> Option<&Queue> {
-        let queue = self.queues.get(handle).filter(|queue| queue.flags.contains(QueueFlags::READ))?;
-        (self.link.is_up() && matches!(queue.remote.stage, Stage::Accepted | Stage::Ready)).then_some(queue)
+    fn listening_queue(&self, message: &Unconfirmed) -> Option<&Queue> {
+        let queue = self.queues.get(message.handle).filter(|queue| queue.flags.contains(QueueFlags::READ))?;
+        // A replica forwards confirmations only after a subscription. A delivery on this connection proves one.
+        let has_subscription = queue.remote.stage == Stage::Ready
+            || (queue.remote.stage == Stage::Accepted && message.connection == self.connection);
+        (self.link.is_up() && has_subscription).then_some(queue)
     }
 
     #[inline(always)]
@@ -114,6 +123,7 @@ impl Output {
             _ if self.link.has_left() => DISCONNECTED,
             Some(queue) if queue.goal != Goal::Forget && queue.remote.stage != Stage::Released => {
                 let is_new = queue.confirmations.held.insert(guid);
+                self.has_late_confirmations = true;
                 self.held_confirmations = self.held_confirmations.saturating_add(is_new.into());
                 return Ok(());
             }
@@ -130,8 +140,11 @@ impl Output {
         held
     }
 
-    /// Sends the held confirmations of a reopened queue. They precede its subscriptions, which prevents most copies.
+    /// Sends the held confirmations of a queue that has its subscriptions again.
     pub(super) fn send_held_confirmations(&mut self, handle: Handle) {
+        if !self.link.is_up() {
+            return;
+        }
         let held = self.take_held_confirmations(handle);
         if !self.is_broadcast(handle) {
             held.into_iter().for_each(|guid| self.send_late_confirmation(handle, guid));

@@ -350,7 +350,6 @@ impl Output {
             has_answered_disconnect: false,
             heartbeat_limit: interval.saturating_mul(most.saturating_add(1)),
         };
-        self.stalls.login_transmission = self.transmission;
         self.link = Link::Open;
         self.guard.logged_in();
         self.events.push_back(ClientEvent::Connected(Identity::decode(&response.broker_identity)));

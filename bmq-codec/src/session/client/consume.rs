@@ -71,6 +71,7 @@ impl Output {
                 }
             };
             if let Some((handle, subscription)) = self.routes.get(message.queue_id(), wire_id) {
+                self.note_delivery(handle);
                 let guid = message.guid();
                 let unconfirmed = Unconfirmed { handle, guid, subscription, connection: self.connection };
                 if !self.is_confirmed(&unconfirmed) {

@@ -47,7 +47,7 @@ impl Output {
             && self
                 .queues
                 .get(message.handle)
-                .is_some_and(|queue| queue.confirmations.late.contains(&message.guid))
+                .is_some_and(|queue| queue.confirmations.contains(&message.guid))
     }
 
     /// Returns how often the broker has refused or ignored a queue that the session still tries to open again.
@@ -61,6 +61,12 @@ impl Output {
     #[must_use]
     pub const fn renews_at(&self) -> Option<Duration> {
         self.renews_at
+    }
+
+    /// Moves the next [renewal](Self::renews_at) of the credentials forward. Call this if you have passed the broker's
+    /// answer to the login to the session `delay` after it arrived, as when you [leave a node](Self::leave_node).
+    pub fn renew_earlier(&mut self, delay: Duration) {
+        self.renews_at = self.renews_at.map(|at| at.saturating_sub(delay));
     }
 
     /// Returns true if the broker has answered [`disconnect`](Self::disconnect), so that it has read all confirmations.

@@ -82,7 +82,8 @@
 //! age of a message counts from the first time that you pass after `put`. A loop that stalls in between can repeat the
 //! message after the deduplication time.
 //!
-//! A confirmation has no answer. If it is written and then lost with its connection, the message comes again.
+//! Confirmations wait until their queue has its subscriptions again, and the session drops the copies of their messages. A
+//! confirmation has no answer. If it is written and then lost with its connection, the message comes again.
 //!
 //! # Limits
 //!
@@ -98,6 +99,7 @@ mod copies;
 mod errors;
 mod events;
 mod options;
+mod proof;
 mod queue;
 mod queues;
 mod requests;
@@ -133,7 +135,7 @@ pub use queue::{QueueState, QueueStatus};
 use super::incoming::Incoming;
 use super::{Credentials, Error, Identity};
 use crate::names::message as at;
-use crate::{DecodeError, EncodingType, EventHeader, limits};
+use crate::{DecodeError, EncodingType, limits};
 use connection::Link;
 use core::time::Duration;
 
@@ -205,9 +207,7 @@ impl Input {
     pub fn received(&mut self, len: usize, now: Duration, output: &mut Output) {
         output.received(len, now);
         if output.link.reads() {
-            // A heartbeat is only a header, so these bytes continue another event, perhaps in a slow download.
-            output.stalls.silence.is_broken |=
-                len > 0 && self.incoming.frames().buffered() > EventHeader::LEN;
+            output.stalls.silence.received(len);
             self.incoming.received(len);
             if let Err(overrun) = output.guard.received(len, self.incoming.frames()) {
                 output.fail(Error::Ended(overrun.text()));
@@ -273,7 +273,9 @@ impl Input {
             Ok(Some(())) => {}
             Ok(None) => {
                 let frames = self.incoming.frames();
-                output.guard.drained(frames.buffered(), (frames.buffered() > 0).then(|| frames.offset()));
+                let unfinished = (frames.buffered() > 0).then(|| frames.offset());
+                output.guard.drained(frames.buffered(), unfinished);
+                output.stalls.silence.unfinished = unfinished;
                 return Ok(false);
             }
             Err(error) if error.is_fatal() => output.fail(error),

@@ -271,8 +271,6 @@ impl Output {
         }
         let event = Event::decode(bytes)?;
         let body = event.body()?;
-        self.stalls.silence.is_broken |=
-            !matches!(body, Body::HeartbeatReq | Body::HeartbeatRsp | Body::Authentication(_));
         match body {
             Body::Control(message) => self.control(&message)?,
             Body::Authentication(message) => self.authentication(&message)?,

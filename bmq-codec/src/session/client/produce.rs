@@ -86,7 +86,7 @@ impl Output {
         if !queue.flags.contains(QueueFlags::WRITE) {
             return Err(Error::Usage("the queue is not open for writing"));
         }
-        let is_ready = queue.remote.stage == Stage::Ready && self.link.is_up();
+        let is_ready = queue.remote.stage == Stage::Ready && queue.remote.unproven == 0 && self.link.is_up();
         let (deduplication, store) = (queue.deduplication, &mut self.unacknowledged);
         let (id, wants_ack) = (store.next_id(self.guard.now()), !options.is_without_ack);
         let has_new_properties = self.broker.reads_new_properties && !properties.is_empty();
@@ -172,6 +172,9 @@ impl Output {
         if !self.broker.reads_new_properties {
             self.fail_messages(handle, |message| message.has_new_properties);
         }
+        if self.send_probe(handle) {
+            return;
+        }
         for id in self.backlog(handle) {
             if let Some(message) = self.unacknowledged.messages.get(id).filter(|message| message.was_sent()) {
                 self.outgoing.put(&message.event);
@@ -204,6 +207,11 @@ impl Output {
 
     #[inline]
     pub(super) fn acknowledged(&mut self, ack: &AckMessage) {
+        if self.stalls.has_left { self.acknowledged_after_leaving(ack) } else { self.finish_message(ack) }
+    }
+
+    #[inline(always)]
+    pub(super) fn finish_message(&mut self, ack: &AckMessage) {
         let id = ack.correlation_id.map_or(ack.guid, Into::into);
         let (guid, status) = (ack.guid, Some(ack.status));
         // A late or repeated acknowledgement finds no message.
@@ -219,15 +227,20 @@ impl Output {
     }
 
     pub(super) fn expire_messages(&mut self) {
+        let mut unblocked = Vec::new();
         while let Some((id, message)) = self.unacknowledged.expire(self.guard.now()) {
             if message.was_sent() {
                 self.stalls.silence.has_timeout = true;
                 self.stalls.silence.lost_message = Some(message.handle);
+                if self.forget_repetition(message.handle) {
+                    unblocked.push(message.handle);
+                }
             }
             if let Some(closing) = self.give_up(id, message) {
                 self.advance(closing);
             }
         }
+        unblocked.into_iter().for_each(|handle| self.resume_sending(handle));
     }
 
     /// Gives up on the selected messages of a queue.
@@ -251,14 +264,16 @@ impl Output {
     /// Reports the result of a message. Returns its queue if that waited for it in order to close.
     #[inline]
     fn report(&mut self, message: Message, guid: MessageGuid, status: Option<AckStatus>) -> Option<Handle> {
-        let Message { handle, number, event, transmission, .. } = message;
+        let Message { handle, number, event, .. } = message;
         self.unacknowledged.recycle(event);
         self.events.push_back(ClientEvent::Ack(Ack { handle, number, guid, status }));
         let queue = self.queues.get_mut(handle)?;
         queue.backlog.removed();
-        // A leader without a quorum still acknowledges the repetition of a message that only it has stored.
-        let is_new = transmission >= Some(self.stalls.login_transmission);
-        queue.remote.has_ack |= status.is_some() && (is_new || queue.backlog.is_empty());
+        // A node that is cut off acknowledges a broadcast, and answers `UNKNOWN` when a message expires.
+        if !queue.is_broadcast && status.is_some_and(|status| status != AckStatus::UNKNOWN) {
+            queue.remote.has_ack = true;
+            self.stalls.silence.is_broken = true;
+        }
         (queue.goal == Goal::Close && queue.backlog.is_empty()).then_some(handle)
     }
 }

@@ -50,6 +50,10 @@ pub(super) struct Queue {
     pub(super) change: Option<Vec<Subscription>>,
     /// True after `open` has succeeded. From then on, only a refusal takes the queue from the application.
     pub(super) was_open: bool,
+    /// True if the broker has had the queue on an earlier connection, which may have delivered messages.
+    pub(super) had_connection: bool,
+    /// True from leaving a node until a node has stored a message that it did not know.
+    pub(super) needs_proof: bool,
     pub(super) confirmations: Confirmations,
     /// The number of subscriptions that count towards the limit.
     pub(super) counted: usize,
@@ -86,8 +90,11 @@ pub(super) struct Remote {
     /// The time of the first refusal that can end the queue.
     pub(super) refused_since: Option<Duration>,
     pub(super) stage: Stage,
-    /// True if the broker has answered a new message, or all repeated ones.
+    /// True if the broker has given a message an answer for which it needs its cluster.
     pub(super) has_ack: bool,
+    /// The number of repeated messages that depend on the answer to a probe, with the probe. Unless it is 0, the
+    /// queue sends nothing.
+    pub(super) unproven: usize,
 }
 
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -153,6 +160,9 @@ impl Queue {
             (Goal::Open, Stage::Closed) => Step::Send(Request::Open),
             (Goal::Open, _) if self.change.is_some() => Step::Send(Request::Change),
             (Goal::Open, _) if lacks_subscriptions => Step::Send(Request::Subscribe),
+            (Goal::Close, Stage::Accepted) if lacks_subscriptions && self.must_subscribe_to_confirm() => {
+                Step::Send(Request::Subscribe)
+            }
             (Goal::Open | Goal::Close, Stage::Accepted) => Step::Announce,
             (Goal::Open, _) => return None,
             (_, Stage::Closed | Stage::Released) => Step::Remove,
@@ -184,6 +194,14 @@ impl Queue {
     /// Returns true if the application has had the queue, and waits until it is open again.
     pub(super) fn is_restoring(&self) -> bool {
         self.was_open && self.goal == Goal::Open && self.remote.stage != Stage::Ready
+    }
+
+    /// Returns true while a consumer opens again. A replica discards its confirmations until it has subscribed.
+    pub(super) fn must_subscribe_to_confirm(&self) -> bool {
+        self.had_connection
+            && self.remote.stage == Stage::Accepted
+            && self.flags.contains(QueueFlags::READ)
+            && !self.is_broadcast
     }
 
     /// Returns the URI without the application.

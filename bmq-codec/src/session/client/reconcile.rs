@@ -52,6 +52,10 @@ impl Output {
     /// While the queue is [opening](QueueState::Opening), the session keeps the last call for later. A call
     /// that is replaced fails with `E_CANCELED`.
     ///
+    /// After a reconnect, a consumer without subscriptions has one at the broker, because a replica would otherwise
+    /// discard its confirmations. That subscription has a window of 0 and the priority `i32::MIN / 2`, so it gets no
+    /// message, and takes none from other consumers.
+    ///
     /// # Errors
     /// [`Error::Usage`] if an expression is invalid, if the queue is closed or
     /// [configuring](QueueState::Configuring), or if the session has ended. [`Error::Full`] if too many requests
@@ -133,6 +137,7 @@ impl Output {
         queue.remote.refusal = None;
         queue.was_open = true;
         self.events.push_back(ClientEvent::Opened(handle, Ok(())));
+        self.send_held_confirmations(handle);
         self.send_backlog(handle);
     }
 
@@ -140,9 +145,10 @@ impl Output {
     pub(super) fn response(&mut self, id: i32, response: &ControlChoice<'_>) {
         use ControlChoice::{ConfigureQueueStreamResponse, ConfigureStreamResponse};
         let Some(&handle) = self.requests.get(&id) else { return };
-        let Some((_, request)) = self.queues.get(handle).and_then(|queue| queue.remote.request) else {
-            return;
-        };
+        let Some(remote) = self.queues.get(handle).map(|queue| &queue.remote) else { return };
+        let Some((_, request)) = remote.request else { return };
+        // Only opening needs the cluster. A node that is cut off answers the other requests by itself.
+        self.stalls.silence.is_broken |= matches!(remote.stage, Stage::Closed | Stage::Accepted);
         match (request, response) {
             (_, ControlChoice::Status(status)) => self.refused(handle, Refusal::decode(status)),
             (Request::Open, ControlChoice::OpenQueueResponse(response)) => self.opened(handle, response),
@@ -169,9 +175,6 @@ impl Output {
         // The domain may have been reconfigured during the outage.
         if queue.is_broadcast || queue.deduplication < old {
             self.fail_messages(handle, |message| message.was_sent());
-        }
-        if self.link.is_up() {
-            self.send_held_confirmations(handle);
         }
     }
 
@@ -292,6 +295,7 @@ impl Output {
             self.fail_change(handle, refusal);
         }
         let Ok(queue) = self.queues.wanted(handle) else { return self.remove(handle, refusal) };
+        queue.had_connection |= queue.remote.stage != Stage::Closed;
         // Copies follow the subscriptions, so a queue that was ready has had its chance to get them.
         if mem::take(&mut queue.remote).stage == Stage::Ready {
             queue.confirmations.late.clear();

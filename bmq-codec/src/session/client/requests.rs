@@ -2,7 +2,7 @@
 
 use super::Refusal;
 use super::output::{Output, Timer};
-use super::queue::{Queue, Request, Stage};
+use super::queue::{Goal, Queue, Request, Stage};
 use crate::build::control_event;
 use crate::schema::{
     self, CloseQueue, ConfigureQueueStream, ConfigureStream, ConsumerInfo, ControlChoice, ControlMessage,
@@ -10,8 +10,17 @@ use crate::schema::{
     StatusCategory, StreamParameters, SubQueueIdInfo,
 };
 use crate::session::{DEFAULT_APP, Handle, Subscription};
-use alloc::string::ToString;
+use alloc::string::{String, ToString};
 use alloc::vec::Vec;
+
+/// Gets no message, and takes none from another consumer. The broker refuses the priority `i32::MIN`.
+static EMPTY_WINDOW: [Subscription; 1] = [Subscription {
+    id: 0,
+    expression: String::new(),
+    max_unconfirmed_messages: 0,
+    max_unconfirmed_bytes: 0,
+    priority: i32::MIN / 2,
+}];
 
 impl Output {
     pub(super) fn next_request_id(&mut self) -> i32 {
@@ -60,11 +69,14 @@ impl Output {
             }
         };
         let handle_parameters = parameters(handle, queue);
-        let subscriptions = match (request, &queue.change) {
-            (Request::Open, _) => return write(OpenQueue { handle_parameters }.into()),
-            (Request::Close, _) => return write(CloseQueue { handle_parameters, is_final }.into()),
-            (Request::Stop, _) => &[],
-            (_, change) => change.as_ref().unwrap_or(&queue.subscriptions).as_slice(),
+        let wanted = queue.change.as_ref().unwrap_or(&queue.subscriptions).as_slice();
+        let wants_no_message = wanted.is_empty() || queue.goal == Goal::Close;
+        let subscriptions = match request {
+            Request::Open => return write(OpenQueue { handle_parameters }.into()),
+            Request::Close => return write(CloseQueue { handle_parameters, is_final }.into()),
+            Request::Stop => &[],
+            _ if wants_no_message && queue.must_subscribe_to_confirm() => EMPTY_WINDOW.as_slice(),
+            _ => wanted,
         };
         let q_id = handle.queue_id;
         if !self.broker.configures_streams {

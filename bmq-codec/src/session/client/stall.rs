@@ -1,4 +1,4 @@
-//! Leaving a node that answers only heartbeats, as one does that is cut off from its cluster.
+//! Leaving a node that is alive but makes no progress, as one does that is cut off from its cluster.
 
 use super::connection::Link;
 use super::output::Output;
@@ -14,7 +14,7 @@ const CHECKS: u32 = 10;
 /// The number of checks after which the client may go back to a node that has failed at the same work.
 const PATIENT_CHECKS: u32 = 10 * CHECKS;
 
-const REASON: &str = "the node has answered only heartbeats while a message or a request to open waited";
+const REASON: &str = "the node has made no progress while a message or a request to open waited";
 
 /// The settings, and the search for a node that works. Both outlast a connection.
 #[derive(Debug, Default)]
@@ -22,12 +22,12 @@ pub(super) struct Stalls {
     /// 0 if the session does not look for stalls.
     nodes: usize,
     timeout: Option<Duration>,
-    /// The number of nodes that were left or skipped without any progress in between.
+    /// The number of nodes in a row that were left without any progress in between.
     passed: usize,
     /// The work for which the last node was left.
     cause: Option<Work>,
-    /// The number of the transmission at the last login. Messages of an earlier one are repetitions.
-    pub(super) login_transmission: u64,
+    /// False until the first node is left. This saves a lookup for each acknowledgement.
+    pub(super) has_left: bool,
     pub(super) silence: Silence,
 }
 
@@ -38,7 +38,7 @@ enum Work {
     Send(Handle),
 }
 
-/// The time since the node last sent anything but heartbeats.
+/// The time since the last progress of the node.
 #[derive(Debug, Default)]
 pub(super) struct Silence {
     pub(super) is_broken: bool,
@@ -55,20 +55,40 @@ pub(super) struct Silence {
     work: Option<Work>,
     /// The number of the transmission at the last check.
     transmission: Option<u64>,
+    /// The position in the stream of the event that is arriving.
+    pub(super) unfinished: Option<u64>,
+    /// That position at the last check.
+    checked_unfinished: Option<u64>,
     /// The next result of `take_stall`.
     nodes_to_try: usize,
+}
+
+impl Silence {
+    /// Counts a slow download as progress, because the answers wait after it. Any event can arrive in two pieces, so
+    /// it must have lasted through a check.
+    #[inline]
+    pub(super) fn received(&mut self, len: usize) {
+        self.is_broken |= len > 0 && self.unfinished.is_some() && self.unfinished == self.checked_unfinished;
+    }
 }
 
 /// # Clusters
 ///
 /// A node that is cut off from its cluster still answers heartbeats. To leave it, call `detect_stalls` once. Whenever
 /// `take_stall` returns more than 0, try the next addresses, and call `leave_node` when one of them works.
+///
+/// **Leave nodes only if all your domains have strong consistency.** In other domains, a leader without a quorum
+/// acknowledges every message, and loses them all when it is replaced. No client can tell it from a healthy node.
 impl Output {
-    /// Makes the session notice a node that has sent nothing but heartbeats for `timeout` while a message or a request
-    /// to open waited. A slow write does not count.
+    /// Makes the session notice a node that has made no progress for `timeout` while a message or a request to open
+    /// waited.
     ///
-    /// `nodes` is the number of addresses among which you change. A `timeout` of `None` means the broker's heartbeat
-    /// limit, and 0 means never.
+    /// Progress is a delivery, the answer to a step of opening, an acknowledgement other than `UNKNOWN`, or a slow
+    /// transfer. A broadcast counts neither as progress nor as waiting.
+    ///
+    /// `nodes` is the number of addresses among which you change. A `timeout` of 0 means never, and `None` means the
+    /// broker's heartbeat limit. Prefer a longer time, such as 45 seconds: a cluster needs a little more than that limit
+    /// to replace a silent leader.
     pub const fn detect_stalls(&mut self, nodes: usize, timeout: Option<Duration>) {
         self.stalls.nodes = nodes;
         self.stalls.timeout = timeout;
@@ -78,8 +98,7 @@ impl Output {
     /// reports it again after each tenth of the timeout.
     ///
     /// The number leaves out the addresses on which the same message or request has already stalled. It includes them
-    /// again after ten times the timeout, but not while a repeated message waits. A leader without a quorum would
-    /// acknowledge such a message, although no other node has it.
+    /// again after ten times the timeout, or once you have skipped an address.
     pub fn take_stall(&mut self) -> usize {
         mem::take(&mut self.stalls.silence.nodes_to_try)
     }
@@ -88,15 +107,29 @@ impl Output {
     ///
     /// The session disconnects in order, and then reports a fatal error: reconnect to the new node. It returns
     /// false and stays if the stall has ended meanwhile.
+    ///
+    /// Each queue then repeats only its oldest message, under a new GUID, and the others wait until the node has stored
+    /// that one. This proves a quorum, but **the cluster can store that message twice**. Each connection does this until
+    /// one has given the proof. [`Ack::guid`](super::Ack::guid) is that of the last copy.
     pub fn leave_node(&mut self, skipped: usize) -> bool {
         if self.link != Link::Open || self.stalls.silence.is_broken || self.nodes_to_try() == 0 {
             return false;
         }
         let stalls = &mut self.stalls;
-        stalls.passed = stalls.passed.saturating_add(skipped).saturating_add(1);
+        // A count cannot leave an address out, so the search goes round again until the skipped one is next.
+        stalls.passed = if skipped == 0 { stalls.passed.saturating_add(1) } else { 0 };
         stalls.cause = stalls.silence.work.or(stalls.cause);
+        self.demand_proof();
         self.abandon(REASON);
         true
+    }
+
+    #[inline]
+    pub(super) fn note_delivery(&mut self, handle: Handle) {
+        // A leader without a quorum still passes broadcasts on.
+        if self.stalls.nodes > 0 && !self.stalls.silence.is_broken && !self.is_broadcast(handle) {
+            self.stalls.silence.is_broken = true;
+        }
     }
 
     /// Runs the checks that are due. This must precede the heartbeat, which resets the progress of a write.
@@ -109,7 +142,8 @@ impl Output {
         let is_slow_write =
             self.guard.has_progress() && self.stalls.silence.transmission == Some(self.transmission);
         if self.stalls.silence.is_broken || is_slow_write {
-            self.stalls.silence = Silence::default();
+            self.stalls.silence =
+                Silence { unfinished: self.stalls.silence.unfinished, ..Silence::default() };
             self.note_progress();
         }
         let now = self.guard.now();
@@ -159,6 +193,7 @@ impl Output {
         }
         let silence = &mut self.stalls.silence;
         silence.transmission = Some(self.transmission);
+        silence.checked_unfinished = silence.unfinished;
         if !has_timeout && found.is_none() {
             return;
         }
@@ -172,20 +207,17 @@ impl Output {
         self.stalls.silence.nodes_to_try = self.nodes_to_try();
     }
 
-    fn nodes_to_try(&mut self) -> usize {
+    fn nodes_to_try(&self) -> usize {
         let checks = self.stalls.silence.checks;
         if checks < CHECKS {
             return 0;
         }
-        let handles = self.queues.handles();
-        if handles.iter().any(|handle| self.would_lose_messages(*handle)) {
+        if self.queues.handles().into_iter().any(|handle| self.would_lose_messages(handle)) {
             return 0;
         }
         // A single address may lead to any node.
         let others = self.stalls.nodes.saturating_sub(1).max(1);
-        let may_go_back =
-            checks >= PATIENT_CHECKS && !handles.iter().any(|handle| self.has_repetition(*handle));
-        if may_go_back { others } else { others.saturating_sub(self.stalls.passed) }
+        if checks >= PATIENT_CHECKS { others } else { others.saturating_sub(self.stalls.passed) }
     }
 
     /// Returns true if the end of the connection would fail messages of a queue that the node may still store.
@@ -199,20 +231,12 @@ impl Output {
                 && !self.can_repeat(queue)
                 && self.stalls.silence.lost_message.is_none())
     }
-
-    /// Returns true if a queue has a message that was already sent on an earlier connection.
-    fn has_repetition(&mut self, handle: Handle) -> bool {
-        let oldest = self.backlog(handle).first().and_then(|id| self.unacknowledged.messages.get(*id));
-        oldest
-            .and_then(|message| message.transmission)
-            .is_some_and(|sent| sent < self.stalls.login_transmission)
-    }
 }
 
 /// Returns true if the application waits for an acknowledgement, or for the answer that opens the queue.
 fn waits_for_node(queue: &Queue) -> bool {
     match queue.remote.stage {
-        Stage::Ready => !queue.backlog.is_empty(),
+        Stage::Ready => !queue.backlog.is_empty() && !queue.is_broadcast,
         Stage::Closed | Stage::Accepted => queue.goal != Goal::Forget && queue.remote.request.is_some(),
         Stage::Released => false,
     }

@@ -34,6 +34,8 @@ pub(super) struct Unacknowledged {
     /// True if `messages` has grown beyond what an idle session keeps.
     is_large: bool,
     next_number: u64,
+    /// The number of times that a message has got a new GUID.
+    renamings: u64,
     last_correlation_id: u32,
     /// `None` to use correlation ids.
     guids: Option<Guids>,
@@ -128,6 +130,17 @@ impl Unacknowledged {
         }
         self.messages.insert(id, message, timeout);
         self.is_large |= self.messages.len() > KEPT;
+    }
+
+    /// Gives a message a new GUID, and returns that with its event. The timers of the message keep running.
+    fn rename(&mut self, old: MessageGuid, number: u64, now: Duration) -> Option<(MessageGuid, &PutEvent)> {
+        // The clock may not have moved since the message got its last GUID.
+        self.renamings = self.renamings.wrapping_add(1);
+        let new = self.guids.as_ref()?.make(number, now.saturating_add(Duration::from_nanos(self.renamings)));
+        self.time_limits.rename(old, new);
+        let message = self.messages.rename(old, new)?;
+        message.event.set_guid(new);
+        Some((new, &message.event))
     }
 
     #[inline]
@@ -260,6 +273,25 @@ impl Backlog {
     pub(super) fn ids(&mut self, store: &Unacknowledged) -> Vec<MessageGuid> {
         self.clean(store);
         self.entries.iter().map(|(id, _)| *id).collect()
+    }
+
+    /// Returns the number of messages that were sent. They precede the others.
+    pub(super) fn count_sent(&mut self, store: &Unacknowledged) -> usize {
+        self.clean(store);
+        self.entries.partition_point(|(id, _)| store.messages.get(*id).is_some_and(Message::was_sent))
+    }
+
+    /// Gives the oldest message a new GUID, and returns its event.
+    pub(super) fn rename_oldest<'s>(
+        &mut self,
+        store: &'s mut Unacknowledged,
+        now: Duration,
+    ) -> Option<&'s PutEvent> {
+        self.clean(store);
+        let (id, number) = self.entries.first_mut()?;
+        let (new, event) = store.rename(*id, *number, now)?;
+        *id = new;
+        Some(event)
     }
 
     fn clean(&mut self, store: &Unacknowledged) {

@@ -211,6 +211,8 @@ impl World {
         self.application.trouble.is_slow = true;
         self.turn();
         assert!(self.peer.connection.has_ended, "the session leaves without a disconnect");
+        self.peer.was_left = true;
+        self.peer.unproven.extend(self.application.queues.keys().map(|handle| handle.queue_id));
         if reconnects {
             self.reconnect();
         }

@@ -17,6 +17,8 @@ pub struct Open {
     flags: QueueFlags,
     /// The id and the priority of each subscription.
     pub subscriptions: Vec<(u32, i32)>,
+    /// A replica discards confirmations until this is true.
+    has_subscribed: bool,
 }
 
 #[derive(Default)]
@@ -27,6 +29,8 @@ pub struct Connection {
     pub has_ended: bool,
     pub handles: BTreeMap<Handle, Open>,
     finished_ids: BTreeSet<u32>,
+    /// The queues that have stored a message again, under a new GUID.
+    renamed: BTreeSet<u32>,
     /// Answers that are held back. An acknowledgement has the id of its queue.
     pub held: Vec<(Option<u32>, Vec<u8>)>,
     /// The bytes on their way to the client.
@@ -43,6 +47,10 @@ pub struct Peer {
     /// The verdicts on the next requests; `None` accepts.
     pub refusals: VecDeque<Option<StatusCategory>>,
     pub is_full: bool,
+    /// True once the client has left a node.
+    pub was_left: bool,
+    /// The queues that have stored nothing since then. This node may be a leader without a quorum.
+    pub unproven: BTreeSet<u32>,
     /// The GUID, time of arrival and status of each message, by its bytes.
     pub seen: BTreeMap<Vec<u8>, (MessageGuid, Duration, AckStatus)>,
     /// A word for everything that the client sent.
@@ -67,6 +75,7 @@ impl Peer {
                     let handle = Handle { queue_id: confirm.queue_id, sub_queue_id: confirm.sub_queue_id };
                     let open = &self.connection.handles[&handle];
                     assert!(open.flags.contains(QueueFlags::READ) && !open.uri.contains("broadcast"));
+                    assert!(open.has_subscribed, "a replica would discard this confirmation");
                     self.log.push("confirm");
                 }),
                 other => panic!("{other:?}"),
@@ -143,19 +152,23 @@ impl Peer {
             );
         }
         let flags = RoutingFlags(if uri.contains("broadcast") { 7 } else { 2 });
-        self.connection
-            .handles
-            .insert(handle, Open { uri, flags: parameters.flags, subscriptions: Vec::new() });
+        self.connection.handles.insert(
+            handle,
+            Open { uri, flags: parameters.flags, subscriptions: Vec::new(), has_subscribed: false },
+        );
         let routing_configuration = RoutingConfiguration { flags };
         let deduplication_time_ms = self.deduplication.as_millis().try_into().unwrap();
         OpenQueueResponse { original_request, routing_configuration, deduplication_time_ms }.into()
     }
 
-    fn configure(&mut self, queue_id: u32, app: &str, subscriptions: Vec<(u32, i32)>) {
+    fn configure(&mut self, queue_id: u32, app: &str, mut subscriptions: Vec<(u32, i32)>) {
         self.log.push(if subscriptions.is_empty() { "stop" } else { "configure" });
         let mut users = self.users(queue_id).map(|(_, open)| open);
         let open = users.find(|open| open.uri.split("?id=").nth(1).unwrap_or("__default") == app).unwrap();
         if open.flags.contains(QueueFlags::READ) {
+            open.has_subscribed |= !subscriptions.is_empty();
+            // The subscription with this priority has a window of 0, which a broadcast would exceed.
+            subscriptions.retain(|(_, priority)| *priority != i32::MIN / 2 || open.uri.contains("broadcast"));
             open.subscriptions = subscriptions;
         }
     }
@@ -184,11 +197,25 @@ impl Peer {
         let open = &self.connection.handles[&Handle { queue_id, sub_queue_id: 0 }];
         assert!(open.flags.contains(QueueFlags::WRITE));
         let id = MessageGuid(put.bytes()[12..28].try_into().unwrap());
-        if let Some((first, since, _)) = self.seen.get(put.app_bytes().bytes) {
-            let remembers = has_guids && !open.uri.contains("broadcast") && now < *since + self.deduplication;
-            assert!(remembers && *first == id, "the broker would store a message twice");
-        }
         let status = if self.is_full { AckStatus::LIMIT_MESSAGES } else { AckStatus::SUCCESS };
+        let mut is_new = true;
+        if let Some(seen) = self.seen.get_mut(put.app_bytes().bytes) {
+            let remembers = has_guids && !open.uri.contains("broadcast") && now < seen.1 + self.deduplication;
+            assert!(remembers, "the broker would store a message twice");
+            is_new = seen.0 != id;
+            if is_new {
+                let is_first = self.is_full || self.connection.renamed.insert(queue_id);
+                assert!(self.was_left && is_first, "only a probe may get a new GUID");
+                *seen = (id, seen.1, status);
+            }
+        }
+        if is_new && !self.is_full {
+            self.unproven.remove(&queue_id);
+        }
+        assert!(
+            is_new || !self.unproven.contains(&queue_id),
+            "a leader without a quorum would acknowledge this"
+        );
         let (.., status) = *self.seen.entry(put.app_bytes().bytes.into()).or_insert((id, now, status));
         if status != AckStatus::SUCCESS || put.flags().contains(PutFlags::ACK_REQUESTED) {
             let correlation_id = CorrelationId::new(u32::from_be_bytes(*id.0.first_chunk().unwrap()));

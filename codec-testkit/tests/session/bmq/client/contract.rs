@@ -37,10 +37,21 @@ fn confirmations_wait_for_the_queue_and_copies_are_dropped() {
             }
         }
         assert_eq!(rig.lose().output.held_confirmations(), 1);
-        rig.reconnect(1).answer().expect("open confirm configure", "Connected Opened");
+        rig.reconnect(1).answer().expect("open configure confirm", "Connected Opened");
         rig.push(0).expect("confirm", "");
         assert_eq!((rig.output.held_confirmations(), rig.output.lost_confirmations()), (0, 0));
     }
+}
+
+#[test]
+fn a_copy_that_overtakes_the_answer_to_the_subscription_is_dropped() {
+    let (mut rig, _) = Rig::with("bmq://d/q");
+    rig.push(0).expect("", "Delivered:1");
+    rig.lose().confirm().reconnect(1).turn().peer.release(0);
+    rig.turn().peer.release(0);
+    rig.expect("open configure", "Connected");
+    rig.push(0).expect("confirm", "");
+    rig.answer().expect("confirm", "Opened");
 }
 
 #[test]

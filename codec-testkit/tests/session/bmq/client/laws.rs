@@ -303,7 +303,7 @@ fn a_queue_can_be_paused_or_closed_during_an_outage() {
     let (mut rig, queue) = Rig::with("bmq://d/q");
     rig.reconnect(0).output.configure(queue, &subscription(2)).unwrap();
     rig.output.configure(queue, &[]).unwrap();
-    rig.answer().expect("open stop", "Configured:E_CANCELED Connected Opened Configured");
+    rig.answer().expect("open configure", "Configured:E_CANCELED Connected Opened Configured");
     rig.reconnect(0).put(queue, "x").output.close(queue).unwrap();
     rig.answer().expect("", "NeverSent Closed Connected");
 }
