@@ -1,23 +1,78 @@
 //! The addresses of brokers, and the choice of one for each attempt.
 
+use std::fmt::Debug;
 use std::io::{self, ErrorKind};
 use std::net::SocketAddr;
-use std::sync::{Arc, Mutex, PoisonError};
 
-use tokio::net::{TcpStream, lookup_host};
+use tokio::io::{AsyncRead, AsyncWrite};
+use tokio::net::{TcpStream, ToSocketAddrs, lookup_host};
 
 use crate::Error;
 
-/// A host name and a port.
-pub(crate) struct Host {
-    name: String,
+/// The ways to reach a broker, numbered from 0.
+pub(crate) trait Addresses: Send + 'static {
+    type Stream: AsyncRead + AsyncWrite + Send + 'static;
+
+    fn count(&self) -> usize;
+
+    fn open(&mut self, index: usize) -> impl Future<Output = io::Result<Self::Stream>> + Send;
+
+    /// Returns true if this is a name with an address that the client has never tried.
+    fn has_untried(&self, index: usize) -> bool;
+}
+
+/// The transport of the application.
+pub(crate) struct Custom<O>(pub(crate) O);
+
+impl<O, F, S> Addresses for Custom<O>
+where
+    O: FnMut() -> F + Send + 'static,
+    F: Future<Output = io::Result<S>> + Send,
+    S: AsyncRead + AsyncWrite + Send + 'static,
+{
+    type Stream = S;
+
+    fn count(&self) -> usize {
+        1
+    }
+
+    fn open(&mut self, _: usize) -> impl Future<Output = io::Result<S>> + Send {
+        self.0()
+    }
+
+    fn has_untried(&self, _: usize) -> bool {
+        false
+    }
+}
+
+impl<N: ToSocketAddrs + Debug + Send + Sync + 'static> Addresses for Vec<Host<N>> {
+    type Stream = TcpStream;
+
+    fn count(&self) -> usize {
+        self.len()
+    }
+
+    fn open(&mut self, index: usize) -> impl Future<Output = io::Result<TcpStream>> + Send {
+        self[index].connect()
+    }
+
+    fn has_untried(&self, index: usize) -> bool {
+        self[index].untried.is_some_and(|count| count > 0)
+    }
+}
+
+/// A host name and a port. Tests use a list of addresses as the name.
+pub(crate) struct Host<N = String> {
+    name: N,
     /// The addresses of the name in the order of their last use.
-    used: Mutex<Vec<SocketAddr>>,
+    used: Vec<SocketAddr>,
+    /// Counts down from the number of addresses of the first lookup, because later ones may find new ones forever.
+    untried: Option<usize>,
 }
 
 impl Host {
     /// Errors do not repeat the address, which may contain a password.
-    pub(crate) fn parse(address: &str) -> Result<Arc<Self>, Error> {
+    pub(crate) fn parse(address: &str) -> Result<Self, Error> {
         let (scheme, rest) = address.trim().split_once("://").unwrap_or(("tcp", address.trim()));
         let rest = rest.trim_end_matches('/');
         Err(Error::Address(match rest.rsplit_once(':') {
@@ -27,20 +82,28 @@ impl Host {
             None => "the port is missing",
             Some(("", _)) => "the host is missing",
             Some((_, port)) if port.parse::<u16>().is_err() => "the port is not a number up to 65535",
-            Some(_) => return Ok(Arc::new(Self { name: rest.into(), used: Mutex::default() })),
+            Some(_) => return Ok(Self::new(rest.into())),
         }))
     }
+}
 
-    pub(crate) async fn connect(self: Arc<Self>) -> io::Result<TcpStream> {
-        let explain = |error: io::Error| {
-            io::Error::new(error.kind(), format!("cannot connect to {:?}: {error}", self.name))
+impl<N: ToSocketAddrs + Debug> Host<N> {
+    const fn new(name: N) -> Self {
+        Self { name, used: Vec::new(), untried: None }
+    }
+
+    async fn connect(&mut self) -> io::Result<TcpStream> {
+        let result = match lookup_host(&self.name).await.map(Vec::from_iter) {
+            Ok(found) => self.connect_to_one(&found).await,
+            Err(error) => Err(error),
         };
-        let found: Vec<_> = lookup_host(&self.name).await.map_err(explain)?.collect();
-        self.connect_to_one(&found).await.map_err(explain)
+        result.map_err(|error| {
+            io::Error::new(error.kind(), format!("cannot connect to {:?}: {error}", self.name))
+        })
     }
 
     /// Goes on to the next address after a refusal, as `localhost` needs. One that hangs uses up the attempt.
-    async fn connect_to_one(&self, found: &[SocketAddr]) -> io::Result<TcpStream> {
+    async fn connect_to_one(&mut self, found: &[SocketAddr]) -> io::Result<TcpStream> {
         let mut last = io::Error::new(ErrorKind::NotFound, "the name has no address");
         for _ in found {
             match TcpStream::connect(self.choose(found)).await {
@@ -53,8 +116,9 @@ impl Host {
     }
 
     /// Returns the address that was unused for the longest time. A resolver may change their order each time.
-    fn choose(&self, found: &[SocketAddr]) -> SocketAddr {
-        let mut used = self.used.lock().unwrap_or_else(PoisonError::into_inner);
+    fn choose(&mut self, found: &[SocketAddr]) -> SocketAddr {
+        self.untried = Some(self.untried.unwrap_or(found.len()).saturating_sub(1));
+        let used = &mut self.used;
         used.retain(|address| found.contains(address));
         let unused = found.iter().find(|address| !used.contains(address));
         let address = unused.copied().unwrap_or_else(|| used.remove(0));
@@ -75,10 +139,31 @@ mod tests {
         let socket = tokio::net::TcpSocket::new_v4().unwrap();
         socket.bind(([127, 0, 0, 1], 0).into()).unwrap();
         let down = socket.local_addr().unwrap();
-        let host = Host::parse("name:1").unwrap();
+        let mut host = Host::parse("name:1").unwrap();
         for (found, expected) in [([down, a, b], a), ([a, b, down], b), ([b, a, down], a), ([a, down, b], b)]
         {
             assert_eq!(host.connect_to_one(&found).await.unwrap().peer_addr().unwrap(), expected);
         }
+    }
+
+    #[tokio::test]
+    async fn the_first_connection_tries_each_address_of_a_name_once() {
+        // The system accepts connections for a process that is frozen.
+        let frozen = [(); 2].map(|()| std::net::TcpListener::bind("127.0.0.1:0").unwrap());
+        let [a, b] = frozen.each_ref().map(|listener| listener.local_addr().unwrap());
+        let broker = mini_broker::MiniBroker::start().unwrap();
+        let connect = |addresses: [SocketAddr; 2]| {
+            let name: &'static [SocketAddr] = Box::leak(Box::new(addresses));
+            crate::Options::new()
+                .connect_timeout(std::time::Duration::from_secs(1))
+                .start(vec![Host::new(name)])
+        };
+        let (healthy, hanging) = tokio::join!(connect([a, broker.bmq_address()]), connect([a, b]));
+        assert!(healthy.unwrap().is_ready() && hanging.is_err());
+        let connections = frozen.map(|listener| {
+            listener.set_nonblocking(true).unwrap();
+            listener.incoming().take_while(Result::is_ok).count()
+        });
+        assert_eq!(connections, [2, 1]);
     }
 }

@@ -109,9 +109,8 @@ impl Client {
     ///
     /// A queue counts from the moment that it first opens. If it fails, it counts until you drop its handles.
     ///
-    /// A node that is cut off from its cluster still counts as ready, until the client
-    /// [leaves it](crate::Options::stall_timeout). A client that only receives cannot tell such a node from an empty
-    /// queue, and stays. To notice it, let the client also send a message now and then.
+    /// A node that is cut off from its cluster still counts as ready. Its sends wait, and a client that only receives
+    /// cannot tell it from an empty queue. See [`stall_timeout`](crate::Options::stall_timeout).
     #[must_use]
     pub fn is_ready(&self) -> bool {
         self.shared().lock().is_ready()
@@ -176,9 +175,8 @@ impl Client {
     /// 0.1 seconds to answer the disconnect.
     ///
     /// `Ok` means that the client's node has read the confirmations. It cannot prove that the cluster has stored them:
-    /// a node that has no leader at that moment discards them, and their jobs run again. A job can also run again if
-    /// the connection that delivered it was lost, before or during the drain. For example, a replica discards the
-    /// confirmations of a queue for which it has had no subscription.
+    /// a node that has no leader at that moment discards them, and their jobs run again. If the connection that
+    /// delivered a job was lost, another consumer may have got the job before its confirmation arrives.
     ///
     /// ```
     /// # async fn example(client: bmq_tokio::Client) -> Result<(), bmq_tokio::Error> {

@@ -2,7 +2,6 @@
 
 use std::convert::Infallible;
 use std::future::{pending, poll_fn};
-use std::io;
 use std::mem;
 use std::pin::{Pin, pin};
 use std::sync::Arc;
@@ -16,6 +15,7 @@ use tokio::io::{AsyncRead, AsyncReadExt, AsyncWrite, AsyncWriteExt};
 use tokio::task::{coop, yield_now};
 use tokio::time::{Instant, Sleep, sleep, timeout};
 
+use crate::address::Addresses;
 use crate::attempts::Attempts;
 use crate::nodes::{self, Fresh, Nodes};
 use crate::options::FreshCredentials;
@@ -76,11 +76,7 @@ impl Driver {
         }
     }
 
-    pub(crate) async fn run<F, S>(mut self, mut nodes: Nodes<impl FnMut(usize) -> F>)
-    where
-        F: Future<Output = io::Result<S>>,
-        S: AsyncRead + AsyncWrite,
-    {
+    pub(crate) async fn run(mut self, mut nodes: Nodes<impl Addresses>) {
         let shared = self.shared.clone();
         let client = &*shared.name;
         let mut replacement = None;
@@ -112,6 +108,9 @@ impl Driver {
             if shared.lock().end.is_some() {
                 return;
             }
+            if !self.attempts.has_logged_in && nodes.repeat_turn() {
+                continue;
+            }
             let Some(delay) = self.attempts.next(&error, is_searching, &shared.options) else { return };
             if self.attempts.has_logged_in {
                 shared.state.send_replace(State::Reconnecting(error));
@@ -124,23 +123,23 @@ impl Driver {
 
     /// Uses the given connection, or else one to the next address. Returns the reason for its end, and the connection
     /// that replaces it if the client has left a stalled node.
-    async fn use_next_node<F, S>(
+    async fn use_next_node<A: Addresses>(
         &mut self,
-        nodes: &mut Nodes<impl FnMut(usize) -> F>,
-        fresh: Option<Fresh<S>>,
-    ) -> (Error, Option<Fresh<S>>)
-    where
-        F: Future<Output = io::Result<S>>,
-        S: AsyncRead + AsyncWrite,
-    {
+        nodes: &mut Nodes<A>,
+        fresh: Option<Fresh<A::Stream>>,
+    ) -> (Error, Option<Fresh<A::Stream>>) {
         let shared = self.shared.clone();
-        let fresh = fresh.ok_or_else(|| nodes.take_turn());
-        let mut attempt = pin!(self.attempt(async {
+        let opening = async {
             match fresh {
-                Ok(fresh) => Ok(fresh),
-                Err(stream) => nodes::connect(stream, &shared.options).await,
+                Some(fresh) => Ok(fresh),
+                None => nodes::connect(nodes.take_turn(), &shared.options).await,
             }
-        }));
+        };
+        let fresh = match self.offline(opening).await {
+            Ok(Ok(fresh)) => fresh,
+            Ok(Err(error)) | Err(error) => return (error, None),
+        };
+        let mut attempt = pin!(self.attempt(fresh));
         let replacement = tokio::select! {
             biased;
             Err(error) = &mut attempt => return (error, None),
@@ -150,12 +149,9 @@ impl Driver {
         (error, Some(replacement))
     }
 
-    /// Opens a connection, and uses it until it ends.
-    async fn attempt<S: AsyncRead + AsyncWrite>(
-        &mut self,
-        opening: impl Future<Output = Result<Fresh<S>, Error>>,
-    ) -> Result<Infallible, Error> {
-        let Fresh { mut stream, credentials, login } = self.offline(opening).await??;
+    /// Uses a connection until it ends.
+    async fn attempt<S: AsyncRead + AsyncWrite>(&mut self, fresh: Fresh<S>) -> Result<Infallible, Error> {
+        let Fresh { mut stream, credentials, login, opened_at } = fresh;
         self.reconnect(credentials)?;
         for answer in login {
             // The node has already got this part of the handshake.
@@ -163,6 +159,8 @@ impl Driver {
             self.input.space()[..answer.len()].copy_from_slice(&answer);
             self.turn(answer.len(), Instant::now(), false)?;
         }
+        // The lifetime of the credentials began with that login, before the disconnect from the old node.
+        self.shared.lock().output.renew_earlier(opened_at.elapsed());
         let result = self.online(&mut stream).await;
         // TLS announces the end. A dead peer must not delay the next attempt.
         let _ = timeout(Duration::ZERO, stream.shutdown()).await;

@@ -1,4 +1,4 @@
-//! Flushing, draining and closing the client, and the work that is lost on the way.
+//! Flushing, draining and closing the client.
 
 use std::mem;
 use std::time::Duration;
@@ -9,6 +9,7 @@ use bmq_codec::session::client::{QueueState, Timeout};
 use tokio::time::Instant;
 
 use crate::Error;
+use crate::losses::Totals;
 use crate::session::Session;
 
 /// The time for the disconnect after a drain has run out of time. Without it, the broker would count a crash.
@@ -17,12 +18,8 @@ const GRACE: Duration = Duration::from_millis(100);
 pub(crate) struct Drain {
     phase: Phase,
     deadline: Option<Instant>,
-    /// The messages that were still in work at the end.
-    abandoned: u64,
     /// The number of confirmations that were sent before the drain.
     earlier_confirmations: u64,
-    /// The confirmations that a lost connection may have taken with it.
-    unproven_confirmations: u64,
 }
 
 #[derive(Clone, Copy, PartialEq)]
@@ -37,17 +34,10 @@ enum Phase {
     Overdue,
 }
 
-/// Totals of the work that was given up.
-#[derive(Clone, Copy, Default)]
-pub(crate) struct Losses {
-    sends: u64,
-    confirmations: u64,
-}
-
 /// The progress of a call of `flush`.
 pub(crate) struct Flush {
     epoch: u64,
-    reported: Losses,
+    reported: Totals,
     /// The number of ended connections, and the transmission that contains the last confirmation.
     target: Option<(u64, u64)>,
     is_written: bool,
@@ -61,7 +51,12 @@ impl Session {
 
     pub(crate) fn start_flush(&mut self) -> Result<Flush, Error> {
         self.end.clone().map_or(Ok(()), Err)?;
-        Ok(Flush { epoch: self.outbox.end_epoch(), reported: self.reported, target: None, is_written: false })
+        Ok(Flush {
+            epoch: self.outbox.end_epoch(),
+            reported: self.losses.flushed(),
+            target: None,
+            is_written: false,
+        })
     }
 
     /// Returns `None` while the flush must wait.
@@ -78,8 +73,7 @@ impl Session {
         if !flush.is_written || !self.outbox.has_finished(flush.epoch) {
             return Ok(None);
         }
-        self.reported = self.losses();
-        self.reported.since(flush.reported).check(0).map(Some)
+        self.losses.flush(flush.reported, self.output.lost_confirmations()).map(Some)
     }
 
     /// Ends the streams. Returns the queues whose deliveries must be stopped.
@@ -91,10 +85,9 @@ impl Session {
         self.drain = Some(Drain {
             phase,
             deadline: deadline(timeout),
-            abandoned: 0,
             earlier_confirmations: self.sent_confirmations(),
-            unproven_confirmations: 0,
         });
+        self.losses.start_ending();
         let consumers = self.queues.iter_mut().filter(|(_, slot)| slot.flags.contains(QueueFlags::READ));
         consumers
             .map(|(handle, slot)| {
@@ -172,7 +165,7 @@ impl Session {
         drain.earlier_confirmations = 0;
         // After the disconnect was asked for, its answer decides.
         if self.link.is_connected && self.end.is_none() {
-            drain.unproven_confirmations += sent.saturating_sub(settled);
+            self.losses.unproven_confirmations += sent.saturating_sub(settled);
         }
     }
 
@@ -204,9 +197,8 @@ impl Session {
         }
         self.end = Some(error.clone());
         let in_work = self.counters.in_work;
-        if let Some(drain) = &mut self.drain {
-            drain.abandoned = in_work;
-        }
+        self.losses.start_ending();
+        self.losses.abandoned_jobs = in_work;
         if in_work > 0 {
             self.log.push(Box::new(move |client| {
                 tracing::warn!(client, in_work, "closing while messages are in work");
@@ -220,29 +212,11 @@ impl Session {
 
     /// Adds the lost work to the result of the connection.
     pub(crate) fn conclude(&self, connection: Result<(), Error>) -> Result<(), Error> {
-        let mut losses = self.losses();
-        let Some(drain) = &self.drain else { return connection.and(losses.check(0)) };
-        losses.sends += self.unheard.given_up;
-        losses.confirmations += drain.unproven_confirmations;
-        losses.check(drain.abandoned).and(connection)
-    }
-
-    fn losses(&self) -> Losses {
-        Losses { sends: self.lost_sends, confirmations: self.output.lost_confirmations() }
-    }
-}
-
-impl Losses {
-    fn since(self, earlier: Self) -> Self {
-        Self { sends: self.sends - earlier.sends, confirmations: self.confirmations - earlier.confirmations }
-    }
-
-    fn check(self, in_work: u64) -> Result<(), Error> {
-        let Self { sends, confirmations } = self;
-        if sends + confirmations + in_work == 0 {
-            return Ok(());
+        let confirmations = self.output.lost_confirmations();
+        match self.drain {
+            Some(_) => self.losses.drain(confirmations).and(connection),
+            None => connection.and(self.losses.close(confirmations)),
         }
-        Err(Error::Unfinished { sends, confirmations, in_work })
     }
 }
 

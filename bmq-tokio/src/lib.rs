@@ -24,6 +24,7 @@ mod driver;
 mod ending;
 mod error;
 mod inbox;
+mod losses;
 mod message;
 mod nodes;
 mod options;

@@ -7,8 +7,9 @@ use std::time::Duration;
 
 use bmq_codec::session::client::{self, ClientEvent, Settings};
 use tokio::io::{AsyncRead, AsyncReadExt, AsyncWrite, AsyncWriteExt};
-use tokio::time::timeout;
+use tokio::time::{Instant, sleep, timeout};
 
+use crate::address::Addresses;
 use crate::shared::Shared;
 use crate::transport::{lost, not_at_end};
 use crate::{Credentials, Error, Options};
@@ -19,10 +20,8 @@ const LOGIN_READ_BYTES: usize = 256;
 /// The most reads during a login. A broker's answers have a few hundred bytes.
 const LOGIN_READS: usize = 4096;
 
-pub(crate) struct Nodes<O> {
-    /// Connects to the address with this index.
-    open: O,
-    count: usize,
+pub(crate) struct Nodes<A> {
+    addresses: A,
     /// The index of the address that follows the current one.
     next: usize,
 }
@@ -33,56 +32,80 @@ pub(crate) struct Fresh<S> {
     pub(crate) credentials: Option<Credentials>,
     /// If the login has already happened, the bytes of each of its reads. The session must get them too.
     pub(crate) login: Vec<Vec<u8>>,
+    pub(crate) opened_at: Instant,
 }
 
-impl<O, F, S> Nodes<O>
-where
-    O: FnMut(usize) -> F,
-    F: Future<Output = io::Result<S>>,
-    S: AsyncRead + AsyncWrite,
-{
-    pub(crate) const fn new(open: O, count: usize) -> Self {
-        Self { open, count, next: 0 }
+impl<A: Addresses> Nodes<A> {
+    pub(crate) const fn new(addresses: A) -> Self {
+        Self { addresses, next: 0 }
     }
 
     /// Starts to connect to the next address.
-    pub(crate) fn take_turn(&mut self) -> F {
+    pub(crate) fn take_turn(&mut self) -> impl Future<Output = io::Result<A::Stream>> + Send {
         let index = self.next;
-        self.next = (index + 1) % self.count;
-        (self.open)(index)
+        self.next = (index + 1) % self.addresses.count();
+        self.addresses.open(index)
+    }
+
+    /// Gives the current name another turn if one of its addresses was never tried. Returns false otherwise.
+    pub(crate) fn repeat_turn(&mut self) -> bool {
+        let current = self.next.checked_sub(1).unwrap_or(self.addresses.count() - 1);
+        let has_untried = self.addresses.has_untried(current);
+        if has_untried {
+            self.next = current;
+        }
+        has_untried
     }
 
     /// Waits for a stall, and returns a connection to another node once the session has begun to leave.
     ///
-    /// The new login comes first. A client that found no other node would have to come back, and repeat its messages
-    /// to a leader that may have no quorum.
-    pub(crate) async fn replace_stalled(&mut self, shared: &Shared) -> Fresh<S> {
+    /// The new login comes first, so that a client that finds no other node keeps its connection.
+    pub(crate) async fn replace_stalled(&mut self, shared: &Shared) -> Fresh<A::Stream> {
         let client = &*shared.name;
         let mut failures = 0_u64;
-        loop {
+        let mut failed_rounds = 0_u32;
+        'stalls: loop {
             shared.stalled.notified().await;
             let count = mem::take(&mut shared.lock().link.nodes_to_try);
             for skipped in 0..count {
-                let index = (self.next + skipped) % self.count;
-                let Ok(fresh) = log_in((self.open)(index), &shared.options).await else {
-                    failures += 1;
-                    if failures.is_power_of_two() {
-                        tracing::warn!(
-                            client,
-                            index,
-                            "the node answers only heartbeats, and another address fails"
-                        );
+                let index = (self.next + skipped) % self.addresses.count();
+                match log_in(self.addresses.open(index), &shared.options).await {
+                    Ok(fresh) if shared.call(|session| session.leave_node(skipped)) => {
+                        tracing::warn!(client, "leaving a node that makes no progress");
+                        self.next = (index + 1) % self.addresses.count();
+                        return fresh;
                     }
-                    continue;
-                };
-                if !shared.call(|session| session.leave_node(skipped)) {
-                    break;
+                    Ok(_) => continue 'stalls,
+                    Err(error) => {
+                        failures += 1;
+                        if failures.is_power_of_two() {
+                            let reason = reason_for_log(&error);
+                            tracing::warn!(
+                                client,
+                                index,
+                                reason,
+                                "the node makes no progress, and another address fails"
+                            );
+                        }
+                    }
                 }
-                tracing::warn!(client, "leaving a node that answers only heartbeats");
-                self.next = (index + 1) % self.count;
-                return fresh;
+            }
+            if count > 0 {
+                sleep(shared.options.delay(failed_rounds)).await;
+                failed_rounds = failed_rounds.saturating_add(1);
+                // The stall may have ended meanwhile. Otherwise the session reports it again.
+                shared.lock().link.nodes_to_try = 0;
             }
         }
+    }
+}
+
+/// Leaves out the texts of the broker and of the application, which may repeat the credentials.
+fn reason_for_log(error: &Error) -> String {
+    match error {
+        Error::Login(refusal) => format!("the login was refused: {:?}", refusal.category),
+        Error::Credentials(_) => "cannot get credentials".into(),
+        _ => error.to_string(),
     }
 }
 
@@ -96,7 +119,8 @@ pub(crate) async fn connect<S>(
             Some(get) => Some(get().await?),
             None => None,
         };
-        Ok(Fresh { stream: Box::pin(stream.await?), credentials, login: Vec::new() })
+        let stream = Box::pin(stream.await?);
+        Ok(Fresh { stream, credentials, login: Vec::new(), opened_at: Instant::now() })
     };
     in_time(connecting, options).await
 }
@@ -119,6 +143,7 @@ async fn log_in<S: AsyncRead + AsyncWrite>(
             input.received(len, Duration::ZERO, &mut output);
             match input.next(&mut output)? {
                 Some(ClientEvent::Connected(_)) => return Ok(fresh),
+                Some(ClientEvent::Refused(refusal)) => return Err(Error::Login(refusal)),
                 Some(_) => break,
                 None => {}
             }

@@ -9,7 +9,7 @@ use bmq_codec::limits;
 use bmq_codec::session::client::{self, Settings, Timeout};
 use tokio::io::{AsyncRead, AsyncWrite};
 
-use crate::address::Host;
+use crate::address::{Addresses, Custom, Host};
 use crate::driver::Driver;
 use crate::nodes::Nodes;
 use crate::shared::Shared;
@@ -26,7 +26,7 @@ pub struct Options {
     pub(crate) connect_timeout: Duration,
     pub(crate) close_timeout: Duration,
     pub(crate) send_timeout: Duration,
-    stall_timeout: Option<Duration>,
+    stall_timeout: Duration,
     pub(crate) retries_first_connection: bool,
     pub(crate) max_inflated_bytes: usize,
     backoff: (Duration, Duration),
@@ -49,7 +49,7 @@ impl Default for Options {
             connect_timeout: Duration::from_secs(10),
             close_timeout: Duration::from_secs(30),
             send_timeout: Duration::ZERO,
-            stall_timeout: None,
+            stall_timeout: Duration::ZERO,
             retries_first_connection: false,
             max_inflated_bytes: limits::INFLATED_SOFT_MAX,
             backoff: (Duration::from_millis(100), Duration::from_secs(10)),
@@ -119,34 +119,37 @@ impl Options {
         Self { close_timeout: time, ..self }
     }
 
-    /// Sets the time after which the client leaves a node that has sent nothing but heartbeats while a send or an
-    /// open waited. A node that is cut off from its cluster behaves like that. A time of 0 turns this off.
+    /// Lets the client leave a node that has made no progress for this time while a send or an open waited. A node
+    /// that is cut off from its cluster behaves like that. By default the client stays, as the official one does.
     ///
-    /// If [`connect_any`](Self::connect_any) got two or more addresses, the default is the broker's heartbeat limit,
-    /// usually 33 seconds. With one address, with [`connect_with`](Self::connect_with), or with a broker that has
-    /// turned heartbeats off, the client leaves only if you set this time.
+    /// **Set this only if all your domains have strong consistency.** In other domains, a leader without a quorum
+    /// acknowledges every message, and loses them all when it is replaced. No client can tell it from a healthy node.
     ///
-    /// The client leaves only when another node has accepted its login. It then logs a warning, disconnects in
-    /// order, so that no delivery counts as a failed attempt, and repeats its unacknowledged messages on the new node.
-    /// Jobs that it has received from the old node can run again.
+    /// Choose a time above the cluster's own failover, such as 45 seconds. With its sample configuration, a cluster
+    /// replaces a silent leader in about 35 seconds, and a client that leaves earlier only waits longer.
+    ///
+    /// The client leaves only when another node has accepted its login. It then logs a warning, and disconnects in
+    /// order, so that no delivery counts as a failed attempt. Jobs that it has received from the old node can run again.
+    ///
+    /// **A move can store one message of each queue twice.** Each queue repeats its oldest message under a new GUID,
+    /// because only a node with a quorum acknowledges that. The other messages then follow under their old GUIDs. Each
+    /// connection does this until one has given that proof. The result of the send is the GUID of the last copy.
+    ///
+    /// Only progress starts the time again: a delivery, the answer to an open, an acknowledgement other than `UNKNOWN`,
+    /// or a slow transfer. The client cannot see progress in the socket's send buffer, so allow time for that. A
+    /// broadcast counts neither as progress nor as waiting. The time also runs on if a send fails after its
+    /// [`send_timeout`](Self::send_timeout): the waits of all sends count together.
     ///
     /// If the same send or open stalls on all addresses, the client waits ten times as long before it goes back to one
-    /// of them. It also waits until its repeated messages have their results, because a leader without a quorum would
-    /// acknowledge them although no other node has them. For the same reason, set this option with a single address
-    /// only if each new connection reaches another node.
-    ///
-    /// If sends fail earlier, after the [`send_timeout`](Self::send_timeout), the client adds up their waits. Any other
-    /// answer of the node starts the time again. A [drain](Client::drain) gets such an answer when it stops the
-    /// deliveries, so with the default times it fails before the client leaves.
+    /// of them. It keeps trying an address that it could not reach, with the [`backoff`](Self::backoff).
     ///
     /// The client stays:
-    /// - while it is idle,
-    /// - while a slow write makes progress. It cannot see progress in the socket's buffer, so allow time for that,
-    /// - while a message waits that it could not repeat, such as a broadcast, until one has timed out,
+    /// - while it is idle, or only receives,
+    /// - while a message waits that it could not repeat, as in a domain without deduplication, until one has timed out,
     /// - while it closes, or closes a queue with unacknowledged messages. The
-    ///   [`close_timeout`](Self::close_timeout) limits that wait.
+    ///   [`close_timeout`](Self::close_timeout) limits that wait. A [drain](Client::drain) can leave until that time ends.
     pub fn stall_timeout(self, time: Duration) -> Self {
-        Self { stall_timeout: Some(time), ..self }
+        Self { stall_timeout: time, ..self }
     }
 
     /// Sets the wait after all addresses have failed. It doubles from `first` to `max`, and is shortened at random by
@@ -157,7 +160,9 @@ impl Options {
 
     /// Closes the client after this many failed attempts to reconnect in a row. By default, it never gives up.
     ///
-    /// A round of all addresses counts as one attempt. [Leaving a node](Self::stall_timeout) does not count.
+    /// A round of all addresses counts as one attempt, and the client first tries the other addresses once. So with
+    /// three addresses and a limit of 3, it connects up to 11 times, each with the
+    /// [`connect_timeout`](Self::connect_timeout). [Leaving a node](Self::stall_timeout) does not count.
     pub fn max_reconnects(self, attempts: u32) -> Self {
         Self { max_reconnects: Some(attempts), ..self }
     }
@@ -191,9 +196,10 @@ impl Options {
         Self { max_inflated_bytes: bytes, ..self }
     }
 
-    /// Connects to `host:port` or `tcp://host:port`. By default, this first attempt is not repeated.
+    /// Connects to `host:port` or `tcp://host:port`. By default, the first connection tries each address of the host
+    /// once.
     ///
-    /// If the host has several addresses, each attempt takes the next one.
+    /// If the host has several addresses, each attempt takes the next one that accepts a connection.
     ///
     /// # Errors
     /// If the address is invalid, or the broker cannot be reached or refuses the client.
@@ -205,7 +211,7 @@ impl Options {
     /// connection. By default, the first connection tries each of them once.
     ///
     /// The client keeps your order. Shuffle the list, or restarts of the nodes gather all your clients on one of them.
-    /// It also leaves a node that is cut off from the others: see [`stall_timeout`](Self::stall_timeout).
+    /// It stays on a node that is cut off from the others, unless you set a [`stall_timeout`](Self::stall_timeout).
     ///
     /// # Errors
     /// If the list is empty or an address is invalid. Otherwise the error of the last attempt.
@@ -217,38 +223,25 @@ impl Options {
             .into_iter()
             .map(|address| Host::parse(&address.to_string()))
             .collect::<Result<_, _>>()?;
-        let addresses = hosts.len();
-        if addresses == 0 {
+        if hosts.is_empty() {
             return Err(Error::Address("the list is empty"));
         }
-        self.start(move |index| hosts[index].clone().connect(), addresses).await
+        self.start(hosts).await
     }
 
     /// Connects through your own transport, such as TLS. `open` is called for each attempt.
     ///
     /// # Errors
     /// If the first attempt fails.
-    pub async fn connect_with<F, S>(
-        self,
-        mut open: impl FnMut() -> F + Send + 'static,
-    ) -> Result<Client, Error>
+    pub async fn connect_with<F, S>(self, open: impl FnMut() -> F + Send + 'static) -> Result<Client, Error>
     where
         F: Future<Output = io::Result<S>> + Send + 'static,
         S: AsyncRead + AsyncWrite + Send + 'static,
     {
-        self.start(move |_| open(), 1).await
+        self.start(Custom(open)).await
     }
 
-    /// `open` gets the index of one of the `addresses`.
-    async fn start<F, S>(
-        mut self,
-        open: impl FnMut(usize) -> F + Send + 'static,
-        addresses: usize,
-    ) -> Result<Client, Error>
-    where
-        F: Future<Output = io::Result<S>> + Send + 'static,
-        S: AsyncRead + AsyncWrite + Send + 'static,
-    {
+    pub(crate) async fn start(mut self, addresses: impl Addresses) -> Result<Client, Error> {
         // The broker drops a message if it knows its GUID, so no other client may have this id.
         let mut id = [0; 6];
         getrandom::fill(&mut id).map_err(io::Error::from)?;
@@ -260,13 +253,13 @@ impl Options {
         output.set_timeout(Timeout::Connect, self.connect_timeout);
         output.set_timeout(Timeout::Close, self.close_timeout);
         output.set_timeout(Timeout::Disconnect, self.close_timeout);
-        if addresses > 1 || self.stall_timeout.is_some() {
-            output.detect_stalls(addresses, self.stall_timeout);
+        if !self.stall_timeout.is_zero() {
+            output.detect_stalls(addresses.count(), Some(self.stall_timeout));
         }
 
         let shared = Arc::new(Shared::new(output, self, name.into()));
         let client = Client::new(shared.clone());
-        tokio::spawn(Driver::new(input, shared, addresses).run(Nodes::new(open, addresses)));
+        tokio::spawn(Driver::new(input, shared, addresses.count()).run(Nodes::new(addresses)));
         match client.wait_for(|state| !matches!(state, State::Connecting)).await {
             State::Closed(Err(error)) => Err(error),
             _ => Ok(client),

@@ -24,6 +24,9 @@ impl Producer {
     /// reconnect, the client sends the message again if the broker will recognise it. Otherwise, as in a broadcast
     /// queue, the result is [`PutError::Unknown`]. The client never repeats a message that the broker has refused.
     ///
+    /// `Ok` is the broker's word. A leader that has lost its quorum gives it to a repeated message that only this leader
+    /// has, and with eventual consistency to every message. These are lost if the other nodes go on without it.
+    ///
     /// ```
     /// # async fn example(producer: bmq_tokio::Producer) -> Result<(), bmq_tokio::Error> {
     /// let guid = producer.send("an order").await?;

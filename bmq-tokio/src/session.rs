@@ -8,8 +8,9 @@ use bmq_codec::session::Handle;
 use bmq_codec::session::client::{Ack, ClientEvent, Output, Unconfirmed};
 use tokio::time::Instant;
 
-use crate::ending::{Drain, Losses};
+use crate::ending::Drain;
 use crate::inbox::Unclaimed;
+use crate::losses::{Cause, Losses};
 use crate::outbox::{Outbox, ResultSender};
 use crate::shared::{LogLine, Shared};
 use crate::slot::Slot;
@@ -30,13 +31,10 @@ pub(crate) struct Session {
     pub(crate) closing: BTreeMap<Handle, Arc<str>>,
     pub(crate) unclaimed: Unclaimed,
     pub(crate) counters: Counters,
-    /// The sends that were given up while closing, or without anyone to tell.
-    pub(crate) lost_sends: u64,
+    pub(crate) losses: Losses,
     pub(crate) unheard: Unheard,
     /// The number of confirmations that were passed to the session, accepted or not.
     pub(crate) confirmations: u64,
-    /// The losses that `flush` has reported.
-    pub(crate) reported: Losses,
     /// The failed reopens that are in the log.
     logged_reopens: u64,
     pub(crate) drain: Option<Drain>,
@@ -75,10 +73,9 @@ impl Session {
             closing: BTreeMap::new(),
             unclaimed: Unclaimed::default(),
             counters: Counters::default(),
-            lost_sends: 0,
+            losses: Losses::default(),
             unheard: Unheard::default(),
             confirmations: 0,
-            reported: Losses::default(),
             logged_reopens: 0,
             drain: None,
             end: None,
@@ -97,9 +94,7 @@ impl Session {
     pub(crate) fn proceed(&mut self, now: Instant) -> Option<Instant> {
         let expired = self.outbox.proceed(&mut self.output, now);
         self.counters.never_sent += expired;
-        if self.drain.is_some() {
-            self.lost_sends += expired;
-        }
+        self.losses.gave_up(expired, Cause::Failed);
         self.log_failed_reopens();
         self.close_lingering();
         let drain = self.continue_drain(now);
@@ -181,16 +176,16 @@ impl Session {
 
     #[cold]
     fn failed(&mut self, ack: &Ack, error: PutError, sender: Option<ResultSender>, shared: &Arc<Shared>) {
-        let is_given_up = ack.status.is_none();
         let is_dropped = sender.as_ref().is_none_or(ResultSender::is_closed);
-        let is_lost = is_given_up
-            && (self.end.is_some() || self.drain.is_some() || (is_dropped && self.slot(ack.handle).is_err()));
-        self.lost_sends += u64::from(is_lost);
+        let cause =
+            if is_dropped && self.slot(ack.handle).is_err() { Cause::Orphaned } else { Cause::Failed };
+        // An answer of the broker is no lost work.
+        let is_uncounted = ack.status.is_none() && !self.losses.gave_up(1, cause);
         let uri = self.queues.get(&ack.handle).map(|slot| &slot.uri).or(self.closing.get(&ack.handle));
         let failure = Box::new(Failure {
             error,
             uri: uri.cloned().unwrap_or_default(),
-            fails_drain: is_given_up && !is_lost,
+            fails_drain: is_uncounted,
             client: Arc::downgrade(shared),
         });
         if let Some(Err(Err(failure))) = sender.map(|sender| sender.send(Err(failure))) {

@@ -10,6 +10,7 @@ use bmq_codec::session::client::Unconfirmed;
 use tokio::sync::oneshot;
 
 use crate::inbox::Inbox;
+use crate::losses::Cause;
 use crate::session::Session;
 use crate::window::Window;
 use crate::{Error, Refusal};
@@ -74,9 +75,7 @@ impl Session {
         slot.inbox.stop();
         let failed = self.outbox.fail_waiting(handle, error);
         self.counters.never_sent += failed;
-        if self.end.is_some() || self.drain.is_some() {
-            self.lost_sends += failed;
-        }
+        self.losses.gave_up(failed, Cause::Failed);
     }
 
     pub(crate) fn close_queue(&mut self, handle: Handle) {

@@ -6,6 +6,7 @@ use std::time::Duration;
 use tokio::time::Instant;
 
 use crate::PutError;
+use crate::losses::Cause;
 use crate::session::Session;
 use crate::shared::Shared;
 
@@ -25,17 +26,15 @@ pub(crate) struct Failure {
 #[derive(Default)]
 pub(crate) struct Unheard {
     total: u64,
-    /// The part of `total` that fails a drain.
-    pub(crate) given_up: u64,
     logged_at: Option<Instant>,
 }
 
 impl Session {
     pub(crate) fn report_unheard(&mut self, failure: Failure) {
         let Failure { error, uri, fails_drain, .. } = failure;
+        self.losses.gave_up(fails_drain.into(), Cause::Unheard);
         let unheard = &mut self.unheard;
         unheard.total += 1;
-        unheard.given_up += u64::from(fails_drain);
         let total = unheard.total;
         if total.is_power_of_two() || unheard.logged_at.is_none_or(|at| at.elapsed() >= QUIET) {
             unheard.logged_at = Some(Instant::now());
