@@ -223,3 +223,22 @@ async fn drain_fails_if_it_loses_a_connection_to_which_it_has_written_confirmati
         assert_eq!(broker.state().queue(A).confirmed.len(), 4 - unproven);
     }
 }
+
+#[tokio::test(start_paused = true)]
+async fn bytes_from_the_node_do_not_prove_the_confirmations_of_a_drain() {
+    let (broker, client, _, mut consumer) = with_messages(Options::new(), 2).await;
+    let (first, second) = (consumer.receive().await.unwrap(), consumer.receive().await.unwrap());
+    let work = async {
+        sleep(SECOND).await;
+        broker.change(|state| state.cut_off = [0].into());
+        first.confirm();
+        // Heartbeats arrive meanwhile.
+        sleep(SECOND * 10).await;
+        broker.go_down().await;
+        broker.come_up().await;
+        second.confirm();
+    };
+    let result = tokio::join!(biased; client.drain(), work).0;
+    assert!(matches!(result, Err(Error::Unfinished { confirmations: 1, .. })), "{result:?}");
+    assert_eq!(broker.state().queue(A).confirmed.len(), 1);
+}

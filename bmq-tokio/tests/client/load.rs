@@ -7,7 +7,8 @@ use bmq_tokio::Options;
 use tokio::sync::{Semaphore, mpsc};
 use tokio::task::JoinSet;
 
-use crate::{BROADCAST, Broker, PRIORITY, soon, uri};
+use crate::scripted::{A, Scripted};
+use crate::{BROADCAST, Broker, PRIORITY, soon, text, uri};
 
 /// Sends 1,000 messages for each cut, with 4 queues and 200 tasks.
 async fn survive(cuts: usize) {
@@ -97,4 +98,21 @@ fn twenty_megabytes_for_an_idle_consumer_need_little_memory() {
     };
     let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build().unwrap();
     codec_testkit::alloc_count::at_most("the client", 4 << 20, || runtime.block_on(work));
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_broadcast_consumer_that_keeps_up_loses_nothing_however_long_it_runs() {
+    let broker = Scripted::default();
+    broker.change(|state| state.queue(A).is_broadcast = true);
+    let client = broker.connect(Options::new().max_broadcast_bytes(1000)).await.unwrap();
+    let (producer, mut consumer) = client.open(A).await.unwrap();
+    for round in 0..100 {
+        let payloads = [0, 1, 2].map(|index| format!("{round} {index}"));
+        for payload in &payloads {
+            producer.send(payload.clone()).await.unwrap();
+        }
+        for payload in payloads {
+            assert_eq!(text(&mut consumer).await, payload);
+        }
+    }
 }

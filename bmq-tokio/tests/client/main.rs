@@ -1,8 +1,10 @@
 //! The client with mini-broker, or with the broker in `BMQ_BROKER`.
 
+mod confirmations;
 mod cost;
 mod ending;
 mod isolation;
+mod leaving;
 mod load;
 mod log;
 mod nodes;

@@ -9,19 +9,19 @@ use crate::log::Log;
 use crate::scripted::{A, B, Fault, NODES, SECOND, Scripted, with_messages};
 use crate::{soon, text};
 
-const STALL: Duration = Duration::from_secs(30);
+pub const STALL: Duration = Duration::from_secs(30);
 
-fn leaving() -> Options {
+pub fn leaving() -> Options {
     Options::new().stall_timeout(STALL)
 }
 
 /// Cuts off the node of the client, and heals all others.
-fn cut_off(broker: &Scripted) {
+pub fn cut_off(broker: &Scripted) {
     broker.change(|state| state.cut_off = state.connections.last().copied().into_iter().collect());
 }
 
 /// Returns a cluster on sockets, with a heartbeat limit of 0.44 seconds.
-async fn cluster() -> (Scripted, Vec<String>) {
+pub async fn cluster() -> (Scripted, Vec<String>) {
     let broker = Scripted::default();
     broker.change(|state| state.heartbeat_interval = Some(SECOND / 25));
     let mut addresses = Vec::new();
@@ -32,44 +32,25 @@ async fn cluster() -> (Scripted, Vec<String>) {
 }
 
 #[tokio::test]
-async fn only_a_client_with_several_addresses_leaves_by_default() {
-    let cases = [
-        (Options::new(), 2, true),
-        (Options::new(), 1, false),
-        (leaving().stall_timeout(Duration::ZERO), 2, false),
-    ];
-    for (options, count, leaves) in cases {
-        let (broker, addresses) = cluster().await;
-        let client = options.connect_any(&addresses[..count]).await.unwrap();
-        let producer = client.producer(A).await.unwrap();
-        cut_off(&broker);
-        let patience = if leaves { SECOND * 60 } else { SECOND };
-        assert_eq!(timeout(patience, producer.send("a")).await.is_ok(), leaves);
-        assert_eq!(broker.state().disconnects, usize::from(leaves));
+async fn an_address_that_was_down_is_tried_again() {
+    let (broker, addresses) = cluster().await;
+    let client = Options::new().stall_timeout(SECOND / 5).connect_any(addresses).await.unwrap();
+    let producer = client.producer(A).await.unwrap();
+    broker.change(|state| state.down_node = Some(1));
+    broker.change(|state| state.silence_leader(2));
+    let receipt = producer.post(&[], "a").await.unwrap();
+    while client.counters().reconnects < 2 {
+        soon(client.state().changed()).await.unwrap();
     }
-}
-
-#[tokio::test]
-async fn a_client_does_not_go_back_to_a_leader_that_would_acknowledge_its_repetition() {
-    for (unreachable, visited) in [(1..2, &[0, 2][..]), (2..3, &[0, 1]), (1..3, &[0])] {
-        let (broker, mut addresses) = cluster().await;
-        // A bound socket that does not listen refuses connections.
-        let down = tokio::net::TcpSocket::new_v4().unwrap();
-        down.bind(([127, 0, 0, 1], 0).into()).unwrap();
-        addresses[unreachable].fill(down.local_addr().unwrap().to_string());
-        let options = Options::new().max_reconnects(0).stall_timeout(SECOND / 20);
-        let client = options.connect_any(addresses).await.unwrap();
-        let producer = client.producer(A).await.unwrap();
-        broker.fail(A, Fault::SwallowsNew);
-        broker.change(|state| state.cut_off = [1, 2].into());
-        let mut receipt = producer.post(&[], "a").await.unwrap();
-        while broker.state().connections.len() < visited.len() {
-            soon(client.state().changed()).await.unwrap();
-        }
-        assert!(timeout(SECOND * 3 / 2, &mut receipt).await.is_err());
-        assert_eq!(broker.state().connections, visited);
-        assert!(matches!(*client.state().borrow(), State::Connected));
+    // The client now tries only the address that it has never reached.
+    let attempts = broker.state().attempts.len();
+    while broker.state().attempts.len() < attempts + 2 {
+        sleep(SECOND / 100).await;
     }
+    assert_eq!(broker.state().connections, [0, 2, 0]);
+    broker.change(|state| (state.down_node, state.cut_off) = (None, [0].into()));
+    soon(receipt).await.unwrap();
+    assert_eq!(broker.state().connections, [0, 2, 0, 1]);
 }
 
 #[tokio::test]
@@ -166,7 +147,7 @@ async fn a_stuck_queue_neither_keeps_a_client_wandering_nor_delays_its_neighbour
 #[tokio::test(start_paused = true)]
 async fn leaving_waits_for_a_message_that_cannot_be_repeated() {
     let broker = Scripted::default();
-    broker.change(|state| state.queue(B).is_broadcast = true);
+    broker.change(|state| state.queue(B).deduplication = Some(Duration::ZERO));
     let client = broker.connect(leaving().close_timeout(SECOND * 200)).await.unwrap();
     for uri in [A, B] {
         let producer = client.producer(uri).await.unwrap();
@@ -236,7 +217,7 @@ async fn a_queue_that_has_reopened_ends_the_search() {
 #[tokio::test]
 async fn a_stuck_queue_and_a_node_that_is_cut_off_get_one_round_that_ends_on_the_last_node() {
     let (broker, addresses) = cluster().await;
-    let client = Options::new().connect_any(addresses).await.unwrap();
+    let client = Options::new().stall_timeout(SECOND / 2).connect_any(addresses).await.unwrap();
     let _idle = client.producer(A).await.unwrap();
     let stuck = client.producer(B).await.unwrap();
     broker.fail(B, Fault::Swallows);
@@ -250,20 +231,6 @@ async fn a_stuck_queue_and_a_node_that_is_cut_off_get_one_round_that_ends_on_the
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_leader_that_acknowledges_only_repetitions_does_not_restart_the_search() {
-    let (broker, client, producer, _) = with_messages(leaving(), 0).await;
-    broker.fail(A, Fault::SwallowsNew);
-    drop(producer.post(&[], "repeated").await.unwrap());
-    sleep(SECOND).await;
-    // The leader first sees this message after the client has come back.
-    cut_off(&broker);
-    drop(producer.post(&[], "new").await.unwrap());
-    sleep(STALL * 5).await;
-    assert_eq!(client.counters().acknowledged, 1);
-    assert_eq!(client.counters().reconnects, 1);
-}
-
-#[tokio::test(start_paused = true)]
 async fn an_open_that_all_nodes_ignore_moves_on_only_after_ten_times_as_long() {
     let (broker, client, ..) = with_messages(leaving().request_timeout(Duration::ZERO), 0).await;
     broker.fail(B, Fault::IgnoresOpen);
@@ -273,17 +240,21 @@ async fn an_open_that_all_nodes_ignore_moves_on_only_after_ten_times_as_long() {
     assert_eq!(waits, [30, 300]);
 }
 
+fn with_login(options: Options) -> Options {
+    options.credentials(|| async { Ok(Credentials { mechanism: "BASIC".into(), data: "secret".into() }) })
+}
+
 #[tokio::test(start_paused = true)]
 async fn a_client_stays_until_another_node_has_accepted_its_login() {
-    let troubles: [fn(&mut crate::scripted::State, bool); 3] = [
-        |state, is_on| state.is_down = is_on,
-        |state, is_on| state.refuses_login = is_on,
-        |state, is_on| state.frozen_node = is_on.then_some(1),
+    type SetTrouble = fn(&mut crate::scripted::State, bool);
+    let troubles: [(SetTrouble, &str); 3] = [
+        (|state, is_on| state.is_down = is_on, "down"),
+        (|state, is_on| state.refuses_login = is_on, "the login was refused: E_REFUSED"),
+        (|state, is_on| state.frozen_node = is_on.then_some(1), "took too long"),
     ];
-    for set_trouble in troubles {
+    for (set_trouble, reason) in troubles {
         let log = Log::new();
-        let login = || async { Ok(Credentials { mechanism: "BASIC".into(), data: "secret".into() }) };
-        let (broker, client, producer, _) = with_messages(leaving().credentials(login), 0).await;
+        let (broker, client, producer, _) = with_messages(with_login(leaving()), 0).await;
         broker.change(|state| state.cut_off = [0].into());
         broker.change(|state| set_trouble(state, true));
         let receipt = producer.post(&[], "a").await.unwrap();
@@ -291,8 +262,35 @@ async fn a_client_stays_until_another_node_has_accepted_its_login() {
         assert!(client.is_ready() && broker.state().disconnects == 0);
         sleep(SECOND * 6).await;
         assert!(log.count("another address fails") > 0);
+        assert_eq!((log.count(reason), log.count("not today")), (log.count("another address fails"), 0));
         broker.change(|state| set_trouble(state, false));
         soon(receipt).await.unwrap();
         assert_eq!(broker.state().disconnects as u64, client.counters().reconnects);
     }
+}
+
+#[tokio::test(start_paused = true)]
+async fn refused_logins_to_another_node_have_a_backoff() {
+    let broker = Scripted::default();
+    let options = with_login(leaving()).backoff(SECOND * 10, SECOND * 100);
+    let client = broker.connect_unchanged(options).await.unwrap();
+    let producer = client.producer(A).await.unwrap();
+    broker.change(|state| (state.cut_off, state.refuses_login) = ([0].into(), true));
+    let _receipt = producer.post(&[], "a").await.unwrap();
+    sleep(SECOND * 75).await;
+    assert!((3..=5).contains(&broker.state().attempts.len()));
+}
+
+#[tokio::test(start_paused = true)]
+async fn the_lifetime_of_credentials_counts_from_the_login_before_leaving() {
+    let (broker, _client, producer, _) = with_messages(with_login(leaving()), 0).await;
+    cut_off(&broker);
+    let receipt = producer.post(&[], "a").await.unwrap();
+    sleep(STALL - SECOND).await;
+    // The client waits five seconds for the answer to its disconnect.
+    broker.change(|state| state.frozen_node = Some(0));
+    receipt.await.unwrap();
+    sleep(SECOND * 100).await;
+    let times = broker.state().login_times.clone();
+    assert_eq!((times[2] - times[1]).as_secs(), 80);
 }

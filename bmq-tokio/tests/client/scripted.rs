@@ -1,7 +1,9 @@
 //! A cluster in memory that stores and delivers messages. It can fail as a whole, for one node, or for one queue.
+//!
+//! Its nodes are as unkind as the official ones: `docs/cluster.md` lists what those do in trouble.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::io;
+use std::io::{self, Write};
 use std::sync::{Arc, Mutex, MutexGuard};
 use std::time::Duration;
 
@@ -32,8 +34,6 @@ pub enum Fault {
     IgnoresOpen,
     /// Messages are stored, but not acknowledged.
     Swallows,
-    /// Only repeated messages are acknowledged, as by a leader without a quorum.
-    SwallowsNew,
     /// Messages are refused.
     IsFull,
     /// A request to open ends the connection.
@@ -46,8 +46,14 @@ pub enum Fault {
 pub struct Queue {
     pub fault: Fault,
     pub is_broadcast: bool,
+    /// Replaces the five minutes of the real broker.
+    pub deduplication: Option<Duration>,
     /// Every message that has arrived, with its bytes.
     pub stored: Vec<(MessageGuid, Vec<u8>)>,
+    /// The messages that only a leader without a quorum has.
+    pub unreplicated: BTreeSet<MessageGuid>,
+    /// The subscriptions that any node has accepted.
+    pub subscriptions: Vec<Subscription>,
     pub confirmed: BTreeSet<MessageGuid>,
     pub opens: usize,
 }
@@ -59,12 +65,20 @@ impl Queue {
         };
         self.stored.iter().map(payload).collect()
     }
+
+    fn has(&self, guid: MessageGuid) -> bool {
+        self.stored.iter().any(|(stored, _)| *stored == guid)
+    }
 }
 
 #[derive(Default)]
 pub struct State {
     pub queues: BTreeMap<String, Queue>,
     pub is_down: bool,
+    /// One node that takes no connection.
+    pub down_node: Option<usize>,
+    /// The node to which all addresses lead.
+    pub only_node: Option<usize>,
     /// True while the broker reads nothing. If its connection ends meanwhile, the unread bytes are lost.
     pub is_frozen: bool,
     /// One node that reads nothing.
@@ -77,6 +91,14 @@ pub struct State {
     pub is_buffered: bool,
     /// The nodes that have lost the others. They hold opens, messages and confirmations back, and deliver nothing.
     pub cut_off: BTreeSet<usize>,
+    /// A leader whose outgoing links have failed. It still gets the messages of the nodes in `cut_off`.
+    pub lone_leader: Option<usize>,
+    /// True if a leader acknowledges a message before another node has it.
+    pub is_eventual: bool,
+    /// The number of confirmations that have come before any subscription. A replica discards those.
+    pub discarded_confirmations: usize,
+    /// The most messages of one queue that any connection has repeated under a new GUID.
+    pub most_renamed: usize,
     /// The confirmations that any node has read. One that is cut off forgets them when its client leaves.
     pub read_confirmations: BTreeSet<MessageGuid>,
     /// Replaces the 3 seconds of the real broker.
@@ -87,6 +109,7 @@ pub struct State {
     /// The node of each connection.
     pub connections: Vec<usize>,
     pub logins: Vec<String>,
+    pub login_times: Vec<Instant>,
     pub refuses_login: bool,
     pub disconnects: usize,
     /// The number of clients that the broker has taken for dead.
@@ -98,18 +121,56 @@ impl State {
     pub fn queue(&mut self, uri: &str) -> &mut Queue {
         self.queues.entry(uri.into()).or_default()
     }
+
+    /// Lets a leader fall silent. The other nodes wait for it.
+    pub fn silence_leader(&mut self, leader: usize) {
+        self.lone_leader = Some(leader);
+        self.cut_off = (0..NODES).filter(|node| *node != leader).collect();
+    }
+
+    /// Lets the other nodes go on without the silent leader, which ends itself.
+    pub fn replace_leader(&mut self) {
+        self.lone_leader = None;
+        self.cut_off.clear();
+        self.queues.values_mut().for_each(|queue| queue.unreplicated.clear());
+    }
 }
 
-#[derive(Clone, Default)]
+#[derive(Clone)]
 pub struct Scripted {
     state: Arc<Mutex<State>>,
     changed: watch::Sender<()>,
+}
+
+impl Default for Scripted {
+    /// Ends the test program after a day, because heartbeats would keep a hanging test with a paused clock busy forever.
+    fn default() -> Self {
+        let test = std::thread::current().name().unwrap_or_default().to_owned();
+        tokio::spawn(async move {
+            sleep(SECOND * 86_400).await;
+            // A panic would end only this task, and `eprintln` is captured.
+            let _ = writeln!(io::stderr(), "the test {test} hangs");
+            std::process::exit(101);
+        });
+        Self { state: Arc::default(), changed: watch::Sender::default() }
+    }
+}
+
+struct Put {
+    uri: String,
+    request: broker::Unacknowledged,
+    bytes: Vec<u8>,
+    since: Instant,
+    /// True if a leader has got this GUID before.
+    is_known: bool,
 }
 
 #[derive(Default)]
 struct Open {
     uri: String,
     subscription: Option<Subscription>,
+    has_subscribed: bool,
+    renamed: usize,
     /// The number of stored messages that were delivered or skipped.
     position: usize,
     unconfirmed: BTreeSet<MessageGuid>,
@@ -118,12 +179,13 @@ struct Open {
 
 struct Connection {
     node: usize,
+    was_lone_leader: bool,
     start: Instant,
     input: Input,
     output: Output,
     handles: BTreeMap<Handle, Open>,
     opens: Vec<(String, Unanswered)>,
-    puts: Vec<(String, broker::Unacknowledged, Vec<u8>)>,
+    puts: Vec<Put>,
     confirms: Vec<(String, MessageGuid)>,
 }
 
@@ -171,7 +233,7 @@ impl Scripted {
             if state.is_down {
                 return std::future::ready(Err(io::Error::other("down")));
             }
-            let node = state.connections.len() % NODES;
+            let node = state.only_node.unwrap_or(state.connections.len() % NODES);
             state.connections.push(node);
             tokio::spawn(broker.clone().serve(theirs, node, state.cuts));
             std::future::ready(Ok(BufWriter::with_capacity(if state.is_buffered { 8192 } else { 0 }, ours)))
@@ -188,7 +250,7 @@ impl Scripted {
             while let Ok((stream, _)) = listener.accept().await {
                 let mut state = broker.state();
                 state.attempts.push(Instant::now());
-                if !state.is_down {
+                if !state.is_down && state.down_node != Some(node) {
                     state.connections.push(node);
                     tokio::spawn(broker.clone().serve(stream, node, state.cuts));
                 }
@@ -246,6 +308,7 @@ impl Connection {
         let (input, output) = broker::accept(settings, Duration::ZERO);
         Self {
             node,
+            was_lone_leader: false,
             start: Instant::now(),
             input,
             output,
@@ -263,7 +326,26 @@ impl Connection {
             assert!(error.is_fatal(), "{error}");
             return Err(io::Error::other(error));
         }
-        if state.cut_off.contains(&self.node) { Ok(()) } else { self.use_cluster(state) }
+        let is_lone_leader = state.lone_leader == Some(self.node);
+        if std::mem::replace(&mut self.was_lone_leader, is_lone_leader) && !is_lone_leader {
+            return Err(io::Error::other("the leader was replaced"));
+        }
+        if is_lone_leader || state.cut_off.contains(&self.node) {
+            self.answer_alone(is_lone_leader, state);
+        } else {
+            self.use_cluster(state);
+        }
+        if state.cut_off.contains(&self.node) {
+            return Ok(());
+        }
+        self.answer_opens(state)?;
+        for (handle, open) in &mut self.handles {
+            let queue = state.queue(&open.uri);
+            if queue.is_broadcast || !is_lone_leader {
+                open.deliver(*handle, queue, &mut self.output);
+            }
+        }
+        Ok(())
     }
 
     fn take_events(&mut self, state: &mut State) -> Result<(), bmq_codec::session::Error> {
@@ -275,6 +357,7 @@ impl Connection {
                 }
                 BrokerEvent::Authenticate(request, credentials) => {
                     state.logins.push(String::from_utf8(credentials.data).unwrap());
+                    state.login_times.push(Instant::now());
                     output.accept_with(request, &AcceptOptions::new().lifetime(SECOND * 100));
                 }
                 BrokerEvent::Connect(request, _) => output.accept(request),
@@ -287,10 +370,33 @@ impl Connection {
                 BrokerEvent::Configure(request, configure) => {
                     let open = handles.get_mut(&configure.handle).unwrap();
                     open.subscription = configure.subscriptions.first().cloned();
+                    open.has_subscribed |= open.subscription.is_some();
+                    state.queue(&open.uri).subscriptions.extend(open.subscription.clone());
                     output.accept(request);
                 }
-                BrokerEvent::Put(put, message) => {
-                    self.puts.push((handles[&put.handle()].uri.clone(), put, message.bytes().to_vec()));
+                BrokerEvent::Put(request, message) => {
+                    let open = handles.get_mut(&request.handle()).unwrap();
+                    let has_lone_leader = state.lone_leader.is_some();
+                    let queue = state.queue(&open.uri);
+                    let guid = request.guid();
+                    let is_known = queue.has(guid) || queue.unreplicated.contains(&guid);
+                    queue.unreplicated.extend(has_lone_leader.then_some(guid));
+                    let is_copy = |(_, bytes): &(_, Vec<u8>)| {
+                        PutMessage::decode(bytes).unwrap().app_bytes().bytes == message.app_bytes().bytes
+                    };
+                    open.renamed += usize::from(!is_known && queue.stored.iter().any(is_copy));
+                    state.most_renamed = state.most_renamed.max(open.renamed);
+                    let bytes = message.bytes().to_vec();
+                    self.puts.push(Put {
+                        uri: open.uri.clone(),
+                        request,
+                        bytes,
+                        since: Instant::now(),
+                        is_known,
+                    });
+                }
+                BrokerEvent::Confirm(handle, _) if !handles[&handle].has_subscribed => {
+                    state.discarded_confirmations += 1;
                 }
                 BrokerEvent::Confirm(handle, guid) => {
                     let open = handles.get_mut(&handle).unwrap();
@@ -308,54 +414,77 @@ impl Connection {
         Ok(())
     }
 
+    /// Gives the answers for which a node needs no other. They store nothing for good.
+    fn answer_alone(&mut self, is_leader: bool, state: &mut State) {
+        let is_eventual = state.is_eventual;
+        for put in std::mem::take(&mut self.puts) {
+            let queue = state.queue(&put.uri);
+            let deduplication = queue.deduplication.unwrap_or(SECOND * 300);
+            if queue.is_broadcast && is_leader {
+                queue.stored.push((put.request.guid(), put.bytes.clone()));
+            }
+            if queue.is_broadcast || (is_leader && (put.is_known || is_eventual)) {
+                self.output.ack(put.request, AckStatus::SUCCESS);
+            } else if !deduplication.is_zero() && put.since.elapsed() >= deduplication {
+                self.output.ack(put.request, AckStatus::UNKNOWN);
+            } else {
+                self.puts.push(put);
+            }
+        }
+    }
+
     /// Does the work for which a node needs the others.
-    fn use_cluster(&mut self, state: &mut State) -> io::Result<()> {
-        let output = &mut self.output;
-        for (uri, put, bytes) in self.puts.drain(..) {
+    fn use_cluster(&mut self, state: &mut State) {
+        for Put { uri, request, bytes, .. } in self.puts.drain(..) {
             let queue = state.queue(&uri);
-            if queue.fault == Fault::IsFull {
-                output.ack(put, AckStatus::LIMIT_MESSAGES);
+            let is_new = !queue.has(request.guid());
+            if is_new && queue.fault == Fault::IsFull {
+                self.output.ack(request, AckStatus::LIMIT_MESSAGES);
                 continue;
             }
-            let is_new = queue.stored.iter().all(|(guid, _)| *guid != put.guid());
             if is_new {
-                queue.stored.push((put.guid(), bytes));
+                queue.stored.push((request.guid(), bytes));
             }
-            if queue.fault != Fault::Swallows && !(is_new && queue.fault == Fault::SwallowsNew) {
-                output.ack(put, AckStatus::SUCCESS);
+            if queue.fault != Fault::Swallows {
+                self.output.ack(request, AckStatus::SUCCESS);
             }
         }
         for (uri, guid) in self.confirms.drain(..) {
             state.queue(&uri).confirmed.insert(guid);
         }
+    }
+
+    fn answer_opens(&mut self, state: &mut State) -> io::Result<()> {
         for (uri, request) in std::mem::take(&mut self.opens) {
             let queue = state.queue(&uri);
+            let mut options = AcceptOptions::new();
+            if queue.is_broadcast {
+                options = options.routing(RoutingFlags::AT_MOST_ONCE);
+            }
+            if let Some(time) = queue.deduplication {
+                options = options.deduplication_time(time);
+            }
             match queue.fault {
                 Fault::IgnoresOpen => self.opens.push((uri, request)),
-                Fault::RefusesOpen => output.refuse(request, StatusCategory::E_UNKNOWN, "too many consumers"),
-                Fault::EndsConnection => return Err(io::ErrorKind::ConnectionReset.into()),
-                _ if queue.is_broadcast => {
-                    output.accept_with(request, &AcceptOptions::new().routing(RoutingFlags::AT_MOST_ONCE));
+                Fault::RefusesOpen => {
+                    self.output.refuse(request, StatusCategory::E_UNKNOWN, "too many consumers")
                 }
-                _ => output.accept(request),
+                Fault::EndsConnection => return Err(io::ErrorKind::ConnectionReset.into()),
+                _ => self.output.accept_with(request, &options),
             }
-        }
-        for (handle, open) in &mut self.handles {
-            let queue = state.queue(&open.uri);
-            open.deliver(*handle, queue, output);
         }
         Ok(())
     }
 }
 
 impl Open {
-    /// Stops at the limit, and resumes at 80 % of it, as the real broker does.
+    /// Stops at the limit, and resumes at 80 % of it, as the real broker does. A broadcast knows no limit.
     fn deliver(&mut self, handle: Handle, queue: &Queue, output: &mut Output) {
         let Some(subscription) = &self.subscription else { return };
         let limit = usize::try_from(subscription.max_unconfirmed_messages).unwrap();
-        self.is_full &= self.unconfirmed.len() > limit * 4 / 5;
+        self.is_full = limit == 0 || (self.is_full && self.unconfirmed.len() > limit * 4 / 5);
         while let Some((guid, bytes)) = queue.stored.get(self.position)
-            && !self.is_full
+            && (!self.is_full || queue.is_broadcast)
         {
             self.position += 1;
             if !queue.confirmed.contains(guid) {

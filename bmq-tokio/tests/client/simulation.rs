@@ -1,5 +1,5 @@
-//! Random calls, dropped futures, handles and receipts, outages, refused and ignored reopens, a node that is cut off,
-//! and slow links, with a paused clock.
+//! Random calls, dropped futures, handles and receipts, outages, refused and ignored reopens, a node that is cut off, a
+//! leader without a quorum, and slow links, with a paused clock.
 //!
 //! A seed fixes the steps, but not the client's own random waits. `SEEDS=100000` runs more of them.
 
@@ -14,10 +14,11 @@ use tokio::time::{Instant, sleep, timeout};
 
 use crate::log::{Log, UNHEARD};
 use crate::now;
-use crate::scripted::{Fault, SECOND, Scripted};
+use crate::scripted::{Fault, NODES, SECOND, Scripted};
 
 const URIS: [&str; 3] = ["bmq://d/0", "bmq://d/1", "bmq://d/2"];
 const HEALTHY: &str = "bmq://d/healthy";
+const BROADCAST: &str = "bmq://d/broadcast";
 const STALL: Duration = Duration::from_secs(20);
 
 /// What the application was told.
@@ -38,6 +39,7 @@ struct World {
     broker: Scripted,
     client: Client,
     healthy: (Producer, Consumer),
+    broadcast: Producer,
     producers: Vec<Producer>,
     consumers: Vec<Consumer>,
     jobs: Vec<Message>,
@@ -83,9 +85,11 @@ impl World {
             .send_timeout(SECOND * 100 * random.u32(..2))
             .max_unacknowledged_bytes(random.usize(1..2000));
         let broker = Scripted::default();
+        broker.change(|state| state.queue(BROADCAST).is_broadcast = true);
         let client = broker.connect(options).await.unwrap();
         Self {
             healthy: client.open(HEALTHY).await.unwrap(),
+            broadcast: client.producer(BROADCAST).await.unwrap(),
             random,
             log: Log::new(),
             broker,
@@ -159,6 +163,7 @@ impl World {
             29 => self.flush_in_the_background().await,
             30 if uri == URIS[0] => self.cut_off_the_node().await,
             31 if uri == URIS[0] => self.slow_down_the_link().await,
+            32 if uri == URIS[0] => self.silence_the_leader().await,
             _ => yield_now().await,
         }
     }
@@ -253,25 +258,63 @@ impl World {
         let (producer, consumer) = &mut self.healthy;
         let round_trip = async {
             producer.send(payload.clone()).await.unwrap();
-            let job = consumer.receive().await.unwrap();
-            assert_eq!(job.payload(), payload.as_bytes(), "a confirmed message came again");
-            self.record.lock().unwrap().confirmed.insert(job.guid());
-            job.confirm();
+            // Leaving a node can store an earlier message twice.
+            loop {
+                let job = consumer.receive().await.unwrap();
+                let is_new = self.record.lock().unwrap().confirmed.insert(job.guid());
+                assert!(is_new, "a confirmed message came again");
+                let is_last = job.payload() == payload.as_bytes();
+                job.confirm();
+                if is_last {
+                    return;
+                }
+            }
         };
         timeout(limit, round_trip).await.expect("the healthy queue makes no progress");
     }
 
-    /// The node stays cut off, so later reconnects come back to it.
-    async fn cut_off_the_node(&mut self) {
+    /// Waits until nothing keeps the client on its node.
+    async fn calm_down(&mut self) {
         self.assert_progress().await;
         // A queue that is closing would make the client stay.
         sleep(SECOND * 21).await;
         self.assert_progress().await;
         sleep(SECOND / 100).await;
+    }
+
+    /// The node stays cut off, so later reconnects come back to it.
+    async fn cut_off_the_node(&mut self) {
+        self.calm_down().await;
         let disconnects = self.broker.state().disconnects;
         self.broker.change(|state| state.cut_off.extend(state.connections.last()));
-        self.round_trip(0, STALL + SECOND * 15).await;
+        let broadcast = self.broadcast.clone();
+        let consumer = self.healthy.1.clone();
+        let payloads = [self.payload(), self.payload()];
+        // The node answers both by itself.
+        let chatter = async {
+            for payload in payloads {
+                sleep(STALL * 2 / 5).await;
+                broadcast.send(payload).await.unwrap();
+                consumer.configure(&[Subscription::default()]).await.unwrap();
+            }
+        };
+        tokio::join!(self.round_trip(0, STALL + SECOND * 15), chatter);
         assert_eq!(self.broker.state().disconnects, disconnects + 1, "the client did not leave in order");
+    }
+
+    /// The client leaves a healthy replica for the leader that has got its messages, and that is replaced later.
+    async fn silence_the_leader(&mut self) {
+        self.calm_down().await;
+        let leader = self.broker.state().connections.len() % NODES;
+        self.broker.change(|state| state.silence_leader(leader));
+        (0..3).for_each(|_| self.send());
+        let broker = self.broker.clone();
+        let failover = async {
+            sleep(STALL + SECOND * 15).await;
+            assert_eq!(broker.state().connections.last(), Some(&leader));
+            broker.change(crate::scripted::State::replace_leader);
+        };
+        tokio::join!(self.round_trip(0, STALL + SECOND * 20), failover);
     }
 
     /// A message takes 40 seconds in one direction, which is more than the heartbeat limit.
@@ -347,7 +390,7 @@ impl World {
         let has_lost =
             after.lost_confirmations > 0 || failures(after) > failures(before) || !missing.is_empty();
         assert!(!has_lost || result.is_err(), "{after:?}");
-        assert_eq!(after.in_work, 0);
+        assert_eq!((after.in_work, self.broker.state().discarded_confirmations), (0, 0));
         self.assert_sends(failures(after), result.is_ok());
     }
 
@@ -355,7 +398,8 @@ impl World {
         let payloads: Vec<_> =
             self.broker.state().queues.values().flat_map(|queue| queue.payloads()).collect();
         let stored: BTreeSet<_> = payloads.iter().collect();
-        assert_eq!(stored.len(), payloads.len(), "a message was stored twice");
+        let may_rename = usize::from(self.log.count("leaving a node") > 0);
+        assert!(self.broker.state().most_renamed <= may_rename, "too many messages were stored twice");
         let mut record = self.record.lock().unwrap();
         record.unread.clear();
         assert!(record.rejected.iter().all(|payload| !stored.contains(payload)));
