@@ -3,6 +3,7 @@
 //! It installs the targets, toolchains and cargo tools that a task needs.
 
 mod bench;
+mod cluster;
 mod command;
 mod compare;
 mod core_rules;
@@ -63,6 +64,8 @@ enum Task {
     Bench(bench::Args),
     /// Time wirescope next to that of another commit
     Compare(compare::Args),
+    /// Test bmq-tokio next to the official client with real BlazingMQ clusters
+    Cluster(cluster::Args),
     /// Build the npm package broker-codecs and the web page
     Web(web::Args),
     /// Update the pictures in the README
@@ -94,6 +97,7 @@ fn run(task: &Task) -> Result<()> {
         Task::Fuzz(args) => fuzz::run(&ws, args),
         Task::Bench(args) => bench::run(&ws, args),
         Task::Compare(args) => compare::run(&ws, args),
+        Task::Cluster(args) => cluster::run(&ws, args),
         Task::Web(args) => web::run(&ws, args),
         Task::Pictures => pictures::run(&ws),
         Task::Peers => peers::BRIDGE.install(&ws),

@@ -57,10 +57,7 @@ fn compare_apis(ws: &Workspace) -> Result<()> {
 /// This finds changed types and lost re-exports of other crates, which cargo-semver-checks does not see.
 fn compile_released_users(ws: &Workspace) -> Result<()> {
     let tree = ws.target.join("semver").join(RELEASE);
-    let archive = tree.with_extension("tar");
-    fs::create_dir_all(&tree)?;
-    ws.cmd("git archive --output").arg(&archive).arg(RELEASE).run()?;
-    ws.cmd("tar -xf").arg(&archive).arg("-C").arg(&tree).run()?;
+    ws.extract(RELEASE, &tree)?;
 
     let released = read_manifest(&tree)?;
     let path = tree.join("Cargo.toml");

@@ -64,6 +64,14 @@ impl Workspace {
         self.manifest["workspace"]["package"]["rust-version"].as_str().context("no workspace rust-version")
     }
 
+    /// Writes the files of a commit into a folder.
+    pub(crate) fn extract(&self, commit: &str, folder: &Path) -> Result<()> {
+        let archive = folder.with_extension("tar");
+        fs::create_dir_all(folder)?;
+        self.cmd("git archive --output").arg(&archive).arg(commit).run()?;
+        self.cmd("tar -xf").arg(&archive).arg("-C").arg(folder).run()
+    }
+
     /// Creates a command that runs in the root folder and finds the installed cargo tools. The words of
     /// `line` are separated by spaces.
     pub(crate) fn cmd(&self, line: &str) -> Cmd {

@@ -1,0 +1,65 @@
+"""Adapts the sample configuration of a BlazingMQ checkout to one node of a cluster of three."""
+
+import json
+from pathlib import Path
+from typing import Any
+
+from network import HOST
+
+SAMPLES = Path("docker/cluster/config")
+
+# The sample domains, by their consistency.
+DOMAINS = {"strong": "bmq.test.persistent.priority.sc", "eventual": "bmq.test.persistent.priority"}
+
+
+def write(checkout: Path, folder: Path, number: int, ports: dict[int, int]) -> None:
+    """`ports` says where the node reaches each node, by their numbers. Heartbeats and election times stay as they are."""
+
+    def read(name: str) -> Any:
+        return json.loads((checkout / SAMPLES / name).read_text(encoding="utf-8-sig"))
+
+    files = {"bmqbrkrcfg.json": broker(read("bmqbrkrcfg.json"), folder, number, ports[number])}
+    files["clusters.json"] = clusters(read("clusters.json"), folder, ports)
+    for consistency, name in DOMAINS.items():
+        files[f"domains/{name}.json"] = domain(read(f"domains/{name}.json"), consistency)
+    for name in ("domains", "logs", "storage/archive"):
+        (folder / name).mkdir(parents=True)
+    for name, contents in files.items():
+        (folder / name).write_text(json.dumps(contents, indent=2))
+
+
+def broker(sample: Any, folder: Path, number: int, port: int) -> Any:
+    task = sample["taskConfig"]
+    task["allocatorType"] = "NEWDELETE"
+    task["logController"]["fileName"] = str(folder / "logs/log.%T.%p")
+    app = sample["appConfig"]
+    app.update(hostName=f"node{number}", hostDataCenter="here")
+    app["stats"]["printer"].update(printInterval=0, file=str(folder / "logs/stat.%T.%p"))
+    # Many nodes share one machine.
+    for dispatcher in ("sessions", "queues", "clusters"):
+        app["dispatcherConfig"][dispatcher]["numProcessors"] = 1
+    # Without a list of listeners, the broker listens on all addresses.
+    listener = {"name": "loopback", "address": HOST, "port": port}
+    app["networkInterfaces"]["tcpInterface"].update(port=port, ioThreads=1, listeners=[listener])
+    return sample
+
+
+def clusters(sample: Any, folder: Path, ports: dict[int, int]) -> Any:
+    cluster = sample["myClusters"][0]
+    cluster["nodes"] = [
+        {"id": number, "dataCenter": "here", "name": f"node{number}", "transport": {"tcp": {"endpoint": f"tcp://{HOST}:{port}"}}}
+        for number, port in ports.items()
+    ]
+    # In the older mode, a leader whose outgoing links fail ends itself at once, which hides the worst case.
+    cluster["clusterAttributes"].update(isCSLModeEnabled=True, isFSMWorkflow=True)
+    cluster["partitionConfig"].update(location=str(folder / "storage"), archiveLocation=str(folder / "storage/archive"))
+    return sample
+
+
+def domain(sample: Any, consistency: str) -> Any:
+    parameters = sample["definition"]["parameters"]
+    # No message may be refused or expire before it is counted.
+    parameters.update(consistency={consistency: {}}, messageTtl=3600)
+    for limits in ("domainLimits", "queueLimits"):
+        parameters["storage"][limits].update(bytes=1 << 26, messages=1_000_000)
+    return sample

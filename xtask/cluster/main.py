@@ -1,0 +1,131 @@
+"""Runs bmq-tokio and the official client through the troubles of real clusters. `cargo xtask cluster` starts this."""
+
+import argparse
+import asyncio
+import contextlib
+import shutil
+import signal
+import sys
+import tempfile
+from pathlib import Path
+
+import configuration
+from clients import Client, count, fill
+from cluster import Cluster, Trouble, until
+from scenarios import SCENARIOS, Scenario
+from verdict import KINDS, Records, faults, table
+
+MESSAGES_A_SECOND = 10
+JOBS = 10
+CALM_SECONDS = 5
+RESULT_SECONDS = 120
+
+
+async def keep_sending(clients: list[Client]) -> None:
+    while True:
+        for client in clients:
+            client.send()
+        await asyncio.sleep(1 / MESSAGES_A_SECOND)
+
+
+def tell(clients: list[Client], command: str) -> None:
+    for client in clients:
+        client.tell(command)
+
+
+async def play(scenario: Scenario, cluster: Cluster, clients: list[Client]) -> None:
+    tell(clients, f"take {JOBS}")
+    await until(lambda: all(client.has_jobs for client in clients), RESULT_SECONDS, "a client did not get its jobs")
+    sending = asyncio.create_task(keep_sending(clients))
+    try:
+        await asyncio.sleep(CALM_SECONDS)
+        await scenario.begin(cluster)
+        tell(clients, "confirm")
+        if scenario.is_healthy:
+            sending.cancel()
+            tell(clients, "drain")
+        await (scenario.then(cluster) if callable(scenario.then) else asyncio.sleep(scenario.then))
+        await cluster.heal()
+    finally:
+        sending.cancel()
+    if not scenario.is_healthy:
+        # The table shows a message without a result.
+        with contextlib.suppress(Trouble):
+            await until(lambda: not any(client.record.waiting for client in clients), RESULT_SECONDS, "a message had no result")
+        tell(clients, "drain")
+    await until(lambda: all(client.has_ended for client in clients), RESULT_SECONDS, "a client did not end")
+
+
+async def run_once(scenario: Scenario, args: argparse.Namespace, folder: Path) -> tuple[Records, str]:
+    """Returns the records, and how brokers have ended. All clients share one cluster, so they meet the same trouble."""
+    cluster = Cluster(args.checkout, args.broker, folder)
+    clients = [Client(kind) for kind in KINDS]
+    try:
+        await cluster.start()
+        await fill(clients, JOBS, cluster.leader, folder)
+        first, second = (cluster.leader, cluster.replica) if scenario.starts_on_leader else (cluster.replica, cluster.leader)
+        for client in clients:
+            await client.start(args.client, [first, second, cluster.third], folder)
+        await play(scenario, cluster, clients)
+        if cluster.has_stopped_node():
+            await cluster.heal()
+        await count(clients, cluster.third, folder)
+        return {client.kind: client.record for client in clients}, cluster.exits()
+    finally:
+        await asyncio.gather(cluster.stop(), *(client.stop() for client in clients))
+
+
+async def judge(name: str, args: argparse.Namespace, scratch: Path, room: asyncio.Semaphore) -> tuple[list[tuple[str, Records]], list[str]]:
+    """Returns the results of a scenario, and its faults. A loss can depend on chance, so a fault counts only if it recurs."""
+    scenario = SCENARIOS[name]
+    results = []
+    found = []
+    async with room:
+        for label, folder in ((name, scratch / name), (f"{name}, again", scratch / f"{name}-again")):
+            try:
+                records, exits = await run_once(scenario, args, folder)
+                results.append((label, records))
+                found = faults(records, is_healthy=scenario.is_healthy)
+                print(f"{label}: {'; '.join(found) or 'no fault'} (brokers that ended: {exits})", flush=True)
+            except Trouble as trouble:
+                found = [f"no result: {trouble}"]
+                print(f"{label}: {found[0]}", flush=True)
+            if not found:
+                break
+    return results, [f"{name}: {fault}" for fault in found]
+
+
+async def run(args: argparse.Namespace, scratch: Path) -> list[str]:
+    """Prints the table, and returns the faults."""
+    room = asyncio.Semaphore(args.clusters)
+    judging = asyncio.gather(*(judge(name, args, scratch, room) for name in dict.fromkeys(args.only or SCENARIOS)))
+    # Each scenario ends its own processes when it is cancelled.
+    for number in (signal.SIGINT, signal.SIGTERM, signal.SIGHUP):
+        asyncio.get_running_loop().add_signal_handler(number, judging.cancel)
+    try:
+        outcomes = await judging
+    except asyncio.CancelledError:
+        return ["interrupted"]
+    print(f"\n{table([result for results, _ in outcomes for result in results])}\n")
+    return [fault for _, found in outcomes for fault in found]
+
+
+def main() -> None:
+    parser = argparse.ArgumentParser(prog="cargo xtask cluster", usage=argparse.SUPPRESS)
+    for name in ("checkout", "broker", "client"):
+        parser.add_argument(name, type=Path)
+    parser.add_argument("--only", action="append", choices=SCENARIOS)
+    parser.add_argument("--clusters", type=int, required=True)
+    args = parser.parse_args()
+    if not (args.checkout / configuration.SAMPLES).is_dir():
+        sys.exit(f"{args.checkout} has no folder {configuration.SAMPLES}; expected a checkout of BlazingMQ")
+    scratch = Path(tempfile.mkdtemp(prefix="bmq-cluster-"))
+    print(f"running up to {args.clusters} clusters at a time in {scratch}", flush=True)
+    if found := asyncio.run(run(args, scratch)):
+        sys.exit("\n".join([*found, f"the logs remain in {scratch}"]))
+    shutil.rmtree(scratch)
+    print("bmq-tokio lost no message that the official client kept")
+
+
+if __name__ == "__main__":
+    main()

@@ -1,0 +1,102 @@
+"""The troubles of a cluster. Clients send throughout, and confirm their jobs when a trouble has begun."""
+
+import signal
+from asyncio import sleep
+from collections.abc import Awaitable, Callable
+from dataclasses import dataclass
+
+from cluster import START_SECONDS, Cluster, until
+
+# The cluster replaces a silent leader in about 35 s. A client that leaves must have had time to do so, and to get answers.
+CUT_SECONDS = 70
+
+
+@dataclass(frozen=True)
+class Scenario:
+    begin: Callable[[Cluster], Awaitable[None]]
+    # The seconds from the confirmations to the repair, or the rest of the trouble.
+    then: float | Callable[[Cluster], Awaitable[None]]
+    # The clients usually start on a replica, and have the leader as their next address.
+    starts_on_leader: bool = False
+    # True if only the clients' connections fail. The clients then drain during that outage.
+    is_healthy: bool = False
+
+
+async def kill_leader(cluster: Cluster) -> None:
+    cluster.leader.send(signal.SIGKILL)
+
+
+async def freeze_leader(cluster: Cluster) -> None:
+    cluster.leader.send(signal.SIGSTOP)
+
+
+async def nothing(_: Cluster) -> None:
+    pass
+
+
+async def restart_each_node(cluster: Cluster) -> None:
+    for node in (cluster.replica, cluster.leader, cluster.third):
+        node.send(signal.SIGTERM)
+        await until(cluster.has_stopped_node, START_SECONDS, "a node did not stop")
+        await cluster.heal()
+
+
+async def cut_off_replica(cluster: Cluster) -> None:
+    cluster.silence(cluster.replica)
+
+
+async def deafen_replica(cluster: Cluster) -> None:
+    cluster.silence(cluster.replica, outgoing=False)
+
+
+async def mute_leader(cluster: Cluster) -> None:
+    cluster.silence(cluster.leader, incoming=False)
+
+
+async def cut_off_leader(cluster: Cluster) -> None:
+    # Links never fail at the same instant. Some messages now reach the leader, and no other node.
+    await mute_leader(cluster)
+    await sleep(1)
+    cluster.silence(cluster.leader)
+
+
+async def end_quorum(cluster: Cluster) -> None:
+    cluster.third.send(signal.SIGTERM)
+    await until(cluster.has_stopped_node, START_SECONDS, "a node did not stop")
+    await cut_off_leader(cluster)
+
+
+async def replace_leader_late(cluster: Cluster) -> None:
+    await sleep(CUT_SECONDS)
+    await cluster.third.start()
+    await until(cluster.third.is_available, START_SECONDS, "two nodes did not become a cluster")
+    await sleep(20)
+
+
+async def disconnect_clients(cluster: Cluster) -> None:
+    for node in cluster.nodes:
+        node.door.close()
+    await sleep(1)
+
+
+async def admit_clients_to_replicas(cluster: Cluster) -> None:
+    # Only a replica discards confirmations that come too early.
+    await sleep(1)
+    await cluster.replica.door.open()
+    await cluster.third.door.open()
+    await sleep(10)
+
+
+# The longest come first.
+SCENARIOS = {
+    "no-quorum": Scenario(end_quorum, replace_leader_late),
+    "rolling-restart": Scenario(nothing, restart_each_node),
+    "leader-cut-off": Scenario(cut_off_leader, CUT_SECONDS),
+    "leader-cannot-send": Scenario(mute_leader, CUT_SECONDS),
+    "own-leader-cut-off": Scenario(cut_off_leader, CUT_SECONDS, starts_on_leader=True),
+    "replica-cut-off": Scenario(cut_off_replica, CUT_SECONDS),
+    "replica-cannot-receive": Scenario(deafen_replica, CUT_SECONDS),
+    "leader-frozen": Scenario(freeze_leader, CUT_SECONDS),
+    "leader-killed": Scenario(kill_leader, 20),
+    "confirm-across-reconnect": Scenario(disconnect_clients, admit_clients_to_replicas, is_healthy=True),
+}

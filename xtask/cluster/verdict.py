@@ -1,0 +1,94 @@
+"""What each client was told, what the cluster has stored, and whether the difference is a fault of bmq-tokio."""
+
+import itertools
+from dataclasses import dataclass, field
+
+
+@dataclass(frozen=True)
+class Kind:
+    is_official: bool
+    consistency: str
+    stall_seconds: int = 0
+
+    def __str__(self) -> str:
+        if self.is_official:
+            return "official"
+        return f"bmq-tokio, leaves after {self.stall_seconds} s" if self.stall_seconds else "bmq-tokio"
+
+
+KINDS = [
+    Kind(True, "strong"),
+    Kind(False, "strong"),
+    Kind(False, "strong", stall_seconds=45),
+    Kind(True, "eventual"),
+    Kind(False, "eventual"),
+]
+
+
+@dataclass
+class Record:
+    sent: int = 0
+    failed: int = 0
+    # The time of each `Ok`, by the number of its message.
+    acknowledged: dict[int, float] = field(default_factory=dict)
+    # The numbers in the order of their delivery.
+    stored: list[int] = field(default_factory=list)
+    jobs_again: int = 0
+    has_drained: bool = False
+
+    @property
+    def waiting(self) -> int:
+        return self.sent - self.failed - len(self.acknowledged)
+
+    @property
+    def lost(self) -> int:
+        return len(self.acknowledged.keys() - set(self.stored))
+
+    @property
+    def stored_twice(self) -> int:
+        return len(self.stored) - len(set(self.stored))
+
+    @property
+    def reordered(self) -> int:
+        """The number of messages whose first copy follows a later message."""
+        first_copies = list(dict.fromkeys(self.stored))
+        return sum(number < highest for number, highest in zip(first_copies, itertools.accumulate(first_copies, max), strict=True))
+
+    @property
+    def outage(self) -> float:
+        """The longest time between two results `Ok`, in seconds."""
+        return max((later - earlier for earlier, later in itertools.pairwise(sorted(self.acknowledged.values()))), default=0)
+
+
+Records = dict[Kind, Record]
+
+
+def faults(records: Records, *, is_healthy: bool) -> list[str]:
+    """Returns the faults of bmq-tokio. `is_healthy` says that only the clients' connections have failed."""
+    found = []
+    for kind, record in records.items():
+        if kind.is_official:
+            continue
+        name = f"{kind}, {kind.consistency} consistency,"
+        if record.lost and not records[Kind(True, kind.consistency)].lost:
+            found.append(f"{name} lost {record.lost} messages with Ok, and the official client none")
+        # A client that gives no results, or whose drain fails, must not pass because it has promised nothing.
+        if record.waiting:
+            found.append(f"{name} gave {record.waiting} messages no result")
+        if is_healthy and not record.has_drained:
+            found.append(f"{name} could not drain")
+        if is_healthy and record.jobs_again:
+            found.append(f"{name} ran {record.jobs_again} confirmed jobs again")
+    return found
+
+
+def table(results: list[tuple[str, Records]]) -> str:
+    """Returns a table in Markdown."""
+    rows = [["scenario", "consistency", "client", "sent", "no `Ok`", "lost with `Ok`", "stored twice", "reordered", "jobs run again", "outage"]]
+    for scenario, records in results:
+        for index, (kind, record) in enumerate(records.items()):
+            counts = [record.sent, record.failed + record.waiting, record.lost, record.stored_twice, record.reordered, record.jobs_again]
+            rows.append(["" if index else scenario, kind.consistency, str(kind), *map(str, counts), f"{record.outage:.0f} s"])
+    widths = [max(map(len, column)) for column in zip(*rows, strict=True)]
+    rows.insert(1, ["-" * width for width in widths])
+    return "\n".join("| " + " | ".join(cell.ljust(width) for cell, width in zip(row, widths, strict=True)) + " |" for row in rows)
