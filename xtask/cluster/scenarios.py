@@ -79,10 +79,9 @@ async def disconnect_clients(cluster: Cluster) -> None:
     await sleep(1)
 
 
-async def admit_clients_to_replicas(cluster: Cluster) -> None:
-    # Only a replica discards confirmations that come too early.
+async def admit_clients_to_other_replica(cluster: Cluster) -> None:
+    # Only a replica that has had no consumer of the queue discards confirmations that come too early.
     await sleep(1)
-    await cluster.replica.door.open()
     await cluster.third.door.open()
     await sleep(10)
 
@@ -98,5 +97,5 @@ SCENARIOS = {
     "replica-cannot-receive": Scenario(deafen_replica, CUT_SECONDS),
     "leader-frozen": Scenario(freeze_leader, CUT_SECONDS),
     "leader-killed": Scenario(kill_leader, 20),
-    "confirm-across-reconnect": Scenario(disconnect_clients, admit_clients_to_replicas, is_healthy=True),
+    "confirm-across-reconnect": Scenario(disconnect_clients, admit_clients_to_other_replica, is_healthy=True),
 }

@@ -138,9 +138,9 @@ async fn only_progress_keeps_a_client_on_its_node() {
 async fn a_client_that_only_broadcasts_stays_on_a_healthy_node() {
     let broker = Scripted::default();
     broker.change(|state| state.queue(B).is_broadcast = true);
-    let client = broker.connect(leaving()).await.unwrap();
+    let client = broker.connect(leaving().stall_timeout(SECOND * 23)).await.unwrap();
     let producer = client.producer(B).await.unwrap();
-    // Each check finds a message in flight.
+    // Each acknowledgement takes a second, so most checks find a message in flight.
     broker.change(|state| state.writes_slowly = true);
     for _ in 0..300 {
         producer.send("b").await.unwrap();

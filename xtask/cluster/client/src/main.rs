@@ -18,7 +18,6 @@ async fn main() -> Result<(), Box<dyn Error>> {
     };
     let client = options.connect_any(addresses).await?;
     let numbers = client.producer(numbers).await?;
-    // A replica forwards every confirmation of a client that also sends to the queue, so this one only receives.
     let mut consumer = client.consumer(jobs).await?;
 
     let mut in_work = Vec::new();
