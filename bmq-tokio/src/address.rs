@@ -19,6 +19,9 @@ pub(crate) trait Addresses: Send + 'static {
 
     /// Returns true if this is a name with an address that the client has never tried.
     fn has_untried(&self, index: usize) -> bool;
+
+    /// Makes the next `open` of a name start with the address that it has used last.
+    fn prefer_last(&mut self, index: usize);
 }
 
 /// The transport of the application.
@@ -43,6 +46,8 @@ where
     fn has_untried(&self, _: usize) -> bool {
         false
     }
+
+    fn prefer_last(&mut self, _: usize) {}
 }
 
 impl<N: ToSocketAddrs + Debug + Send + Sync + 'static> Addresses for Vec<Host<N>> {
@@ -59,6 +64,10 @@ impl<N: ToSocketAddrs + Debug + Send + Sync + 'static> Addresses for Vec<Host<N>
     fn has_untried(&self, index: usize) -> bool {
         self[index].untried.is_some_and(|count| count > 0)
     }
+
+    fn prefer_last(&mut self, index: usize) {
+        self[index].preferred = self[index].used.last().copied();
+    }
 }
 
 /// A host name and a port. Tests use a list of addresses as the name.
@@ -68,6 +77,7 @@ pub(crate) struct Host<N = String> {
     used: Vec<SocketAddr>,
     /// Counts down from the number of addresses of the first lookup, because later ones may find new ones forever.
     untried: Option<usize>,
+    preferred: Option<SocketAddr>,
 }
 
 impl Host {
@@ -89,7 +99,7 @@ impl Host {
 
 impl<N: ToSocketAddrs + Debug> Host<N> {
     const fn new(name: N) -> Self {
-        Self { name, used: Vec::new(), untried: None }
+        Self { name, used: Vec::new(), untried: None, preferred: None }
     }
 
     async fn connect(&mut self) -> io::Result<TcpStream> {
@@ -115,13 +125,16 @@ impl<N: ToSocketAddrs + Debug> Host<N> {
         Err(last)
     }
 
-    /// Returns the address that was unused for the longest time. A resolver may change their order each time.
+    /// Returns the preferred address, or the one that was unused for the longest time. A resolver may change their order
+    /// each time.
     fn choose(&mut self, found: &[SocketAddr]) -> SocketAddr {
         self.untried = Some(self.untried.unwrap_or(found.len()).saturating_sub(1));
         let used = &mut self.used;
         used.retain(|address| found.contains(address));
-        let unused = found.iter().find(|address| !used.contains(address));
-        let address = unused.copied().unwrap_or_else(|| used.remove(0));
+        let preferred = self.preferred.take().filter(|address| found.contains(address));
+        let unused = found.iter().find(|address| !used.contains(address)).copied();
+        let address = preferred.or(unused).unwrap_or_else(|| used[0]);
+        used.retain(|other| *other != address);
         used.push(address);
         address
     }
@@ -143,6 +156,11 @@ mod tests {
         for (found, expected) in [([down, a, b], a), ([a, b, down], b), ([b, a, down], a), ([a, down, b], b)]
         {
             assert_eq!(host.connect_to_one(&found).await.unwrap().peer_addr().unwrap(), expected);
+        }
+        let mut hosts = vec![host];
+        hosts.prefer_last(0);
+        for expected in [b, a] {
+            assert_eq!(hosts[0].connect_to_one(&[a, b]).await.unwrap().peer_addr().unwrap(), expected);
         }
     }
 

@@ -31,10 +31,11 @@ impl Attempts {
         self.waits = 0;
     }
 
-    /// Starts a round after a connection that has worked for some time.
-    pub(crate) const fn start_round(&mut self) {
+    /// Starts a round after a connection that has worked for some time. If the client `stays`, the round begins with the
+    /// same address. A single address waits for the backoff either way.
+    pub(crate) const fn start_round(&mut self, stays: bool) {
         self.reset_backoff();
-        self.untried = self.addresses - 1;
+        self.untried = if stays && self.addresses > 1 { self.addresses } else { self.addresses - 1 };
     }
 
     /// Starts a round that ends with the node that the client leaves. So leaving never costs it its last node.

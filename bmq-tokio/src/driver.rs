@@ -103,12 +103,17 @@ impl Driver {
             if has_left {
                 self.attempts.start_search();
             } else if logged_in_at.is_some_and(|at| at.elapsed() >= STABLE) {
-                self.attempts.start_round();
+                // A broken connection says nothing against its node, unlike silence or a wrong answer.
+                let stays = matches!(error, Error::Io(_));
+                if stays {
+                    nodes.stay();
+                }
+                self.attempts.start_round(stays);
             }
             if shared.lock().end.is_some() {
                 return;
             }
-            if !self.attempts.has_logged_in && nodes.repeat_turn() {
+            if !self.attempts.has_logged_in && nodes.try_rest_of_name() {
                 continue;
             }
             let Some(delay) = self.attempts.next(&error, is_searching, &shared.options) else { return };

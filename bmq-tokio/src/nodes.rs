@@ -47,14 +47,24 @@ impl<A: Addresses> Nodes<A> {
         self.addresses.open(index)
     }
 
+    fn current(&self) -> usize {
+        self.next.checked_sub(1).unwrap_or(self.addresses.count() - 1)
+    }
+
     /// Gives the current name another turn if one of its addresses was never tried. Returns false otherwise.
-    pub(crate) fn repeat_turn(&mut self) -> bool {
-        let current = self.next.checked_sub(1).unwrap_or(self.addresses.count() - 1);
-        let has_untried = self.addresses.has_untried(current);
+    pub(crate) fn try_rest_of_name(&mut self) -> bool {
+        let has_untried = self.addresses.has_untried(self.current());
         if has_untried {
-            self.next = current;
+            self.next = self.current();
         }
         has_untried
+    }
+
+    /// Gives the current node the next turn. Another one may be a leader without a quorum, which would acknowledge
+    /// the repeated messages and lose them.
+    pub(crate) fn stay(&mut self) {
+        self.next = self.current();
+        self.addresses.prefer_last(self.next);
     }
 
     /// Waits for a stall, and returns a connection to another node once the session has begun to leave.

@@ -133,7 +133,7 @@ impl Options {
     ///
     /// **A move can store one message of each queue twice.** Each queue repeats its oldest message under a new GUID,
     /// because only a node with a quorum acknowledges that. The other messages then follow under their old GUIDs. Each
-    /// connection does this until one has given that proof. The result of the send is the GUID of the last copy.
+    /// connection makes such a copy until one has given that proof. The result of the send is the GUID of the last copy.
     ///
     /// Only progress starts the time again: a delivery, the answer to an open, an acknowledgement other than `UNKNOWN`,
     /// or a slow transfer. The client cannot see progress in the socket's send buffer, so allow time for that. A
@@ -160,8 +160,8 @@ impl Options {
 
     /// Closes the client after this many failed attempts to reconnect in a row. By default, it never gives up.
     ///
-    /// A round of all addresses counts as one attempt, and the client first tries the other addresses once. So with
-    /// three addresses and a limit of 3, it connects up to 11 times, each with the
+    /// A round of all addresses counts as one attempt, and the first round after a lost connection is free. So with
+    /// three addresses and a limit of 3, the client connects up to 12 times, each with the
     /// [`connect_timeout`](Self::connect_timeout). [Leaving a node](Self::stall_timeout) does not count.
     pub fn max_reconnects(self, attempts: u32) -> Self {
         Self { max_reconnects: Some(attempts), ..self }
@@ -199,7 +199,7 @@ impl Options {
     /// Connects to `host:port` or `tcp://host:port`. By default, the first connection tries each address of the host
     /// once.
     ///
-    /// If the host has several addresses, each attempt takes the next one that accepts a connection.
+    /// If the host has several addresses, the client changes among them as with [`connect_any`](Self::connect_any).
     ///
     /// # Errors
     /// If the address is invalid, or the broker cannot be reached or refuses the client.
@@ -207,8 +207,12 @@ impl Options {
         self.connect_any([address]).await
     }
 
-    /// Connects to one of the nodes of a cluster. Each attempt takes the next address, also after a lost
-    /// connection. By default, the first connection tries each of them once.
+    /// Connects to one of the nodes of a cluster. Each attempt takes the next address. By default, the first connection
+    /// tries each of them once.
+    ///
+    /// If a connection breaks after it has worked for a second, the client first tries the same address again. The
+    /// next one may be a leader without a quorum, which acknowledges messages and then loses them. That risk remains
+    /// if the client's own node is down at the same time. With a single address, the client waits for its node instead.
     ///
     /// The client keeps your order. Shuffle the list, or restarts of the nodes gather all your clients on one of them.
     /// It stays on a node that is cut off from the others, unless you set a [`stall_timeout`](Self::stall_timeout).

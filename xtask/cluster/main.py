@@ -3,6 +3,7 @@
 import argparse
 import asyncio
 import contextlib
+import os
 import shutil
 import signal
 import sys
@@ -119,6 +120,8 @@ def main() -> None:
     args = parser.parse_args()
     if not (args.checkout / configuration.SAMPLES).is_dir():
         sys.exit(f"{args.checkout} has no folder {configuration.SAMPLES}; expected a checkout of BlazingMQ")
+    if not (args.broker.is_file() and os.access(args.broker, os.X_OK)):
+        sys.exit(f"{args.broker} is not an executable file; expected the broker's program")
     scratch = Path(tempfile.mkdtemp(prefix="bmq-cluster-"))
     print(f"running up to {args.clusters} clusters at a time in {scratch}", flush=True)
     if found := asyncio.run(run(args, scratch)):

@@ -42,6 +42,9 @@ class Proxy:
         if self.server is not None:
             self.server.close()
             self.server = None
+        self.reset()
+
+    def reset(self) -> None:
         for connection in self.connections:
             connection.cancel()
 

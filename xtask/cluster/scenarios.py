@@ -60,6 +60,12 @@ async def cut_off_leader(cluster: Cluster) -> None:
     cluster.silence(cluster.leader)
 
 
+async def reset_clients_later(cluster: Cluster) -> None:
+    await sleep(5)
+    cluster.replica.door.reset()
+    await sleep(CUT_SECONDS - 5)
+
+
 async def end_quorum(cluster: Cluster) -> None:
     cluster.third.send(signal.SIGTERM)
     await until(cluster.has_stopped_node, START_SECONDS, "a node did not stop")
@@ -92,6 +98,7 @@ SCENARIOS = {
     "rolling-restart": Scenario(nothing, restart_each_node),
     "leader-cut-off": Scenario(cut_off_leader, CUT_SECONDS),
     "leader-cannot-send": Scenario(mute_leader, CUT_SECONDS),
+    "leader-cut-off-and-reset": Scenario(cut_off_leader, reset_clients_later),
     "own-leader-cut-off": Scenario(cut_off_leader, CUT_SECONDS, starts_on_leader=True),
     "replica-cut-off": Scenario(cut_off_replica, CUT_SECONDS),
     "replica-cannot-receive": Scenario(deafen_replica, CUT_SECONDS),

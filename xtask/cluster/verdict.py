@@ -84,7 +84,8 @@ def faults(records: Records, *, is_healthy: bool) -> list[str]:
 
 def table(results: list[tuple[str, Records]]) -> str:
     """Returns a table in Markdown."""
-    rows = [["scenario", "consistency", "client", "sent", "no `Ok`", "lost with `Ok`", "stored twice", "reordered", "jobs run again", "outage"]]
+    counted = ["sent", "no `Ok`", "lost with `Ok`", "stored twice", "reordered", "jobs run again"]
+    rows = [["scenario", "consistency", "client", *counted, "outage"]]
     for scenario, records in results:
         for index, (kind, record) in enumerate(records.items()):
             counts = [record.sent, record.failed + record.waiting, record.lost, record.stored_twice, record.reordered, record.jobs_again]

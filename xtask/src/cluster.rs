@@ -4,7 +4,7 @@ use std::fs;
 use std::num::NonZero;
 use std::path::{Path, PathBuf, absolute};
 
-use anyhow::{Result, ensure};
+use anyhow::Result;
 
 use crate::command::Cmd;
 use crate::peers;
@@ -30,7 +30,6 @@ pub(crate) struct Args {
 
 /// Builds our client, installs the official one, and runs the scenarios.
 pub(crate) fn run(ws: &Workspace, args: &Args) -> Result<()> {
-    ensure!(args.broker.is_file(), "{} is not a file; expected the broker's program", args.broker.display());
     let python = peers::BLAZINGMQ.python(ws)?;
     let client = match &args.commit {
         Some(commit) => build_client_of(ws, commit)?,
@@ -46,7 +45,7 @@ pub(crate) fn run(ws: &Workspace, args: &Args) -> Result<()> {
         .args([absolute(&args.checkout)?, absolute(&args.broker)?, client])
         .arg(format!("--clusters={}", args.clusters))
         .args(args.only.iter().map(|name| format!("--only={name}")))
-        .run()
+        .exec()
 }
 
 /// Builds today's client as an example of another commit's bmq-tokio, and returns its path.

@@ -80,6 +80,20 @@ impl Cmd {
         self.check(status)
     }
 
+    /// Prints the command, and replaces this process with it, so that it gets the signals for this process.
+    #[cfg(unix)]
+    pub(crate) fn exec(mut self) -> Result<()> {
+        self.show();
+        let error = std::os::unix::process::CommandExt::exec(&mut self.inner);
+        self.check(Err(error))
+    }
+
+    /// Prints and runs the command. Other systems cannot replace a process.
+    #[cfg(not(unix))]
+    pub(crate) fn exec(self) -> Result<()> {
+        self.run()
+    }
+
     /// Runs a command that installs something. A failure means that it is not available on this machine.
     pub(crate) fn install(self, what: &str) -> Result<()> {
         self.run().context(crate::outcome::Stop::Missing(what.to_owned()))

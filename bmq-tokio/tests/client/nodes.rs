@@ -54,6 +54,27 @@ async fn an_address_that_was_down_is_tried_again() {
 }
 
 #[tokio::test]
+async fn a_broken_connection_leads_to_the_same_node_before_the_others() {
+    let broker = Scripted::default();
+    let addresses = [broker.listen(0).await, broker.listen(1).await];
+    // The other node must not wait for the backoff.
+    let client = Options::new().backoff(SECOND * 1000, SECOND * 1000).connect_any(addresses).await.unwrap();
+    let producer = client.producer(A).await.unwrap();
+    broker.change(|state| state.silence_leader(1));
+    let receipt = producer.post(&[], "a").await.unwrap();
+    for reconnects in 1..=2 {
+        sleep(SECOND * 3 / 2).await;
+        broker.change(|state| state.cuts += 1);
+        soon(client.state().wait_for(|_| client.counters().reconnects == reconnects)).await.unwrap();
+        broker.change(crate::scripted::State::replace_leader);
+        broker.change(|state| state.down_node = Some(0));
+    }
+    soon(receipt).await.unwrap();
+    assert_eq!(broker.state().connections, [0, 0, 1]);
+    assert_eq!(broker.state().queue(A).payloads(), ["a"]);
+}
+
+#[tokio::test]
 async fn the_backoff_lies_between_rounds_and_each_counts_as_one_attempt() {
     let (broker, addresses) = cluster().await;
     let client =

@@ -54,7 +54,7 @@ impl Output {
     ///
     /// After a reconnect, a consumer without subscriptions has one at the broker, because a replica would otherwise
     /// discard its confirmations. That subscription has a window of 0 and the priority `i32::MIN / 2`, so it gets no
-    /// message, and takes none from other consumers.
+    /// message, and takes none from a consumer whose priority is at least that.
     ///
     /// # Errors
     /// [`Error::Usage`] if an expression is invalid, if the queue is closed or

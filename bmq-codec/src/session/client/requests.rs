@@ -13,7 +13,7 @@ use crate::session::{DEFAULT_APP, Handle, Subscription};
 use alloc::string::{String, ToString};
 use alloc::vec::Vec;
 
-/// Gets no message, and takes none from another consumer. The broker refuses the priority `i32::MIN`.
+/// Gets no message, and takes none from a consumer with an ordinary priority. The broker refuses the priority `i32::MIN`.
 static EMPTY_WINDOW: [Subscription; 1] = [Subscription {
     id: 0,
     expression: String::new(),

@@ -109,7 +109,7 @@ impl Output {
     /// false and stays if the stall has ended meanwhile.
     ///
     /// Each queue then repeats only its oldest message, under a new GUID, and the others wait until the node has stored
-    /// that one. This proves a quorum, but **the cluster can store that message twice**. Each connection does this until
+    /// that one. This proves a quorum, but **the cluster can store that message twice**. Each connection makes such a copy until
     /// one has given the proof. [`Ack::guid`](super::Ack::guid) is that of the last copy.
     pub fn leave_node(&mut self, skipped: usize) -> bool {
         if self.link != Link::Open || self.stalls.silence.is_broken || self.nodes_to_try() == 0 {
