@@ -39,6 +39,7 @@ pub fn of_target(target: &str) -> io::Result<Vec<Seed>> {
         "bmq_expression" => expressions(),
         "bmq_inflate" => zlib_streams(),
         "bridge_readers" => bridge_inputs()?,
+        "connection" => numbered((0..60).map(crate::simulation::connection::script)),
         "session_bytes" => strangers()?,
         #[cfg(feature = "inspector")]
         "wirescope_ledger" => captures_to_merge(),

@@ -220,7 +220,7 @@ fn chosen(targets: Vec<String>, asked: &[String]) -> Result<Vec<String>> {
 /// Runs one target.
 fn run_target(ws: &Workspace, start: &str, target: &str, seconds: u32, seed: u32, logs: &Path) -> Run {
     let options = format!("-max_total_time={seconds} -seed={seed} -rss_limit_mb=2048 -print_final_stats=1");
-    let search = if target.starts_with("session_") { SESSION } else { "" };
+    let search = if target.starts_with("session_") || target == "connection" { SESSION } else { "" };
     let path = logs.join(format!("{target}.log"));
     let run = || -> Result<(String, bool)> {
         let cmd = ws.cmd(&format!("{start} {target} -- {options} {search}"));

@@ -40,6 +40,7 @@ pub mod limits {
 
     /// The limits of a client. It accepts events of up to 536,870,912 bytes from a broker.
     #[must_use]
+    #[doc(alias = "LIMITS")]
     pub const fn client() -> Limits {
         Limits::new().with_max_frame(EVENT_SOFT_MAX).with_max_message(INFLATED_SOFT_MAX)
     }

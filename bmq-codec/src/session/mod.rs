@@ -21,6 +21,7 @@
 //! send grow with your requests and those of the peer. [`SessionLimits`] bounds both. A busy session keeps
 //! its large buffers, and gives them back one second after it last needed them.
 
+#[doc(alias("server"))]
 pub mod broker;
 pub mod client;
 mod incoming;

@@ -10,6 +10,9 @@ use core::time::Duration;
 /// only [`pause_reading`](Self::pause_reading), [`fill`](Self::fill) and [`set_limits`](Self::set_limits) from this page.
 /// Each `Output` has these methods itself, so import the trait only for code that serves several protocols.
 ///
+/// **`Connection` supports only these six sessions.** It also calls hidden methods, whose defaults describe a server. So it
+/// would take a client that you have wrapped in your own type for a server, and a lost connection for a clean end.
+///
 /// # The layer below `Connection`
 ///
 /// A loop that must own its buffers, for example for vectored writes, calls the other methods itself. It passes the time as
@@ -122,6 +125,12 @@ pub trait Session {
     #[doc(hidden)]
     fn connection_role(&self) -> Role {
         Role::Server { can_answer: true }
+    }
+
+    /// Adds a read that happened before the application's latest calls.
+    #[doc(hidden)]
+    fn received_earlier(&mut self, input: &mut Self::Input, len: usize, read_at: Duration) {
+        self.received(input, len, read_at);
     }
 
     /// Tells a client that it has no connection. `unwritten` is a whole transmission that was not finished.

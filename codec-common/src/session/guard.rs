@@ -82,6 +82,9 @@ pub struct Guard {
     pub has_any_message_len: bool,
     /// All that a server's application has taken and not answered.
     pub unanswered: Load,
+    /// True while the session gets a read that happened before the application's latest calls. Their bytes then do not
+    /// count as unsent, and their timeouts do not start.
+    pub is_earlier_read: bool,
     now: Duration,
     is_paused: bool,
     is_closed: bool,
@@ -96,6 +99,8 @@ pub struct Guard {
     is_logged_in: bool,
     buffered: usize,
     unfinished: Option<Unfinished>,
+    /// The last time at which a delivery, or a part of a frame, arrived.
+    downloaded_at: Option<Duration>,
     input_burst: Burst,
     output_burst: Burst,
 }
@@ -118,6 +123,7 @@ impl Guard {
             defaults: SessionLimits::new(),
             has_any_message_len: false,
             unanswered: Load { count: 0, bytes: 0 },
+            is_earlier_read: false,
             now,
             is_paused: false,
             is_closed: false,
@@ -128,6 +134,7 @@ impl Guard {
             is_logged_in: false,
             buffered: 0,
             unfinished: None,
+            downloaded_at: None,
             input_burst: Burst::NONE,
             output_burst: Burst::NONE,
         }
@@ -170,6 +177,7 @@ impl Guard {
         self.is_logged_in = false;
         self.buffered = 0;
         self.unfinished = None;
+        self.downloaded_at = None;
         self.input_burst = Burst::NONE;
         self.output_burst = Burst::NONE;
     }
@@ -236,12 +244,37 @@ impl Guard {
     /// `unfinished` is the offset in the stream of the oldest frame or operation that the peer has to finish.
     #[inline]
     pub fn drained(&mut self, buffered: usize, unfinished: Option<u64>) {
+        if self.has_input && unfinished.is_some() {
+            self.downloading();
+        }
         self.has_input = false;
         self.buffered = buffered;
         if self.unfinished.map(|known| known.offset) != unfinished {
             self.unfinished =
                 unfinished.map(|offset| Unfinished { offset, waited: Duration::ZERO, arrived: 0 });
         }
+    }
+
+    /// Returns true if a frame or an operation has begun to arrive, and is not complete.
+    #[must_use]
+    pub const fn has_unfinished_input(&self) -> bool {
+        self.unfinished.is_some()
+    }
+
+    /// Records that a client has received a delivery, or a part of a frame.
+    #[inline]
+    pub const fn downloading(&mut self) {
+        self.downloaded_at = Some(self.now);
+    }
+
+    /// Returns what remains of `timeout` if it counts from the end of the last download; `None` if nothing does.
+    ///
+    /// An answer waits in line after the deliveries. A client gives this time to the requests that it sends by itself to
+    /// keep a subscription.
+    #[must_use]
+    pub fn left_after_download(&self, timeout: Duration) -> Option<Duration> {
+        let left = timeout.saturating_sub(self.now.saturating_sub(self.downloaded_at?));
+        (!left.is_zero()).then_some(left)
     }
 
     /// Records that `buffered` bytes wait for the answer to the login. The session asks for no more, because more
@@ -406,7 +439,7 @@ impl Guard {
     pub fn check_unsent(&self, unsent: usize, is_logged_in: bool) -> Result<(), Overrun> {
         let max = self.limits.max_unsent();
         let max = if is_logged_in { max } else { max.min(LOGIN_UNSENT) };
-        if unsent > max { Err(Overrun::Unsent) } else { Ok(()) }
+        if unsent > max && !self.is_earlier_read { Err(Overrun::Unsent) } else { Ok(()) }
     }
 
     /// Returns the time at which unfinished input has waited too long, or the buffers are given back.

@@ -5,6 +5,8 @@
 /// `Output` has a field `guard`. The trait's other methods call those of `Output` and `Input` with the same names.
 /// A block after the types contains further methods of the trait. Documentation before the types of a client is added
 /// to that of `pause_reading`.
+///
+/// This starts the last part of the page of `Output`, so only methods of the layer below `Connection` may follow it.
 #[doc(hidden)]
 #[macro_export]
 macro_rules! impl_session {
@@ -19,29 +21,6 @@ macro_rules! impl_session {
     (|$this:ident| $is_congested:expr; $(#[$pause_doc:meta])* $output:ident, $input:ident, $event:ident, $error:ident $({ $($more:tt)* })?) => {
         /// # Back pressure and limits
         impl $output {
-            /// Returns true if [a loop without `Connection`](codec_common::session::Session) should read.
-            #[inline]
-            #[must_use]
-            pub fn wants_input(&self) -> bool {
-                self.guard.wants_input() && !self.is_congested()
-            }
-
-            /// Returns true if a server [should take no events](codec_common::session::Session::is_congested)
-            /// until it has transmitted. A client is never congested.
-            #[inline]
-            #[must_use]
-            pub fn is_congested(&self) -> bool {
-                let $this = self;
-                $is_congested
-            }
-
-            /// Tells the session that a write has taken [some bytes, but not all](codec_common::session::Session::wrote_part),
-            /// so that it does not take a slow peer for dead.
-            #[inline]
-            pub fn wrote_part(&mut self) {
-                self.guard.wrote_part(self.is_congested());
-            }
-
             /// Tells the session that you [stop reading](codec_common::session::Session::pause_reading), so that
             /// it does not take the peer for dead.
             $(#[$pause_doc])*
@@ -69,6 +48,35 @@ macro_rules! impl_session {
             }
         }
 
+        /// # The layer below `Connection`
+        ///
+        /// [`Connection`](codec_common::session::Connection) makes the calls from here on for you.
+        /// [`Session`](codec_common::session::Session) has their rules.
+        impl $output {
+            /// Returns true if [a loop without `Connection`](codec_common::session::Session) should read.
+            #[inline]
+            #[must_use]
+            pub fn wants_input(&self) -> bool {
+                self.guard.wants_input() && !self.is_congested()
+            }
+
+            /// Returns true if a server [should take no events](codec_common::session::Session::is_congested)
+            /// until it has transmitted. A client is never congested.
+            #[inline]
+            #[must_use]
+            pub fn is_congested(&self) -> bool {
+                let $this = self;
+                $is_congested
+            }
+
+            /// Tells the session that a write has taken [some bytes, but not all](codec_common::session::Session::wrote_part),
+            /// so that it does not take a slow peer for dead.
+            #[inline]
+            pub fn wrote_part(&mut self) {
+                self.guard.wrote_part(self.is_congested());
+            }
+        }
+
         impl $crate::session::Session for $output {
             type Input = $input;
             type Event<'i> = $event<'i>;
@@ -92,6 +100,13 @@ macro_rules! impl_session {
             #[inline]
             fn received(&mut self, input: &mut $input, len: usize, now: core::time::Duration) {
                 input.received(len, now, self);
+            }
+
+            #[inline]
+            fn received_earlier(&mut self, input: &mut $input, len: usize, read_at: core::time::Duration) {
+                self.guard.is_earlier_read = true;
+                input.received(len, read_at, self);
+                self.guard.is_earlier_read = false;
             }
 
             #[inline]
@@ -130,18 +145,8 @@ macro_rules! impl_session {
 #[macro_export]
 macro_rules! impl_server {
     ($output:ident, $($types:tt)+) => {
-        $crate::impl_session!(server $output, $($types)+);
-
-        /// # Sending and the fill level
+        /// # The fill level
         impl $output {
-            /// Removes and returns the bytes to send.
-            #[must_use = "the session does not keep the bytes"]
-            pub fn transmit(&mut self) -> alloc::vec::Vec<u8> {
-                let mut bytes = alloc::vec::Vec::new();
-                self.transmit_into(&mut bytes);
-                bytes
-            }
-
             /// Returns how full the session is.
             ///
             /// `pending` counts the requests and messages that you have taken and not answered, and `stored_bytes`
@@ -164,6 +169,18 @@ macro_rules! impl_server {
             pub const fn set_max_untransmitted_bytes(&mut self, max: usize) {
                 self.guard.set_defaults(self.guard.defaults().with_max_unsent(max));
                 self.set_limits(self.limits().with_max_unsent(max));
+            }
+        }
+
+        $crate::impl_session!(server $output, $($types)+);
+
+        impl $output {
+            /// Removes and returns the bytes to send.
+            #[must_use = "the session does not keep the bytes"]
+            pub fn transmit(&mut self) -> alloc::vec::Vec<u8> {
+                let mut bytes = alloc::vec::Vec::new();
+                self.transmit_into(&mut bytes);
+                bytes
             }
         }
     };

@@ -1,6 +1,6 @@
 //! The parts of a session that do not depend on the protocol.
 //!
-//! [`Connection`] drives any [`Session`]. Each codec exports both from its module `session`.
+//! [`Connection`] drives the six [`Session`]s of the codecs. Each codec exports both from its module `session`.
 //!
 //! [`Pending`], [`Heartbeat`], [`space`] and [`transmit_into`] are parts from which the codecs build their
 //! sessions. Programs do not need them: use the module `session` of your protocol's crate.

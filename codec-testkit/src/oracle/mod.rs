@@ -88,8 +88,9 @@ pub const ALL: &[(&str, Oracle)] = &[
     ("wirescope_stats", wirescope_stats),
 ];
 
-/// The simulations of the sessions, by the names of their fuzz targets. The test `session` runs them.
+/// The simulations of the sessions, by the names of their fuzz targets. The tests `session` and `connection` run them.
 pub const SIMULATIONS: &[(&str, Oracle)] = &[
+    ("connection", simulation::connection::run),
     ("session_bmq_broker", simulation::bmq::broker::run),
     ("session_bmq_client", simulation::bmq::client::run),
     ("session_fila_client", simulation::fila::client::run),

@@ -6,6 +6,9 @@
 #[cfg(any(feature = "bmq", feature = "fila", feature = "mx"))]
 pub mod trace;
 
+#[cfg(all(feature = "bmq", feature = "fila", feature = "mx"))]
+pub mod connection;
+
 #[cfg(feature = "oracles")]
 pub mod stranger;
 

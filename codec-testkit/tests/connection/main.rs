@@ -1,20 +1,21 @@
 //! `Connection` with all six sessions: one test for each rule of the loop, and a simulation.
 
+mod any_order;
+mod closing;
+mod downloads;
 mod failures;
-mod network;
-mod protocols;
-mod simulation;
 mod timers;
-mod world;
 
 use std::time::Duration;
 
+use any_order::*;
+use closing::*;
 use codec_common::session::{Progress, Session, SessionLimits};
 use codec_testkit::alloc_count;
+use codec_testkit::simulation::connection::{self as simulation, network, protocols, world};
 use failures::*;
 use network::Side::{Client, Server};
 use protocols::{Bmq, Fila, Mx, Outcome, Protocol};
-use simulation::keeps_the_laws_in_any_order_of_calls;
 use timers::*;
 use world::{ALL, End, SECOND, World};
 
@@ -22,6 +23,40 @@ codec_testkit::count_allocations!();
 
 const NOTHING: [usize; 2] = [0, 0];
 const MOMENT: Duration = Duration::from_millis(100);
+
+/// Runs every third seed, so that the test threads share the work.
+fn simulate(first_seed: u64) {
+    let seeds = std::env::var("CONNECTION_SEEDS").map_or(120, |count| count.parse().unwrap());
+    for seed in (first_seed..).step_by(3).take(seeds) {
+        println!("seed {seed}");
+        simulation::run(&simulation::script(seed));
+    }
+}
+
+#[test]
+fn blazingmq_keeps_the_laws_in_any_order_of_calls() {
+    simulate(0);
+}
+
+#[test]
+fn fila_keeps_the_laws_in_any_order_of_calls() {
+    simulate(1);
+}
+
+#[test]
+fn messagex_keeps_the_laws_in_any_order_of_calls() {
+    simulate(2);
+}
+
+#[test]
+fn the_kept_inputs_of_the_fuzz_target_pass() {
+    let inputs: Vec<_> = codec_testkit::fixtures::kept("connection").collect();
+    assert!(!inputs.is_empty());
+    for (number, input) in (1..).zip(inputs) {
+        println!("testdata/fuzz/connection.txt:{number}");
+        simulation::run(&input);
+    }
+}
 
 fn an_answer_in_the_socket_beats_its_timeout<P: Protocol>() {
     for sends_again in [false, true] {
@@ -344,7 +379,7 @@ fn a_late_answer_can_cause_an_event_in_a_closing_fila_server() {
     world.run_sides(&[Server], MOMENT);
     assert!(world.server.is_closing());
     world.server.session_mut().accept(request, &ConsumeOk::default());
-    assert!(world.wait(Server, NOTHING).is_zero());
+    assert_eq!(world.wait(Server, NOTHING), Duration::from_millis(1));
     assert!(matches!(world.server.next_event(), Some((Ok(ServerEvent::Cancel(other)), _)) if other == id));
 }
 
@@ -391,7 +426,14 @@ macro_rules! protocols {
 }
 
 protocols! {
-    keeps_the_laws_in_any_order_of_calls
+    writes_and_counts_a_late_report_while_an_event_waits
+    offers_no_byte_of_a_socket_that_is_gone
+    deliveries_keep_no_event_waiting
+    deliveries_after_a_read_do_not_count_against_it
+    the_timeout_of_a_call_does_not_start_at_an_earlier_read
+    close_answers_what_was_read_and_takes_no_more
+    close_waits_for_a_congested_client_but_not_for_ever
+    close_does_nothing_for_a_client
     an_answer_in_the_socket_beats_its_timeout
     answers_beat_their_timeouts_from_anywhere_in_the_socket
     results_that_have_arrived_survive_a_failed_write

@@ -33,6 +33,7 @@ mod convert;
 mod error;
 mod incoming;
 mod peer;
+#[doc(alias("broker"))]
 pub mod server;
 
 pub use codec_common::session::{Connection, ConnectionError, Fill, Progress, Session, SessionLimits, Wait};

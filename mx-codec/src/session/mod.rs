@@ -13,6 +13,7 @@
 //!
 //! A [fatal](Error::is_fatal) error ends the connection, as in the official broker and its SDKs.
 
+#[doc(alias("server"))]
 pub mod broker;
 pub mod client;
 mod error;

@@ -20,6 +20,7 @@ impl Output {
     ///
     /// A `Configure` is refused instead if its consumer has closed the queue in the meantime, or if you have
     /// accepted a later one for the same handle.
+    #[doc(alias("welcome"))]
     pub fn accept(&mut self, request: Unanswered) {
         self.accept_with(request, &AcceptOptions::new());
     }

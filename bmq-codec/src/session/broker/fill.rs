@@ -1,15 +1,6 @@
 //! The limits of the session.
 
-use super::{BrokerEvent, Input, Output};
-use crate::session::Error;
-use codec_common::session::Role;
-
-codec_common::impl_server!(Output, Input, BrokerEvent, Error {
-    #[inline]
-    fn connection_role(&self) -> Role {
-        Role::Server { can_answer: !self.has_ended() }
-    }
-});
+use super::Output;
 
 /// # Requests that wait
 impl Output {

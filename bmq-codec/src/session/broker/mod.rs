@@ -70,8 +70,6 @@ mod options;
 mod queues;
 
 // Rustdoc lists methods in the order of these modules. The empty lines keep rustfmt from sorting them.
-mod output;
-
 mod answers;
 
 mod messages;
@@ -81,6 +79,8 @@ mod fill;
 mod requests;
 
 mod subscriptions;
+
+mod output;
 
 pub use crate::message::stored::StoredMessage;
 pub use messages::Delivery;
@@ -131,6 +131,7 @@ pub struct Settings {
     /// The number of unanswered heartbeat requests after which a connection is closed; 0 for no heartbeats.
     pub max_missed_heartbeats: u32,
     /// The time that a client has to introduce itself and be accepted; 0 for no limit.
+    #[doc(alias("login_timeout", "timeout"))]
     pub negotiation_timeout: Duration,
     /// Six bytes that no other connection has. They make the GUIDs unique that the broker assigns to messages
     /// without one.
@@ -165,6 +166,7 @@ pub fn accept(settings: Settings, now: Duration) -> (Input, Output) {
 ///
 /// [`Output::queue_uri`] and [`Output::queue_app`] return the names that belong to a [`Handle`].
 #[derive(Debug)]
+#[doc(alias("ServerEvent"))]
 pub enum BrokerEvent<'i> {
     /// A client introduces itself. It can do nothing else before you accept it. Its further input waits. A refusal
     /// ends the session.

@@ -1,7 +1,7 @@
 //! The state of a connection, and its timers.
 
 use super::queues::Queues;
-use super::{Found, Settings, check_control_len, ended};
+use super::{BrokerEvent, Found, Input, Settings, check_control_len, ended};
 use crate::build::{HEARTBEAT_REQ, HEARTBEAT_RSP};
 use crate::compression::Inflater;
 use crate::message::cursor::Cursor;
@@ -11,7 +11,7 @@ use crate::session::{Error, Guids, Handle};
 use crate::{Body, Dialect, EncodingType, Event, Limits, MessageGuid, limits};
 use alloc::collections::VecDeque;
 use alloc::vec::Vec;
-use codec_common::session::{Guard, Heartbeat, LOGIN_FRAME, Load, Overrun, earlier};
+use codec_common::session::{Guard, Heartbeat, LOGIN_FRAME, Load, Overrun, Role, earlier};
 use core::time::Duration;
 
 /// The session of a broker with one client. Call its methods to answer and to deliver.
@@ -69,9 +69,13 @@ pub(super) struct Client {
     pub(super) reads_new_properties: bool,
 }
 
-/// # The layer below `Connection`
-///
-/// [`Connection`](crate::session::Connection) makes these calls for you. [`Session`](crate::session::Session) has their rules.
+codec_common::impl_server!(Output, Input, BrokerEvent, Error {
+    #[inline]
+    fn connection_role(&self) -> Role {
+        Role::Server { can_answer: !self.has_ended() }
+    }
+});
+
 impl Output {
     pub(super) fn new(settings: Settings, now: Duration) -> Self {
         Self {

@@ -5,8 +5,8 @@ use super::errors::{DISCONNECTED, NOT_OPEN};
 use super::output::Output;
 use super::queue::{Goal, Queue, Stage};
 use crate::schema::QueueFlags;
-use crate::session::{Error, Handle, Transmission};
-use crate::{Body, ConfirmMessage, MessageGuid, Split, limits, split_frame};
+use crate::session::{Error, Handle};
+use crate::{ConfirmMessage, MessageGuid};
 use alloc::collections::BTreeSet;
 use core::mem;
 
@@ -32,6 +32,7 @@ impl Output {
     /// After a lost connection, the confirmation waits until the queue is open again, and the session drops a copy
     /// of the message that arrives later. This does nothing for a broadcast queue, or if the queue is closed.
     #[inline]
+    #[doc(alias("ack", "settle"))]
     pub fn confirm(&mut self, message: Unconfirmed) {
         let _ = self.try_confirm(message);
     }
@@ -72,25 +73,6 @@ impl Output {
         self.lost_confirmations
     }
 
-    /// Takes back the confirmations in a transmission that you could not write completely, so that the next
-    /// connection repeats them. Pass all its bytes, before [`connection_lost`](super::Input::connection_lost).
-    pub fn recall_confirmations(&mut self, mut transmission: &[u8]) {
-        while let Ok(Split::Frame { frame, rest }) = split_frame(transmission, &limits::client()) {
-            if let Ok(Body::Confirm(confirms)) = frame.decode().and_then(|event| event.body()) {
-                for ConfirmMessage { queue_id, sub_queue_id, guid } in confirms.iter() {
-                    let _ = self.hold_confirmation(Handle { queue_id, sub_queue_id }, guid);
-                }
-            }
-            transmission = rest;
-        }
-    }
-
-    /// Takes back the confirmations in a [`Transmission`] that you could not write completely, so that the next
-    /// connection repeats them. Call this before [`connection_lost`](super::Input::connection_lost).
-    pub fn recall_transmission(&mut self, transmission: &Transmission) {
-        transmission.events().for_each(|event| self.recall_confirmations(event));
-    }
-
     #[inline]
     fn listening_queue(&self, message: &Unconfirmed) -> Option<&Queue> {
         let queue = self.queues.get(message.handle).filter(|queue| queue.flags.contains(QueueFlags::READ))?;
@@ -117,7 +99,7 @@ impl Output {
     }
 
     #[cold]
-    fn hold_confirmation(&mut self, handle: Handle, guid: MessageGuid) -> Result<(), Error> {
+    pub(super) fn hold_confirmation(&mut self, handle: Handle, guid: MessageGuid) -> Result<(), Error> {
         let error = match self.queues.get_mut(handle) {
             Some(queue) if queue.is_broadcast => return Ok(()),
             _ if self.link.has_left() => DISCONNECTED,

@@ -101,6 +101,7 @@ pub struct Ack {
 /// the queue or the connection is closed. Messages of a broadcast queue need no confirmation.
 #[derive(Debug)]
 #[must_use = "the broker delivers an unconfirmed message again"]
+#[doc(alias("Unsettled"))]
 pub struct Unconfirmed {
     pub(super) handle: Handle,
     pub(super) guid: MessageGuid,

@@ -107,17 +107,15 @@ mod routes;
 mod unacknowledged;
 
 // Rustdoc lists methods in the order of these modules. The empty lines keep rustfmt from sorting them.
-mod output;
+mod produce;
+
+mod confirm;
 
 mod reconcile;
 
-mod restore;
-
-mod produce;
-
 mod consume;
 
-mod confirm;
+mod restore;
 
 mod fill;
 
@@ -126,6 +124,10 @@ mod connection;
 mod stall;
 
 mod library;
+
+mod output;
+
+mod recall;
 
 pub use events::{Ack, ClientEvent, PutError, Refusal, Unconfirmed};
 pub use options::{PutOptions, Timeout};

@@ -78,9 +78,26 @@ pub(super) enum Timer {
     Disconnect,
 }
 
-/// # The layer below `Connection`
-///
-/// [`Connection`](crate::session::Connection) makes these calls for you. [`Session`](crate::session::Session) has their rules.
+codec_common::impl_session!(client Output, Input, ClientEvent, Error {
+    #[inline]
+    fn connection_role(&self) -> Role {
+        let has_disconnected = self.link.is_leaving() || self.link == Link::Disconnected;
+        let lacks_answer = self.broker.has_accepted && !self.is_disconnect_answered();
+        Role::Client { has_disconnected, lacks_answer }
+    }
+
+    fn end_connection(&mut self, input: &mut Input, unwritten: &[u8], now: Duration) {
+        if !self.is_disconnect_answered() {
+            self.recall_confirmations(unwritten);
+        }
+        input.connection_lost(now, self);
+    }
+
+    fn start_connection(&mut self, input: &mut Input, now: Duration) {
+        input.reconnect(now, self);
+    }
+});
+
 impl Output {
     pub(super) fn new(settings: Settings, now: Duration) -> Self {
         let guids = settings.guid_client_id.map(|client_id| Guids { client_id, began: now });
@@ -204,8 +221,10 @@ impl Output {
 
     fn set_time(&mut self, now: Duration) {
         let now = self.guard.set_time(now);
-        self.timers.start(now);
-        self.unacknowledged.time_limits.start(now);
+        if !self.guard.is_earlier_read {
+            self.timers.start(now);
+            self.unacknowledged.time_limits.start(now);
+        }
         // A loop that missed a heartbeat was stalled. Its last messages must not count as newer than they are.
         self.unacknowledged.messages.start(self.heartbeat.deadline().map_or(now, |due| due.min(now)));
         if self.events.is_empty() && !self.never_sent.is_empty() {
@@ -277,7 +296,10 @@ impl Output {
             Body::HeartbeatReq => self.send_heartbeat(&HEARTBEAT_RSP),
             Body::HeartbeatRsp => {}
             _ if self.link.is_starting() => return Err(Error::NoNegotiation),
-            Body::Push(_) => self.delivering.messages = Cursor::new::<Push>(&event, Strictness::Official)?,
+            Body::Push(_) => {
+                self.guard.downloading();
+                self.delivering.messages = Cursor::new::<Push>(&event, Strictness::Official)?;
+            }
             Body::Ack(acks) => acks.iter().for_each(|ack| self.acknowledged(&ack)),
             // Event types that brokers do not send to clients.
             _ => {}
@@ -286,23 +308,3 @@ impl Output {
         Ok(Some(()))
     }
 }
-
-codec_common::impl_session!(client Output, Input, ClientEvent, Error {
-    #[inline]
-    fn connection_role(&self) -> Role {
-        let has_disconnected = self.link.is_leaving() || self.link == Link::Disconnected;
-        let lacks_answer = self.broker.has_accepted && !self.is_disconnect_answered();
-        Role::Client { has_disconnected, lacks_answer }
-    }
-
-    fn end_connection(&mut self, input: &mut Input, unwritten: &[u8], now: Duration) {
-        if !self.is_disconnect_answered() {
-            self.recall_confirmations(unwritten);
-        }
-        input.connection_lost(now, self);
-    }
-
-    fn start_connection(&mut self, input: &mut Input, now: Duration) {
-        input.reconnect(now, self);
-    }
-});

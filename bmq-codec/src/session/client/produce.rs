@@ -31,6 +31,7 @@ impl Output {
     /// # Errors
     /// [`Error::Usage`] if the queue is not open for writing or the session has ended, [`Error::Full`] if too
     /// many messages wait, [`Error::Encode`] if the message is invalid, for example empty.
+    #[doc(alias("send", "enqueue", "publish"))]
     pub fn put(
         &mut self,
         handle: Handle,
@@ -139,6 +140,7 @@ impl Output {
     ///
     /// # Errors
     /// If the status is not `SUCCESS`.
+    #[doc(alias("was_never_sent"))]
     pub fn outcome(&self, ack: &Ack) -> Result<MessageGuid, PutError> {
         match ack.status {
             Some(AckStatus::SUCCESS) => Ok(ack.guid),

@@ -28,6 +28,7 @@ impl Output {
     /// [`Error::Usage`] if the URI or an expression is invalid, if the queue is already open, or if the session
     /// has ended. [`QueueUri::parse`] and [`Expression::parse`] give the position of a mistake.
     /// [`Error::Full`] if too many requests wait.
+    #[doc(alias("consume", "subscribe"))]
     pub fn open(
         &mut self,
         uri: &str,
@@ -237,6 +238,9 @@ impl Output {
             _ if queue.is_restoring() => self.keep_waiting(handle),
             _ if queue.is_changing() && queue.remote.stream != Stream::Stale => {
                 self.fail_change(handle, &Refusal::timeout());
+                self.timers.insert(Timer::Request(handle), (), self.timeouts.configure);
+            }
+            _ if self.guard.left_after_download(self.timeouts.configure).is_some() => {
                 self.timers.insert(Timer::Request(handle), (), self.timeouts.configure);
             }
             // The queue and its messages survive, and the next connection starts from a known state.

@@ -73,7 +73,8 @@ impl<S: Session> Connection<S> {
     /// Gives up the socket, or an attempt to get one. Nothing more is read or written.
     ///
     /// Call it if a client cannot connect. Its calls then wait for [`reconnect`](Self::reconnect) without a handshake, and
-    /// `disconnect` gives them their results at once.
+    /// `disconnect` gives them their results at once. Their time limits run with the times that you pass here, so take the
+    /// events after each attempt.
     pub fn lost(&mut self, now: Duration) {
         self.apply_reports();
         self.socket.has_failed = true;
@@ -84,6 +85,28 @@ impl<S: Session> Connection<S> {
         if self.phase == Phase::Open && !has_input {
             self.start_closing(now);
         }
+        self.pass_offline_time(now);
+    }
+
+    /// Ends a server's connection in order, for example at SIGTERM. Continue the loop for [the end](Self#the-end).
+    ///
+    /// The session gets no further input. You still get the events that were read, also during a pause, and the client gets
+    /// your answers and earlier deliveries. [`wait`](Self::wait) then returns `Ok(None)`. The client sees the end of the
+    /// stream, as if the connection was lost.
+    ///
+    /// Returns false, and does nothing, for a client. Call its session's `disconnect` instead.
+    #[doc(alias = "shutdown")]
+    pub fn close(&mut self, now: Duration) -> bool {
+        if self.is_client() {
+            return false;
+        }
+        self.apply_reports();
+        self.session.resume_reading();
+        if self.phase == Phase::Open && !self.is_over() {
+            self.has_closed = true;
+            self.start_closing(now.max(self.session_time));
+        }
+        true
     }
 
     /// Returns true if the connection is closing or closed, and you have taken its events.
@@ -128,12 +151,16 @@ impl<S: Session> Connection<S> {
         if let Role::Client { has_disconnected, lacks_answer } = self.session.connection_role() {
             let is_clean = has_disconnected && !lacks_answer && self.session.has_ended();
             if !is_clean || self.fatal_error().is_some() {
-                self.close(Some(ConnectionError::Lost), now);
+                self.finish(Some(ConnectionError::Lost), now);
             }
         }
     }
 
     pub(super) fn plan_closing(&mut self, now: Duration) -> Option<Plan> {
+        // A pause must not hide the last requests.
+        if self.has_closed {
+            self.session.resume_reading();
+        }
         if self.has_late_events() {
             self.has_events = true;
             if self.takes_events() {
@@ -145,7 +172,7 @@ impl<S: Session> Connection<S> {
             .then(|| self.socket.wrote_at.saturating_add(self.closing_timeout));
         let error = if self.socket.has_failed {
             // A client has all its results by now. A server whose session goes on has lost its client.
-            let is_orderly = self.session.has_ended() || self.socket.is_at_end;
+            let is_orderly = self.session.has_ended() || self.socket.is_at_end || self.has_closed;
             let is_clean = self.is_client() || (is_finished && is_orderly);
             (!is_clean).then_some(ConnectionError::Lost)
         } else if deadline.is_some_and(|deadline| deadline <= now) {
@@ -157,12 +184,14 @@ impl<S: Session> Connection<S> {
             let reads = !self.socket.is_at_end;
             return Some(Plan { reads, shuts_down: is_finished && !self.socket.is_shut_down, deadline });
         };
-        let is_truncated = !self.session.has_ended() && self.session.fill().buffered_bytes > 0;
-        self.close(error.or(is_truncated.then_some(ConnectionError::Lost)), now);
+        // `close` can come in the middle of a frame.
+        let is_truncated =
+            !self.has_closed && !self.session.has_ended() && self.session.fill().buffered_bytes > 0;
+        self.finish(error.or(is_truncated.then_some(ConnectionError::Lost)), now);
         None
     }
 
-    /// Returns true if an answer has caused an event after the client closed its writing side.
+    /// Returns true if the session has an event although it gets no more input. An answer can cause one.
     fn has_late_events(&self) -> bool {
         !self.session.has_ended() && self.session.deadline().is_some_and(|due| due <= self.session_time)
     }
@@ -180,7 +209,7 @@ impl<S: Session> Connection<S> {
     }
 
     /// Gives the socket up. A fatal error of the session is a better reason than `error`.
-    fn close(&mut self, error: Option<ConnectionError<S::Error>>, now: Duration) {
+    fn finish(&mut self, error: Option<ConnectionError<S::Error>>, now: Duration) {
         self.error = self.fatal_error().map(ConnectionError::Session).or(error);
         self.lose_socket(now);
         self.phase = Phase::Closed;

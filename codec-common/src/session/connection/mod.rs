@@ -32,72 +32,40 @@ const CLOSING_TIMEOUT: Duration = Duration::from_secs(30);
 /// | [`next_event`](Self::next_event) | take an event, and answer it |
 /// | [`has_room`](Self::has_room) | learn whether a server can deliver |
 /// | [`reconnect`](Self::reconnect) | continue a client on a new socket; [`lost`](Self::lost) if there is none |
+/// | [`close`](Self::close) | end a server's connection in order |
 ///
-/// You can make these calls in any order. The time is a [`Duration`] since any fixed moment; one that goes backwards
-/// is ignored. The guide `docs/embedding.md` in the repository builds a client and a server.
+/// You can make these calls in any order. The time is a [`Duration`] since one fixed moment, which must stay the same
+/// after a reconnect: a time that goes backwards is ignored. The guide `docs/embedding.md` in the repository builds a
+/// client and a server.
+///
+/// The session must be one of the six `Output`s of the codecs. A type of your own, even one that wraps them, is not supported.
 ///
 /// # The loop
 ///
-/// This loop drives any session on a blocking socket. The [page of `Wait`](Wait) shows how tokio and mio differ.
+/// This loop drives a client or a server. The crate `codec-io` has its `transfer`: for a blocking socket, pass
+/// `|wait| codec_io::blocking::transfer(wait, &socket, start)`. It also has one for tokio. The [page of `Wait`](Wait) has the
+/// rules for other kinds of I/O.
 ///
 /// ```
-/// use codec_common::session::{Connection, ConnectionError, Progress, Session, Wait};
-/// use std::io::{self, ErrorKind, Read, Write};
-/// use std::net::{Shutdown, TcpStream};
-/// use std::time::{Duration, Instant};
+/// // In your program, import these from your codec, for example from `bmq_codec::session`.
+/// use codec_common::session::{Connection, ConnectionError, Session, Wait};
+/// use std::time::Instant;
 ///
 /// fn run<S: Session>(
 ///     connection: &mut Connection<S>,
-///     mut socket: TcpStream,
 ///     start: Instant,
+///     mut transfer: impl FnMut(&mut Wait<'_>) -> Option<std::io::Error>,
 ///     mut handle: impl FnMut(Result<S::Event<'_>, S::Error>, &mut S),
 /// ) -> Result<(), ConnectionError<S::Error>> {
 ///     while let Some(mut wait) = connection.wait(start.elapsed())? {
-///         if transfer(&mut wait, &mut socket, start).is_err() {
-///             wait.report(Progress::Failed, start.elapsed());
+///         if let Some(error) = transfer(&mut wait) {
+///             eprintln!("the socket failed: {error}");
 ///         }
 ///         while let Some((event, session)) = connection.next_event() {
 ///             handle(event, session);
 ///         }
 ///     }
 ///     Ok(())
-/// }
-///
-/// fn transfer(wait: &mut Wait<'_>, socket: &mut TcpStream, start: Instant) -> io::Result<()> {
-///     if wait.shut_down {
-///         socket.shutdown(Shutdown::Write)?;
-///         wait.report(Progress::ShutDown, start.elapsed());
-///         return Ok(());
-///     }
-///     let mut timeout = wait.timeout;
-///     if !wait.write.is_empty() {
-///         // The peer may read nothing until we have read, so neither call may block for long.
-///         timeout = Duration::from_millis(1);
-///         socket.set_write_timeout(Some(timeout))?;
-///         if let Some(len) = in_time(socket.write(wait.write))? {
-///             wait.report(Progress::Wrote(len), start.elapsed());
-///         }
-///     }
-///     if wait.read.is_empty() {
-///         std::thread::sleep(timeout);
-///         return Ok(());
-///     }
-///     socket.set_read_timeout(Some(timeout))?;
-///     if let Some(len) = in_time(socket.read(wait.read))? {
-///         wait.report(Progress::Read(len), start.elapsed());
-///     }
-///     Ok(())
-/// }
-///
-/// /// Returns `None` if a read or a write has timed out.
-/// fn in_time(result: io::Result<usize>) -> io::Result<Option<usize>> {
-///     match result {
-///         Ok(len) => Ok(Some(len)),
-///         Err(error) => match error.kind() {
-///             ErrorKind::WouldBlock | ErrorKind::TimedOut | ErrorKind::Interrupted => Ok(None),
-///             _ => Err(error),
-///         },
-///     }
 /// }
 /// ```
 ///
@@ -110,9 +78,9 @@ const CLOSING_TIMEOUT: Duration = Duration::from_secs(30);
 ///   a timeout. Any other end is an error. Calls without a
 ///   result then wait for [`reconnect`](Self::reconnect). To give up instead, call `disconnect`, and take their results
 ///   from [`next_event`](Self::next_event).
-/// - **A server** ends if its client disconnects, closes its writing side, or causes a fatal error. It waits for the
-///   answers that you still owe, writes them, and shuts down writing. It then discards input until the client closes,
-///   because a socket with unread input resets the connection, which destroys the last answers.
+/// - **A server** ends if you call [`close`](Self::close), or if its client disconnects, closes its writing side, or causes
+///   a fatal error. It waits for the answers that you still owe, writes them, and shuts down writing. It then discards
+///   input until the client closes, because a socket with unread input resets the connection, which destroys the last answers.
 pub struct Connection<S: Session> {
     input: S::Input,
     session: S,
@@ -133,6 +101,8 @@ pub struct Connection<S: Session> {
     closing_timeout: Duration,
     /// True if `reconnect` waits for the events of the old connection.
     reconnects: bool,
+    /// True if the application has ended a working connection with `close`.
+    has_closed: bool,
     /// The reason for the end, until the application has it.
     error: Option<ConnectionError<S::Error>>,
 }
@@ -161,6 +131,7 @@ impl<S: Session> Connection<S> {
             catch_up_end: None,
             closing_timeout: CLOSING_TIMEOUT,
             reconnects: false,
+            has_closed: false,
             error: None,
             session,
         }
@@ -168,7 +139,9 @@ impl<S: Session> Connection<S> {
 
     /// Returns what to wait for, or `None` if the connection has ended cleanly. Close the socket after `None` or an error.
     ///
-    /// This also runs the timers. While events wait, it returns a timeout of 0 with nothing to read or write.
+    /// This also runs the timers. While events wait, it offers only the bytes to write, with the shortest timeout, and
+    /// the timers wait too. So a loop that leaves an event there never sleeps, and sends no heartbeats. To take no events
+    /// for a while, [pause reading](Session::pause_reading).
     ///
     /// # Errors
     /// If the connection has [ended in another way](Self#the-end). Later calls return [`ConnectionError::Lost`], until a
@@ -179,7 +152,8 @@ impl<S: Session> Connection<S> {
         let plan = loop {
             self.transmit();
             if self.has_events && self.takes_events() {
-                return Ok(Some(Wait::for_events(&mut self.socket)));
+                self.pass_offline_time(now);
+                return Ok(Some(Wait::for_events(&self.transmission, &mut self.socket)));
             }
             // `None` means that the state has changed.
             let plan = match self.phase {
@@ -208,14 +182,14 @@ impl<S: Session> Connection<S> {
     ///
     /// A server returns no events while its client does not read the answers. While you have
     /// [paused reading](Session::pause_reading), received bytes do not become events, unless the connection is lost. A pause
-    /// outlasts `reconnect`, and ends with a client's `disconnect`.
+    /// outlasts `reconnect`, and ends with a client's `disconnect` and with [`close`](Self::close).
     #[inline(always)]
     #[expect(clippy::type_complexity, reason = "an alias would hide what the call returns")]
     pub fn next_event(&mut self) -> Option<(Result<S::Event<'_>, S::Error>, &mut S)> {
         if self.socket.has_news {
             self.apply_reports();
         }
-        if !self.takes_events() {
+        if !self.takes_events() && !self.ends_congestion() {
             return None;
         }
         match self.session.next(&mut self.input) {
@@ -290,6 +264,17 @@ impl<S: Session> Connection<S> {
         self.last_chance.is_none()
     }
 
+    /// Takes the bytes of a congested server if the last ones are written. Returns true if it then takes events.
+    ///
+    /// A server has room only when the last bytes are written, so its deliveries cannot keep an event waiting.
+    #[cold]
+    fn ends_congestion(&mut self) -> bool {
+        if self.session.is_congested() {
+            self.transmit();
+        }
+        self.takes_events()
+    }
+
     #[inline]
     const fn is_written(&self) -> bool {
         self.socket.written >= self.transmission.len()
@@ -298,7 +283,7 @@ impl<S: Session> Connection<S> {
     /// Takes the next bytes if the last ones are written. Until then, the session counts them, and can be congested.
     fn transmit(&mut self) {
         // A client must not count bytes as sent that no socket can take.
-        if !self.is_written() || self.socket.has_failed {
+        if !self.is_written() || !self.socket.takes_bytes() {
             return;
         }
         self.transmission.clear();
@@ -321,7 +306,7 @@ impl<S: Session> Connection<S> {
         let len = core::mem::take(&mut self.socket.received);
         if len > 0 && self.phase == Phase::Open {
             self.session_time = self.session_time.max(self.socket.read_at);
-            self.session.received(&mut self.input, len, self.session_time);
+            self.session.received_earlier(&mut self.input, len, self.session_time);
             self.has_events = true;
             self.catch_up(len);
         }

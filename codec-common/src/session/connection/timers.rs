@@ -81,6 +81,15 @@ impl<S: Session> Connection<S> {
         self.session.wants_input() || (self.catch_up_end.is_some() && !is_paused)
     }
 
+    /// Passes the time to a client without a socket. No answer can arrive, so its timers need no last chance to read.
+    pub(super) fn pass_offline_time(&mut self, now: Duration) {
+        if self.socket.has_failed && self.is_client() {
+            self.session_time = self.session_time.max(now);
+            // The timers that are due run after the received events.
+            self.session.received(&mut self.input, 0, self.session_time);
+        }
+    }
+
     fn pass_time(&mut self, now: Duration) {
         self.session_time = now;
         if self.is_client() && self.session.wants_input() {

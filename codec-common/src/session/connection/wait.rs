@@ -15,18 +15,23 @@ const MIN_TIMEOUT: Duration = Duration::from_millis(1);
 /// Wait until you can do one of the things that it offers, or until its timeout. Do that, [report](Self::report) it,
 /// and drop the value. You can also stop waiting at any time, for example because you have something to send.
 ///
-/// **Wait for reading and writing together.** A peer may read nothing until you have read its answers.
+/// The crate `codec-io` does that for a blocking socket and for tokio. For other kinds of I/O, keep these rules:
 ///
-/// | with | do this |
-/// |---|---|
-/// | a blocking socket | While there are bytes to write, give both calls a short timeout, as [this loop](super::Connection#the-loop) does. |
-/// | tokio | Give `select!` a branch for each of `read`, `write` and `timeout`. Use `read` and `write`, not `write_all`, which cannot be cancelled. |
-/// | mio | Try both calls. If neither makes progress, poll with `timeout`. |
-/// | TLS | Flush the stream when `write` is empty, while you wait for reading. For `shut_down`, send `close_notify` and flush it. |
+/// - **Wait for reading and writing together.** A peer may read nothing until you have read its answers. With mio, try
+///   both calls, and poll with `timeout` if neither makes progress.
+/// - **Report every byte that has moved.** So use calls that you can cancel, such as `write`, and not `write_all`.
+/// - **With TLS, flush** when `write` is empty, while you wait for reading. For `shut_down`, send `close_notify` and flush it.
+/// - **A write may finish later**, with io_uring or on another thread. Copy the bytes, and report the write to any later
+///   `Wait`: [`write`](Self::write) starts with the same bytes until then. A read cannot: keep its bytes until a `Wait` offers
+///   a buffer.
 pub struct Wait<'c> {
     /// The buffer to read into. If it is empty, do not read.
     pub read: &'c mut [u8],
     /// The bytes to write. If it is empty, do not write.
+    ///
+    /// Every `Wait` starts with the same bytes until you report them, also while events wait. That holds for one socket:
+    /// after a failure, [`lost`](super::Connection::lost) or [`reconnect`](super::Connection::reconnect), none of its bytes
+    /// are offered again. Do not report a write of the old socket then.
     pub write: &'c [u8],
     /// True if you should shut down the writing side of the socket. All bytes are written then.
     pub shut_down: bool,
@@ -88,6 +93,12 @@ pub(super) struct Socket {
     pub(super) has_failed: bool,
 }
 
+impl Socket {
+    pub(super) const fn takes_bytes(&self) -> bool {
+        !self.cannot_write && !self.has_failed
+    }
+}
+
 impl<'c> Wait<'c> {
     pub(super) fn new(
         plan: Plan,
@@ -97,7 +108,7 @@ impl<'c> Wait<'c> {
         socket: &'c mut Socket,
     ) -> Self {
         let transmission =
-            if socket.cannot_write { certain(transmission.get(..socket.written)) } else { transmission };
+            if socket.takes_bytes() { transmission } else { certain(transmission.get(..socket.written)) };
         let timeout = plan.deadline.map_or(MAX_TIMEOUT, |deadline| deadline.saturating_sub(now));
         Self {
             space_len: space.len(),
@@ -111,29 +122,27 @@ impl<'c> Wait<'c> {
         }
     }
 
-    /// Offers no write either: it would make room for deliveries, which could keep the events waiting forever.
-    pub(super) const fn for_events(socket: &'c mut Socket) -> Self {
-        Self {
-            read: &mut [],
-            write: &[],
-            shut_down: false,
-            timeout: Duration::ZERO,
-            space_len: 0,
-            transmission: &[],
-            may_shut_down: false,
-            socket,
+    /// Offers only the unwritten bytes, and lets the loop go on to its events at once.
+    pub(super) fn for_events(transmission: &'c [u8], socket: &'c mut Socket) -> Self {
+        let plan = Plan { reads: false, shuts_down: false, deadline: Some(Duration::ZERO) };
+        let mut wait = Self::new(plan, Duration::ZERO, &mut [], transmission, socket);
+        if wait.write.is_empty() {
+            wait.timeout = Duration::ZERO;
         }
+        wait
     }
 
     /// Tells the connection what the socket did. The fields then show what remains: one read, and any number of writes.
     ///
-    /// A report of something that was not offered is ignored.
+    /// A kind of report that was not offered is ignored. A length beyond the offer is a bug of the loop: it panics in debug
+    /// builds, and otherwise counts as the whole offer.
     #[inline]
     pub fn report(&mut self, progress: Progress, now: Duration) {
         let socket = &mut *self.socket;
         socket.has_news = true;
         match progress {
             Progress::Read(len) if self.space_len > 0 => {
+                debug_assert!(len <= self.space_len, "the read is longer than `Wait::read`");
                 socket.received = len.min(self.space_len);
                 socket.read_at = now;
                 socket.is_at_end = len == 0;
@@ -142,6 +151,10 @@ impl<'c> Wait<'c> {
                 self.read = &mut [];
             }
             Progress::Wrote(len @ 1..) if socket.written < self.transmission.len() => {
+                debug_assert!(
+                    socket.written.saturating_add(len) <= self.transmission.len(),
+                    "the write is longer than `Wait::write`"
+                );
                 socket.written = socket.written.saturating_add(len).min(self.transmission.len());
                 socket.has_written = true;
                 socket.wrote_at = socket.wrote_at.max(now);
@@ -154,6 +167,7 @@ impl<'c> Wait<'c> {
             }
             Progress::Failed if socket.written < self.transmission.len() => {
                 socket.cannot_write = true;
+                self.write = &[];
                 socket.may_have_input = true;
                 socket.wrote_at = socket.wrote_at.max(now);
             }

@@ -74,6 +74,7 @@ impl Output {
             }
             return is_for_subscription;
         };
+        self.answered_transmission = self.answered_transmission.max(open.transmission);
         if message.is_error() && open.purpose == Purpose::Restore {
             self.subscription_failed(id, message);
         } else if message.is_error() {

@@ -73,7 +73,9 @@ impl Output {
 
     pub(super) fn set_time(&mut self, now: Duration) {
         let now = self.guard.set_time(now);
-        self.pending.start(now);
+        if !self.guard.is_earlier_read {
+            self.pending.start(now);
+        }
         self.subscriptions.timers.start(now);
     }
 
@@ -96,7 +98,13 @@ impl Output {
             return self.end(State::Failing(Error::overrun(overrun)));
         }
         while let Some((id, open)) = self.pending.expire(now) {
-            self.give_up(id, open);
+            // A server that has answered a later request is not still working through the line before this one.
+            let may_wait =
+                open.purpose == Purpose::Restore && open.transmission >= self.answered_transmission;
+            match self.guard.left_after_download(self.settings.timeout) {
+                Some(left) if may_wait => self.pending.insert(id, open, left),
+                _ => self.give_up(id, open),
+            }
         }
         self.renew_idle(now);
         if is_ping_due {

@@ -1,27 +1,10 @@
 //! The fill level of the session, and its limits.
 
-use super::{ClientEvent, Input, Output};
-use crate::session::{Error, Fill};
-use codec_common::session::Role;
-use core::time::Duration;
+use super::Output;
+use crate::session::Fill;
 
 /// The requests and bytes by which settlements and `Pong`s may exceed the limits.
 const RESERVE: (usize, usize) = (1 << 16, 4 << 20);
-
-codec_common::impl_session!(client Output, Input, ClientEvent, Error {
-    #[inline]
-    fn connection_role(&self) -> Role {
-        Role::Client { has_disconnected: self.has_disconnected, lacks_answer: false }
-    }
-
-    fn end_connection(&mut self, input: &mut Input, _: &[u8], now: Duration) {
-        input.connection_lost(now, self);
-    }
-
-    fn start_connection(&mut self, input: &mut Input, now: Duration) {
-        input.reconnect(now, self);
-    }
-});
 
 /// # Limits
 impl Output {

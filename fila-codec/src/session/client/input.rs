@@ -161,6 +161,7 @@ impl Input {
             return Ok(Step::Event);
         }
         if result.is_ok() && message.header.opcode == Opcode::DELIVERY {
+            output.guard.downloading();
             self.position = Delivery::COUNT_LEN;
             self.undelivered =
                 decode_length(self.position, &mut Reader::new(&message.body), Delivery::ITEMS)?;

@@ -78,6 +78,8 @@ mod fill;
 
 mod connection;
 
+mod layer;
+
 pub use input::Input;
 pub use output::Output;
 pub use settle::{NackOptions, Unsettled};
@@ -94,6 +96,9 @@ pub struct Settings {
     /// The API key, if the server requires one.
     pub api_key: Option<String>,
     /// The time to wait for the answer to the handshake or to a request. 0 means forever.
+    ///
+    /// Answers wait in line after deliveries, so choose it longer than your slowest download. Only when the session
+    /// restores or renews a subscription does it wait for the end of a download.
     pub timeout: Duration,
     /// The client sends a `Ping` if it has received nothing, or sent nothing, for this time. A silent server then has the same
     /// time to answer. 0 means never.

@@ -14,7 +14,7 @@ use crate::{EncodeError, ErrorCode, Layout, Opcode, RequestId, RequestIds, Uuid}
 use alloc::collections::{BTreeSet, VecDeque};
 use alloc::sync::Arc;
 use alloc::vec::Vec;
-use codec_common::session::{Guard, Heartbeat, Pending, earlier};
+use codec_common::session::{Guard, Heartbeat, Pending};
 use codec_common::{FirstError, Rule, Secret};
 use core::time::Duration;
 
@@ -40,6 +40,8 @@ pub struct Output {
     pub(super) outgoing: Secret<Vec<u8>>,
     /// How often the application has taken the bytes of an accepted connection.
     pub(super) transmissions: u64,
+    /// The latest of them that contained a request which has its answer.
+    pub(super) answered_transmission: u64,
     /// Requests that wait for the connection.
     pub(super) waiting: Vec<Stored>,
     pub(super) waiting_bytes: usize,
@@ -90,9 +92,6 @@ pub(super) enum Notice {
     Unsendable(RequestId, Error),
 }
 
-/// # The layer below
-///
-/// A [`Connection`](crate::session::Connection) makes these calls for you. [`Session`](crate::session::Session) has their rules.
 impl Output {
     pub(super) fn new(settings: Settings, now: Duration) -> Self {
         let mut guard = new_guard(now);
@@ -109,6 +108,7 @@ impl Output {
             heartbeat: Heartbeat::new(Duration::ZERO, 0, now),
             outgoing: Secret::default(),
             transmissions: 0,
+            answered_transmission: 0,
             waiting: Vec::new(),
             waiting_bytes: 0,
             settlements: Settlements::default(),
@@ -122,50 +122,6 @@ impl Output {
             drain: None,
             idle_interval: Duration::ZERO,
             notices: VecDeque::new(),
-        }
-    }
-
-    /// Removes and returns the bytes to send.
-    #[must_use = "the session does not keep the bytes"]
-    pub fn transmit(&mut self) -> Vec<u8> {
-        let mut bytes = Vec::new();
-        self.transmit_into(&mut bytes);
-        bytes
-    }
-
-    /// Moves the bytes to send to the end of `buffer`. Reusing it saves allocations.
-    pub fn transmit_into(&mut self, buffer: &mut Vec<u8>) {
-        if core::mem::take(&mut self.may_restore) {
-            self.restore_all(true);
-        }
-        self.flush();
-        if self.peer.is_some() && self.state.is_open() {
-            self.transmissions = self.transmissions.wrapping_add(1);
-        }
-        if !self.outgoing.0.is_empty() {
-            self.heartbeat.spoke(self.guard.now());
-        }
-        self.guard.transmit_into(&mut self.outgoing.0, buffer);
-    }
-
-    /// Returns the time at which to call [`timed_out`](Self::timed_out) if no bytes arrive before. It is due while an event waits,
-    /// unless reading is paused.
-    #[must_use]
-    pub fn deadline(&self) -> Option<Duration> {
-        let now = self.guard.now();
-        if self.guard.expects_next() || self.has_event() && !self.guard.is_paused() {
-            return Some(now);
-        }
-        let timers = earlier(self.pending.deadline(now), self.subscriptions.timers.deadline(now));
-        earlier(timers, earlier(self.heartbeat.deadline(), self.guard.deadline()))
-    }
-
-    /// Sends a `Ping` if one is due, and reports requests without an answer in time. You can call it at any time.
-    pub fn timed_out(&mut self, now: Duration) {
-        self.set_time(now);
-        // Received messages may contain the answers. `Input::next` runs the timers after them.
-        if !self.guard.expects_next() {
-            self.run_timers();
         }
     }
 }
@@ -190,6 +146,7 @@ impl Output {
     /// if the server does not support the request or one of its fields; [`Error::Usage`] for a `Consume` beyond
     /// [`max_subscriptions`](crate::session::SessionLimits::max_subscriptions) and after the end of the session, or the error that
     /// ended it.
+    #[doc(alias("put", "enqueue", "publish", "subscribe"))]
     pub fn send<'m, R: Request<'m>>(&mut self, request: &R) -> Result<RequestId, Error> {
         let settles = matches!(R::OPCODE, Opcode::ACK | Opcode::NACK);
         if self.state.accepts_calls() && self.is_full() && !(settles && self.has_reserve()) {
@@ -248,6 +205,7 @@ impl Output {
     /// Returns true if the connection ended before a request was transmitted, so that it is safe to send it again. Ask when you
     /// handle its [`Unanswered`](super::ClientEvent::Unanswered): the next lost connection can replace this knowledge.
     #[must_use]
+    #[doc(alias("outcome"))]
     pub fn was_never_sent(&self, id: RequestId) -> bool {
         self.never_sent.contains(&id)
     }
@@ -388,7 +346,7 @@ impl Output {
     }
 
     /// Sends the collected settlements and credit.
-    fn flush(&mut self) {
+    pub(super) fn flush(&mut self) {
         self.flush_settlements();
         let Some(peer) = self.peer else { return };
         while let Some((id, additional_credit)) = self.subscriptions.next_grant() {

@@ -80,7 +80,7 @@ impl Output {
     ///
     /// **Set this for a cluster.** A node that loses the lead of a queue drops its consumers without a sign, and keeps their
     /// connections. It answers the renewal with `NotLeader`, which is an event; success is none. A subscription with credit is not
-    /// renewed while you hold its messages.
+    /// renewed while you hold its messages, and none is renewed while a frame is arriving.
     pub fn set_idle_interval(&mut self, interval: Duration) {
         self.idle_interval = interval;
         if self.is_ready() {
@@ -118,8 +118,9 @@ impl Output {
 
     pub(super) fn renew_idle(&mut self, now: Duration) {
         while let Some((id, ())) = self.subscriptions.timers.expire(now) {
-            // While the application does not read, deliveries may be waiting.
-            let since = if self.guard.is_paused() { None } else { self.subscriptions.idle_since(id) };
+            // While the application does not read, deliveries may be waiting. A frame that is still arriving may be one.
+            let may_have_delivery = self.guard.is_paused() || self.guard.has_unfinished_input();
+            let since = if may_have_delivery { None } else { self.subscriptions.idle_since(id) };
             let left = self.idle_interval.saturating_sub(now.saturating_sub(since.unwrap_or(now)));
             if !left.is_zero() {
                 self.watch(id, left);

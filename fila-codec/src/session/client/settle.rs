@@ -27,6 +27,7 @@ const KEPT_IDS: usize = 1024;
 /// loses one credit**. Without credit it gets no messages until you [`grant`](Output::grant) more.
 #[derive(Debug)]
 #[must_use = "the server delivers the message again if it is not settled"]
+#[doc(alias("Unconfirmed"))]
 pub struct Unsettled {
     connection: Arc<()>,
     subscription: RequestId,
@@ -122,6 +123,7 @@ impl Settlements {
 /// # Settling
 impl Output {
     /// Acknowledges a message, which deletes it. Only a failure makes an event: [`NotSettled`](super::ClientEvent::NotSettled).
+    #[doc(alias("confirm", "settle"))]
     pub fn ack(&mut self, message: Unsettled) {
         self.collect(Opcode::ACK, &message, &message.ack_item());
     }

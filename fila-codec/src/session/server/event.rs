@@ -20,6 +20,7 @@ macro_rules! events {
         /// The session answers `Ping`, unknown messages and malformed messages. For clients of the specified layout, it also
         /// refuses the values that [`Validate`](crate::Validate) reports.
         #[derive(Debug)]
+        #[doc(alias("BrokerEvent"))]
         pub enum ServerEvent<'a> {
             /// A client connects. Check its API key, and pass the request to [`Output::welcome`] or [`Output::refuse`].
             /// Further frames wait until then, and the session wants no more input. If you read on, 1 MiB ends the connection.

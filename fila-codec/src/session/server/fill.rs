@@ -1,17 +1,7 @@
 //! The fill level of the session, and its limits.
 
-use super::output::State;
-use super::{Input, Output, ServerEvent};
+use super::Output;
 use crate::Layout;
-use crate::session::Error;
-use codec_common::session::Role;
-
-codec_common::impl_server!(Output, Input, ServerEvent, Error {
-    #[inline]
-    fn connection_role(&self) -> Role {
-        Role::Server { can_answer: self.state != State::Ended }
-    }
-});
 
 /// # Limits
 impl Output {
@@ -32,7 +22,7 @@ impl Output {
     /// Returns the layout of the client; `None` until its handshake has arrived.
     ///
     /// The client chooses it. With the deployed layout it gets no `Ping`, has no credit, and its values are not
-    /// [validated](crate::Validate). Refuse its [`Connect`](ServerEvent::Connect) if you depend on these.
+    /// [validated](crate::Validate). Refuse its [`Connect`](super::ServerEvent::Connect) if you depend on these.
     #[must_use]
     pub const fn layout(&self) -> Option<&'static Layout> {
         if self.has_handshake { Some(self.peer.layout) } else { None }

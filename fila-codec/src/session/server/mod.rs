@@ -51,10 +51,12 @@ mod input;
 mod receive;
 mod subscriptions;
 
-// Rustdoc lists methods in the order of these modules. The empty line keeps rustfmt from sorting them.
+// Rustdoc lists methods in the order of these modules. The empty lines keep rustfmt from sorting them.
 mod output;
 
 mod fill;
+
+mod layer;
 
 pub use event::{ServerEvent, Unanswered};
 pub use input::Input;
@@ -73,6 +75,7 @@ pub struct Settings {
     /// [`SessionLimits::max_frame`](super::SessionLimits::max_frame) limits the frames of all clients.
     pub max_frame: MaxFrame,
     /// The time that a client has for the handshake, including your answer. 0 means forever.
+    #[doc(alias("login_timeout", "negotiation_timeout"))]
     pub timeout: Duration,
     /// The time without bytes after which the server sends a `Ping`, and the time that the client then has to
     /// answer. 0 means never. Clients with the deployed layout never get one, because they do not answer it.

@@ -3,7 +3,7 @@
 use super::subscriptions::{Stage, Subscription};
 use super::{ServerEvent, Settings, Unanswered};
 use crate::connection::VERSION;
-use crate::message::{self, DeliveredMessage, Delivery, Disconnect, Handshake, HandshakeOk, Message, Ping};
+use crate::message::{self, DeliveredMessage, Delivery, Disconnect, Handshake, HandshakeOk, Message};
 use crate::metadata::LEADER_ADDR;
 use crate::session::incoming::refusal;
 use crate::session::peer::{CAPABILITIES, Peer, body_len};
@@ -17,7 +17,7 @@ use alloc::vec::Vec;
 use codec_common::Secret;
 use codec_common::frame::PREFIX;
 use codec_common::invariant::lossless;
-use codec_common::session::{Guard, Heartbeat, earlier};
+use codec_common::session::{Guard, Heartbeat};
 use core::time::Duration;
 
 pub(super) const ID_IN_USE: &str = "the request id belongs to a subscription";
@@ -31,7 +31,7 @@ pub struct Output {
     pub(super) peer: Peer,
     pub(super) has_handshake: bool,
     pub(super) state: State,
-    ids: RequestIds,
+    pub(super) ids: RequestIds,
     pub(super) subscriptions: BTreeMap<RequestId, Subscription>,
     pub(super) arrivals: u64,
     pub(super) last_accepted: RequestId,
@@ -64,9 +64,6 @@ impl State {
     }
 }
 
-/// # The layer below
-///
-/// A [`Connection`](crate::session::Connection) makes these calls for you. [`Session`](crate::session::Session) has their rules.
 impl Output {
     pub(super) fn new(settings: Settings, now: Duration) -> Self {
         Self {
@@ -86,43 +83,12 @@ impl Output {
             unsettled: 0,
         }
     }
-
-    /// Moves the bytes to send to the end of `buffer`. Reusing it saves allocations.
-    pub fn transmit_into(&mut self, buffer: &mut Vec<u8>) {
-        self.guard.transmitting(self.outgoing.0.len(), buffer, Some(&mut self.heartbeat));
-        self.guard.transmit_into(&mut self.outgoing.0, buffer);
-    }
-
-    /// Returns the time at which to call [`timed_out`](Self::timed_out) if no bytes arrive before. It is due while an event waits,
-    /// unless the session is paused or congested.
-    #[must_use]
-    pub fn deadline(&self) -> Option<Duration> {
-        let has_event = self.guard.expects_next() || self.has_event() && !self.guard.is_paused();
-        if has_event && !self.is_congested() {
-            return Some(self.guard.now());
-        }
-        earlier(self.heartbeat.deadline(), self.guard.deadline())
-    }
-
-    /// Sends a `Ping` if one is due, and detects a silent client. You can call it at any time.
-    pub fn timed_out(&mut self, now: Duration) {
-        self.guard.set_time(now);
-        if self.guard.ask(&mut self.heartbeat)
-            && let Some(id) = self.ids.next_free(|_| false)
-        {
-            self.emit(Ping {}, id);
-        }
-        if self.heartbeat.is_dead() {
-            self.end(State::Failing(Error::Silent));
-        } else if let Err(overrun) = self.guard.check_unfinished() {
-            self.abort(Error::overrun(overrun));
-        }
-    }
 }
 
 /// # Answering requests
 impl Output {
     /// Accepts a client, unless the session has ended.
+    #[doc(alias("accept"))]
     pub fn welcome(&mut self, request: Unanswered<Handshake<'static>>) {
         self.answered(&request);
         if self.state != State::Deciding {
@@ -265,7 +231,7 @@ impl Output {
         !self.state.is_open() && !self.has_event()
     }
 
-    fn has_event(&self) -> bool {
+    pub(super) fn has_event(&self) -> bool {
         !self.events.is_empty() || matches!(self.state, State::Failing(_))
     }
 

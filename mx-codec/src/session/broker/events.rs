@@ -25,6 +25,7 @@ macro_rules! events {
         ///
         /// Names of queues and exchanges are as the client sent them. The official broker [trims](crate::payload::trim_name) them.
         #[derive(Debug)]
+        #[doc(alias("ServerEvent"))]
         pub enum BrokerEvent<'i> {
             $(
                 #[doc = concat!("The command [`", stringify!($command), "`](names::", stringify!($command), ").")]

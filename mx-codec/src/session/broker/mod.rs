@@ -84,6 +84,7 @@ pub struct Settings {
     /// The id of the connection, which the client sees. The official broker uses a new UUID.
     pub connection_id: String,
     /// The time that a client has to log in. `None` and 0 mean forever, as for the official broker.
+    #[doc(alias("negotiation_timeout", "timeout"))]
     pub login_timeout: Option<Duration>,
 }
 

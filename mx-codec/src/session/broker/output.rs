@@ -46,9 +46,6 @@ pub struct Output {
     pub(super) consumers: Consumers,
 }
 
-/// # The layer below `Connection`
-///
-/// [`Connection`](crate::session::Connection) makes these calls for you. [`Session`](crate::session::Session) has their rules.
 impl Output {
     pub(super) fn new(settings: Settings, now: Duration) -> Self {
         let timeout = settings.login_timeout.filter(|timeout| !timeout.is_zero());
@@ -65,40 +62,6 @@ impl Output {
             consumers: Consumers::default(),
         }
     }
-
-    /// Moves the bytes to send to the end of `buffer`, whose memory you can use again.
-    pub fn transmit_into(&mut self, buffer: &mut Vec<u8>) {
-        self.guard.transmitting(self.outgoing.0.len(), buffer, None);
-        self.guard.transmit_into(&mut self.outgoing.0, buffer);
-    }
-
-    /// Returns the time at which to call [`timed_out`](Self::timed_out) if no bytes arrive before.
-    ///
-    /// It is due at once if commands wait for [`Input::next`], for example after you have answered `AUTH`.
-    #[must_use]
-    pub const fn deadline(&self) -> Option<Duration> {
-        if self.has_ended() {
-            return None;
-        }
-        if self.guard.expects_next() && !self.guard.is_congested(self.unsent_len()) {
-            return Some(self.guard.now());
-        }
-        earlier(self.login_deadline, self.guard.deadline())
-    }
-
-    /// Detects a client that does not log in, or does not finish a frame. You can call this at any time.
-    pub const fn timed_out(&mut self, now: Duration) {
-        let now = self.guard.set_time(now);
-        let failure = match (self.login_deadline, self.guard.input_deadline()) {
-            _ if self.has_ended() => return,
-            (Some(login), _) if is_due(login, now) => Fatal::Silent,
-            (_, Some(input)) if is_due(input, now) => Fatal::Overrun(Overrun::Unfinished),
-            _ => return,
-        };
-        // The old value is `None`, but a `const fn` cannot drop it.
-        mem::forget(self.failure.replace(failure));
-        self.guard.close();
-    }
 }
 
 /// # Answering requests
@@ -106,6 +69,7 @@ impl Output {
     /// Accepts a command. Accepting `AUTH` logs the client in.
     ///
     /// If the command causes deliveries, send them first, as the official broker does.
+    #[doc(alias("welcome"))]
     pub fn accept<'r, C: Request>(&mut self, command: Unanswered<C>, response: &C::Response<'r>)
     where
         C::Response<'r>: Serialize,
@@ -157,8 +121,6 @@ impl Output {
         self.outgoing.0.len()
     }
 }
-
-codec_common::impl_server!(Output, Input, BrokerEvent, Error);
 
 /// # The end
 impl Output {
@@ -228,5 +190,43 @@ impl Output {
             let result = response.encode(&mut self.outgoing.0, &LIMITS);
             debug_assert!(result.is_ok(), "the request id was checked when it arrived");
         }
+    }
+}
+
+codec_common::impl_server!(Output, Input, BrokerEvent, Error);
+
+impl Output {
+    /// Moves the bytes to send to the end of `buffer`, whose memory you can use again.
+    pub fn transmit_into(&mut self, buffer: &mut Vec<u8>) {
+        self.guard.transmitting(self.outgoing.0.len(), buffer, None);
+        self.guard.transmit_into(&mut self.outgoing.0, buffer);
+    }
+
+    /// Returns the time at which to call [`timed_out`](Self::timed_out) if no bytes arrive before.
+    ///
+    /// It is due at once if commands wait for [`Input::next`], for example after you have answered `AUTH`.
+    #[must_use]
+    pub const fn deadline(&self) -> Option<Duration> {
+        if self.has_ended() {
+            return None;
+        }
+        if self.guard.expects_next() && !self.guard.is_congested(self.unsent_len()) {
+            return Some(self.guard.now());
+        }
+        earlier(self.login_deadline, self.guard.deadline())
+    }
+
+    /// Detects a client that does not log in, or does not finish a frame. You can call this at any time.
+    pub const fn timed_out(&mut self, now: Duration) {
+        let now = self.guard.set_time(now);
+        let failure = match (self.login_deadline, self.guard.input_deadline()) {
+            _ if self.has_ended() => return,
+            (Some(login), _) if is_due(login, now) => Fatal::Silent,
+            (_, Some(input)) if is_due(input, now) => Fatal::Overrun(Overrun::Unfinished),
+            _ => return,
+        };
+        // The old value is `None`, but a `const fn` cannot drop it.
+        mem::forget(self.failure.replace(failure));
+        self.guard.close();
     }
 }

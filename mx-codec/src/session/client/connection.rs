@@ -49,6 +49,17 @@ impl Link {
     }
 }
 
+/// # Watching the connection
+impl Output {
+    /// Tests the connection with `CONNECT` when the broker has sent nothing for this time; 0, the default, means never.
+    ///
+    /// The protocol has no heartbeats, so without this an idle consumer does not notice a dead broker. The session
+    /// ends after three [timeouts](Settings::timeout) without a response.
+    pub const fn set_idle_interval(&mut self, interval: Duration) {
+        self.silence.idle_interval = interval;
+    }
+}
+
 /// # The end
 impl Output {
     /// Ends the session when all earlier commands have their results. Continue the loop until the connection has

@@ -38,6 +38,7 @@ pub enum ClientEvent<'i> {
 /// the message again.
 #[derive(Debug)]
 #[must_use = "the broker delivers the next message after this one is settled"]
+#[doc(alias("Unconfirmed"))]
 pub struct Unsettled {
     /// The delivery tag, the queue, the id and the consumer tag, in one allocation.
     texts: String,

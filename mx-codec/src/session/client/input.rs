@@ -155,6 +155,7 @@ impl Output {
     }
 
     fn read_delivery<'i>(&mut self, payload: Raw<'i>) -> Result<ClientEvent<'i>, Fatal> {
+        self.guard.downloading();
         if self.is_overfull() {
             return Err(Fatal::Unsettled);
         }

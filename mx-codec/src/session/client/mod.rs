@@ -99,6 +99,8 @@ mod pause;
 
 mod connection;
 
+mod layer;
+
 use alloc::string::String;
 use core::fmt;
 use core::time::Duration;

@@ -3,10 +3,9 @@
 use alloc::collections::{BTreeSet, VecDeque};
 use alloc::sync::Arc;
 use alloc::vec::Vec;
-use core::mem;
 use core::time::Duration;
 
-use codec_common::session::{Fill, Guard, Pending, Role, earlier};
+use codec_common::session::{Fill, Guard, Pending};
 use codec_common::{Rule, Secret};
 
 use super::commands::{Purpose, Running, Stored};
@@ -15,9 +14,8 @@ use super::consumers::Consumers;
 use super::line::Line;
 use super::spare::{LONG_BYTES, Spare};
 use super::timers::Silence;
-use super::{ClientEvent, CommandId, Input, Settings, Unsettled};
+use super::{CommandId, Settings, Unsettled};
 use crate::payload::{Ack, Nack, Request};
-use crate::session::Error;
 use crate::{EncodeError, EncodeReason, fields, names};
 
 /// The bytes by which `send` lets settlements exceed the limit.
@@ -68,9 +66,6 @@ pub struct Output {
     pub(super) had_burst: bool,
 }
 
-/// # The layer below `Connection`
-///
-/// [`Connection`](crate::session::Connection) makes these calls for you. [`Session`](crate::session::Session) has their rules.
 impl Output {
     pub(super) fn new(settings: Settings, now: Duration) -> Self {
         let mut guard = Guard::new(now);
@@ -103,59 +98,6 @@ impl Output {
         output.log_in(Purpose::Connect);
         output
     }
-
-    /// Removes and returns the bytes to send.
-    #[must_use = "the session does not keep the bytes"]
-    pub fn transmit(&mut self) -> Vec<u8> {
-        let mut bytes = Vec::new();
-        self.transmit_into(&mut bytes);
-        bytes
-    }
-
-    /// Moves the bytes to send to the end of `buffer`, whose memory you can use again.
-    pub fn transmit_into(&mut self, buffer: &mut Vec<u8>) {
-        self.transmission = self.transmission.wrapping_add(1);
-        if !self.stops.is_empty() {
-            buffer.extend(mem::take(&mut self.stops));
-        }
-        self.guard.transmit_into(&mut self.outgoing.0, buffer);
-        self.spare.release(&self.guard);
-    }
-
-    /// Returns the time at which to call [`timed_out`](Self::timed_out) if no bytes arrive before.
-    ///
-    /// A session has no clock, so `send` cannot start the timeout of a command. When a command starts, the deadline is
-    /// due at once, and your next `timed_out` or `received` starts the timeout.
-    ///
-    /// The deadline is also due at once if an event waits, unless reading is paused.
-    #[must_use]
-    pub fn deadline(&self) -> Option<Duration> {
-        // The protocol has no message for a disconnect, so no bytes would wake the loop.
-        let is_ending = self.has_just_left || matches!(self.link, Link::Failed { is_reported: false, .. });
-        let has_event = is_ending || !self.unanswered.is_empty();
-        let now = self.guard.now();
-        if self.guard.expects_next() || (has_event && !self.guard.is_paused()) {
-            return Some(now);
-        }
-        earlier(self.running.deadline(now), earlier(self.guard.deadline(), self.probe_deadline()))
-    }
-
-    /// Reports commands without a response in time. While received bytes wait, [`Input::next`] does that after them.
-    pub fn timed_out(&mut self, now: Duration) {
-        let now = self.guard.set_time(now);
-        if !self.guard.expects_next() {
-            self.run_timers();
-        }
-        self.running.start(now);
-    }
-
-    /// Tests the connection with `CONNECT` when the broker has sent nothing for this time; 0, the default, means never.
-    ///
-    /// The protocol has no heartbeats, so without this an idle consumer does not notice a dead broker. The session
-    /// ends after three [timeouts](Settings::timeout) without a response.
-    pub const fn set_idle_interval(&mut self, interval: Duration) {
-        self.silence.idle_interval = interval;
-    }
 }
 
 /// # Sending
@@ -173,6 +115,7 @@ impl Output {
     ///   `CONSUME` beyond the [limit](super#limits).
     /// - `too_long` for a message that no queue [could deliver](crate::payload::Publish::is_deliverable).
     /// - Those of [`Request::encode`].
+    #[doc(alias("put", "enqueue", "publish", "subscribe"))]
     pub fn send(&mut self, request: &impl Request) -> Result<CommandId, EncodeError> {
         if self.is_leaving || self.link.is_known_to_be_over() {
             return Err(EncodeError::refused(&ENDED, &fields::COMMAND));
@@ -203,6 +146,7 @@ impl Output {
     ///
     /// Ask when you get the event: a later reconnect discards this information.
     #[must_use]
+    #[doc(alias("outcome"))]
     pub fn was_never_sent(&self, command: CommandId) -> bool {
         self.never_sent.contains(&command)
     }
@@ -217,6 +161,7 @@ impl Output {
     /// and then acknowledge its source, wait for the response to `PUBLISH` first.
     ///
     /// If the message [cannot be settled](Self::can_settle), nothing is sent and the result is `Unanswered`.
+    #[doc(alias("confirm", "settle"))]
     pub fn ack(&mut self, message: Unsettled) -> CommandId {
         self.settle(&message, &Ack { delivery_tag: message.delivery_tag().into() })
     }
@@ -232,24 +177,6 @@ impl Output {
         Arc::ptr_eq(&message.connection, &self.connection) && self.link.is_up()
     }
 }
-
-codec_common::impl_session!(client
-    ///
-    /// This also holds back responses, so commands can time out. To stop only the deliveries, use [`pause`](Self::pause).
-    Output, Input, ClientEvent, Error {
-    #[inline]
-    fn connection_role(&self) -> Role {
-        Role::Client { has_disconnected: self.is_leaving, lacks_answer: false }
-    }
-
-    fn end_connection(&mut self, input: &mut Input, _: &[u8], now: Duration) {
-        input.connection_lost(now, self);
-    }
-
-    fn start_connection(&mut self, input: &mut Input, now: Duration) {
-        input.reconnect(now, self);
-    }
-});
 
 /// # The fill level
 impl Output {

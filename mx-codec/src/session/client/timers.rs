@@ -39,7 +39,9 @@ impl Silence {
 impl Output {
     pub(super) fn received(&mut self, len: usize, now: Duration) {
         let now = self.guard.set_time(now);
-        self.running.start(now);
+        if !self.guard.is_earlier_read {
+            self.running.start(now);
+        }
         if len > 0 {
             self.silence = Silence { idle_interval: self.silence.idle_interval, ..Silence::new(now) };
         }
@@ -68,9 +70,11 @@ impl Output {
             let is_vital =
                 matches!(command.purpose, Purpose::Restore(_) | Purpose::Stop(..)) && !self.is_leaving;
             let is_reading = !self.guard.is_paused();
-            if is_vital && !is_reading {
-                // It may wait in the socket.
-                self.running.insert(id, command, self.settings.timeout);
+            // The response may wait after a download, or in the socket.
+            let timeout = self.settings.timeout;
+            let left = if is_reading { self.guard.left_after_download(timeout) } else { Some(timeout) };
+            if is_vital && let Some(left) = left {
+                self.running.insert(id, command, left);
                 continue;
             }
             let is_dead = is_vital

@@ -4,10 +4,12 @@ use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::time::Duration;
 
 use codec_common::session::{Connection, ConnectionError, Session};
-use codec_testkit::alloc_count::uncounted;
 
-use crate::network::{Network, Side};
-use crate::protocols::{Asked, Heard, Outcome, Protocol};
+use super::evidence::Evidence;
+use super::network::{Network, Side};
+use super::protocols::{Asked, Heard, Outcome, Protocol};
+use crate::alloc_count::uncounted;
+use crate::simulation::trace::{self, Step};
 
 pub const ALL: [usize; 2] = [usize::MAX; 2];
 pub const SECOND: Duration = Duration::from_secs(1);
@@ -43,6 +45,8 @@ pub struct World<P: Protocol> {
     pub delivered: Vec<u32>,
     pub settled: BTreeSet<u32>,
     numbers: u32,
+
+    pub evidence: Evidence,
 }
 
 /// Makes one call of `wait`. Returns its timeout, which is 0 if anything happened, or the end.
@@ -50,16 +54,28 @@ fn wait<S: Session>(
     connection: &mut Connection<S>,
     side: Side,
     network: &mut Network,
+    evidence: &mut Evidence,
     most: [usize; 2],
     now: Duration,
 ) -> Result<Duration, End> {
     let end = match connection.wait(now) {
         Ok(Some(mut wait)) => {
             let reads = !wait.read.is_empty();
+            let offered = wait.write.len();
+            let end_of_offer = network.pipes(side).1.written + offered;
             let has_moved = uncounted(|| network.transfer(side, &mut wait, most, now));
             let timeout = if has_moved { Duration::ZERO } else { wait.timeout };
             let is_congested = connection.session().is_congested();
-            assert!(!(reads && is_congested) || connection.is_closing(), "a congested server reads");
+            let discards = connection.is_closing() || evidence.is_closed;
+            assert!(!(reads && is_congested) || discards, "a congested server reads");
+            let has_unsent = connection.session().fill().unsent_bytes > 0;
+            assert!(
+                offered > 0 || !has_unsent || !evidence.has_one_socket,
+                "bytes wait, and none are offered"
+            );
+            if side == Side::Server && !has_unsent && offered > 0 {
+                uncounted(|| evidence.offered(end_of_offer));
+            }
             return Ok(timeout);
         }
         Ok(None) => End::Clean,
@@ -67,10 +83,17 @@ fn wait<S: Session>(
         Err(ConnectionError::TimedOut) => End::TimedOut,
         Err(_) => End::Lost,
     };
+    trace::report(Step::Event(&(side, end)));
     assert!(connection.is_closing() && !connection.has_room());
     assert!(connection.next_event().is_none(), "an event follows the end");
     network.close(side);
     Err(end)
+}
+
+impl<P: Protocol> Default for World<P> {
+    fn default() -> Self {
+        Self::new()
+    }
 }
 
 impl<P: Protocol> World<P> {
@@ -94,6 +117,7 @@ impl<P: Protocol> World<P> {
             delivered: Vec::new(),
             settled: BTreeSet::new(),
             numbers: 0,
+            evidence: Evidence::default(),
         }
     }
 
@@ -107,14 +131,16 @@ impl<P: Protocol> World<P> {
 
     /// Returns how long the side would sleep.
     pub fn wait(&mut self, side: Side, most: [usize; 2]) -> Duration {
+        let Self { network, evidence, now, .. } = self;
         let (end, result) = match side {
             Side::Client => {
-                (&mut self.client_end, wait(&mut self.client, side, &mut self.network, most, self.now))
+                (&mut self.client_end, wait(&mut self.client, side, network, evidence, most, *now))
             }
             Side::Server => {
-                (&mut self.server_end, wait(&mut self.server, side, &mut self.network, most, self.now))
+                (&mut self.server_end, wait(&mut self.server, side, network, evidence, most, *now))
             }
         };
+        uncounted(|| evidence.transferred(network));
         result.unwrap_or_else(|reason| {
             // The peer has yet to notice a new end.
             let timeout = if end.is_none() { Duration::ZERO } else { Duration::MAX };
@@ -140,7 +166,10 @@ impl<P: Protocol> World<P> {
                 // Subscribing and settling have results too, but BlazingMQ has only those of messages.
                 None => assert!(!P::DEDUPLICATES, "a second result"),
             },
-            Heard::Delivered(number) => self.received.push(number),
+            Heard::Delivered(number) => {
+                self.received.push(number);
+                self.evidence.unwritten_settlements.push(number);
+            }
             Heard::Other => {}
         });
         true
@@ -154,6 +183,7 @@ impl<P: Protocol> World<P> {
             Asked::Store(number, put) => {
                 assert!(self.stored.insert(number) || P::DEDUPLICATES, "a message was repeated");
                 self.puts.push_back(put);
+                self.evidence.unanswered.push_back(number);
             }
             Asked::Subscribed(consumer) => self.consumer = Some(consumer),
             Asked::Settled(numbers) => self.settled.extend(numbers),
@@ -169,6 +199,9 @@ impl<P: Protocol> World<P> {
             P::welcome(self.server.session_mut(), login);
         } else if let Some(put) = self.puts.pop_front() {
             P::store(self.server.session_mut(), put);
+            // BlazingMQ drops the answers after a disconnect.
+            let is_sent = !self.server.session().has_ended();
+            uncounted(|| self.evidence.answered(is_sent));
         } else {
             return false;
         }
@@ -189,8 +222,19 @@ impl<P: Protocol> World<P> {
         let Some(consumer) = self.consumer else { return false };
         let is_sent =
             self.server.has_room() && P::deliver(self.server.session_mut(), consumer, self.numbers, len);
-        uncounted(|| self.delivered.extend(is_sent.then_some(self.numbers)));
+        if is_sent {
+            uncounted(|| {
+                self.delivered.push(self.numbers);
+                self.evidence.sent(self.numbers);
+            });
+        }
         is_sent
+    }
+
+    /// Ends the connection from the server's side.
+    pub fn close(&mut self) -> bool {
+        self.evidence.is_closed = true;
+        self.server.close(self.now)
     }
 
     /// Connects the client to a new server. Returns false if it refuses.
@@ -199,6 +243,7 @@ impl<P: Protocol> World<P> {
             return false;
         }
         self.network = Network::default();
+        self.evidence.reconnected();
         self.server = Connection::new(P::accept(self.now));
         self.client_end = None;
         self.server_end = None;
@@ -210,9 +255,11 @@ impl<P: Protocol> World<P> {
 
     /// Does one turn of the documented loop. Returns how long the side would sleep.
     pub fn turn(&mut self, side: Side, most: [usize; 2]) -> Duration {
-        let timeout = self.wait(side, most);
+        let mut timeout = self.wait(side, most);
         while self.event(side) {
-            assert!(timeout.is_zero(), "the loop sleeps while an event waits");
+            // The timeout of a write cannot be 0.
+            assert!(timeout <= Duration::from_millis(1), "the loop sleeps while an event waits");
+            timeout = Duration::ZERO;
         }
         timeout
     }

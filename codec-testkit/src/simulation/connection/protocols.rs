@@ -3,8 +3,8 @@
 use std::fmt::Debug;
 use std::time::Duration;
 
+use crate::alloc_count::uncounted;
 use codec_common::session::Session;
-use codec_testkit::alloc_count::uncounted;
 
 /// The result of sending a message.
 #[derive(Clone, Copy, Debug, PartialEq)]
@@ -60,14 +60,19 @@ pub trait Protocol: Sized {
     fn deliver(server: &mut Self::Server, consumer: Self::Consumer, number: u32, len: usize) -> bool;
 }
 
-/// Returns a JSON string, which all protocols can carry.
+/// Returns a JSON string, which all protocols can carry. Its text depends on both arguments.
 fn payload(number: u32, len: usize) -> String {
-    uncounted(|| format!("\"{number:08}{}\"", "x".repeat(len)))
+    uncounted(|| {
+        let part = format!("xxx{number}-{len}.");
+        format!("\"{number:08}{}\"", &part.repeat(len / part.len() + 1)[..len])
+    })
 }
 
-fn number_in(payload: &[u8]) -> u32 {
-    assert!(payload.ends_with(b"\""), "the payload is damaged");
-    str::from_utf8(&payload[1..9]).unwrap().parse().unwrap()
+/// Returns the number of a message, and checks that each byte is the one that was sent.
+fn number_in(received: &[u8]) -> u32 {
+    let number = str::from_utf8(&received[1..9]).unwrap().parse().unwrap();
+    assert!(received == payload(number, received.len() - 10).as_bytes(), "payload {number} is damaged");
+    number
 }
 
 fn failure(was_never_sent: bool) -> Outcome {

@@ -1,0 +1,146 @@
+//! Calls outside the order of the usual loop.
+
+use std::time::Duration;
+
+use bmq_codec::session::Handle;
+use bmq_codec::session::client::PutOptions;
+use codec_common::session::{Progress, Session};
+
+use crate::network::Side::{Client, Server};
+use crate::protocols::{Bmq, Outcome, Protocol};
+use crate::world::{ALL, SECOND, World};
+use crate::{MOMENT, NOTHING};
+
+/// Returns a world whose client has read a delivery, and has not taken it.
+fn with_an_event<P: Protocol>() -> World<P> {
+    let mut world = World::<P>::ready();
+    assert!(world.deliver(10));
+    world.turn(Server, ALL);
+    world.wait(Client, ALL);
+    world
+}
+
+pub fn writes_and_counts_a_late_report_while_an_event_waits<P: Protocol>() {
+    let mut world = with_an_event::<P>();
+    assert!(world.produce(10));
+    let wait = world.client.wait(world.now).unwrap().unwrap();
+    assert!(wait.read.is_empty() && wait.timeout == Duration::from_millis(1));
+    let bytes = wait.write.to_vec();
+    world.network.up.bytes.extend(&bytes);
+
+    let mut wait = world.client.wait(world.now).unwrap().unwrap();
+    assert_eq!(wait.write, bytes);
+    wait.report(Progress::Wrote(bytes.len()), world.now);
+    let wait = world.client.wait(world.now).unwrap().unwrap();
+    assert!(wait.write.is_empty() && wait.timeout.is_zero());
+    world.run(MOMENT);
+    assert!(world.has_stored_all() && world.stored.len() == 1 && world.received.len() == 1);
+}
+
+pub fn offers_no_byte_of_a_socket_that_is_gone<P: Protocol>() {
+    for end in ["failure", "lost", "reconnect"] {
+        let mut world = with_an_event::<P>();
+        assert!(world.produce(10));
+        let mut wait = world.client.wait(world.now).unwrap().unwrap();
+        wait.report(Progress::Wrote(5), world.now);
+        match end {
+            "failure" => wait.report(Progress::Failed, world.now),
+            "lost" => world.client.lost(world.now),
+            _ => assert!(world.client.reconnect(world.now)),
+        }
+        let wait = world.client.wait(world.now).unwrap().unwrap();
+        assert!(wait.write.is_empty() && wait.timeout.is_zero(), "{end}");
+    }
+}
+
+fn limit_unsent<P: Protocol>(world: &mut World<P>, max: usize) {
+    let session = world.server.session_mut();
+    session.set_limits(session.limits().with_max_unsent(max));
+}
+
+pub fn deliveries_keep_no_event_waiting<P: Protocol>() {
+    let mut world = World::<P>::ready();
+    limit_unsent(&mut world, 20_000);
+    assert!(world.produce(10));
+    world.turn(Client, ALL);
+    world.wait(Server, ALL);
+    // Each delivery congests the server, and each write takes all of it.
+    for _ in 0..3 {
+        assert!(world.deliver(15_000) && world.server.session().is_congested());
+        world.event(Server);
+        world.wait(Server, ALL);
+    }
+    assert_eq!(world.stored.len(), 1);
+}
+
+pub fn deliveries_after_a_read_do_not_count_against_it<P: Protocol>() {
+    let mut world = World::<P>::ready();
+    limit_unsent(&mut world, 1 << 20);
+    assert!(world.produce(10));
+    world.turn(Client, ALL);
+    world.wait(Server, ALL);
+    assert!(world.deliver(200_000) && world.deliver(900_000));
+    world.run(MOMENT);
+    assert_eq!((world.server_end, world.received.len()), (None, 2));
+    assert!(world.has_stored_all());
+}
+
+pub fn the_timeout_of_a_call_does_not_start_at_an_earlier_read<P: Protocol>() {
+    let mut world = with_an_event::<P>();
+    // The application has worked for longer than the timeouts of Fila and MessageX.
+    world.now += 31 * SECOND;
+    assert!(world.produce(10));
+    while world.event(Client) {}
+    world.run_sides(&[Client], SECOND);
+    world.run(MOMENT);
+    assert!(world.has_stored_all());
+}
+
+fn put_within_a_second(world: &mut World<Bmq>) {
+    let queue = Handle { queue_id: 0, sub_queue_id: 0 };
+    let options = PutOptions::default().timeout(SECOND);
+    let number = world.client.session_mut().put_with(queue, &[], b"\"00000099\"", options).unwrap();
+    world.open.insert(number, 99);
+}
+
+#[test]
+fn the_time_limit_of_a_message_does_not_start_at_an_earlier_read() {
+    let mut world = with_an_event::<Bmq>();
+    world.now += 2 * SECOND;
+    put_within_a_second(&mut world);
+    while world.event(Client) {}
+    world.run_sides(&[Client], MOMENT);
+    world.run(MOMENT);
+    assert!(world.has_stored_all());
+}
+
+#[test]
+fn the_time_limit_of_a_message_runs_without_a_connection() {
+    for (has_old_event, takes_events) in [(false, true), (false, false), (true, true), (true, false)] {
+        let mut world = if has_old_event { with_an_event() } else { World::<Bmq>::ready() };
+        world.client.lost(world.now);
+        put_within_a_second(&mut world);
+        for second in 0..30 {
+            world.client.lost(world.now);
+            while takes_events && world.event(Client) {}
+            assert_eq!(world.open.is_empty(), takes_events && second > 0);
+            world.now += SECOND;
+        }
+        assert!(world.reconnect());
+        world.run(MOMENT);
+        assert!(world.stored.is_empty() && world.outcomes[&99] != Outcome::Stored);
+        assert!(has_old_event || world.outcomes[&99] == Outcome::NeverSent);
+    }
+}
+
+#[test]
+fn a_wait_for_events_starts_the_time_limit_of_a_message_without_a_connection() {
+    let mut world = World::<Bmq>::ready();
+    world.client.lost(world.now);
+    put_within_a_second(&mut world);
+    world.turn(Client, NOTHING);
+    world.now += 30 * SECOND;
+    assert!(world.reconnect());
+    world.run(MOMENT);
+    assert!(world.stored.is_empty() && world.outcomes[&99] == Outcome::NeverSent);
+}

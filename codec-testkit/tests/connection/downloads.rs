@@ -1,0 +1,129 @@
+//! Consumers on a slow link, whose answers wait in line after the deliveries.
+
+use std::time::Duration;
+
+use bmq_codec::session::client::Timeout;
+use bmq_codec::session::{Handle, Subscription};
+use codec_common::session::{Session, SessionLimits};
+
+use crate::MOMENT;
+use crate::network::Side::{Client, Server};
+use crate::protocols::{Bmq, Fila, Mx, Outcome, Protocol};
+use crate::world::{ALL, End, SECOND, World};
+
+/// Lets the client read at most `rate` bytes a second.
+fn download<P: Protocol>(world: &mut World<P>, rate: usize, seconds: u32) {
+    for _ in 0..seconds {
+        world.now += SECOND;
+        world.turn(Client, [rate, usize::MAX]);
+        world.turn(Client, [0, usize::MAX]);
+        world.run_sides(&[Server], Duration::ZERO);
+    }
+}
+
+/// Checks that the consumer has all messages, and gets another one.
+fn assert_still_consumes<P: Protocol>(world: &mut World<P>) {
+    world.run(MOMENT);
+    assert!(world.deliver(10));
+    world.run(MOMENT);
+    assert_eq!((&world.received, world.client_end), (&world.delivered, None));
+}
+
+#[test]
+fn fila_renews_no_subscription_while_a_message_is_arriving() {
+    let mut world = World::<Fila>::ready();
+    world.client.session_mut().set_idle_interval(5 * SECOND);
+    assert!(world.deliver(300_000));
+    let consumer = world.consumer.take();
+    download(&mut world, 5000, 55);
+    assert!(world.consumer.is_none() && world.received.is_empty());
+    download(&mut world, 5000, 20);
+    assert_eq!(world.consumer, consumer, "an idle subscription is renewed");
+    assert_still_consumes(&mut world);
+}
+
+#[test]
+fn fila_resumes_after_a_download() {
+    // One long frame, and frames that each arrive in one read.
+    for (count, len) in [(1, 200_000), (100, 1900)] {
+        let mut world = World::<Fila>::ready();
+        (0..count).for_each(|_| assert!(world.deliver(len)));
+        let rate = (world.server.session().fill().unsent_bytes / count).min(2000);
+        world.client.session_mut().pause();
+        world.client.session_mut().resume();
+        download(&mut world, rate, 110);
+        assert_still_consumes(&mut world);
+    }
+}
+
+#[test]
+fn fila_gives_up_resuming_one_timeout_after_the_last_byte() {
+    let mut world = World::<Fila>::ready();
+    assert!(world.deliver(200_000));
+    world.client.session_mut().pause();
+    world.client.session_mut().resume();
+    download(&mut world, 2000, 40);
+    download(&mut world, 0, 29);
+    assert_eq!(world.client.session().fill().pending, 1);
+    download(&mut world, 0, 3);
+    assert_eq!(world.client.session().fill().pending, 0);
+}
+
+#[test]
+fn fila_does_not_wait_for_an_answer_that_later_ones_have_overtaken() {
+    let mut world = World::<Fila>::ready();
+    world.client.session_mut().pause();
+    world.client.session_mut().resume();
+    // The server never sees these requests, and keeps delivering.
+    world.turn(Client, ALL);
+    world.network.up.bytes.clear();
+    for _ in 0..29 {
+        assert!(world.deliver(10));
+        world.run(SECOND);
+    }
+    assert_eq!(world.client.session().fill().pending, 1);
+    world.run(2 * SECOND);
+    assert_eq!(world.client.session().fill().pending, 0);
+}
+
+#[test]
+fn messagex_pauses_and_resumes_during_a_download() {
+    let mut world = World::<Mx>::ready();
+    assert!(world.deliver(200_000));
+    world.client.session_mut().pause();
+    download(&mut world, 2000, 110);
+    // The response to the `CONSUME` comes after a delivery, as with the official broker.
+    world.client.session_mut().resume();
+    assert!(world.deliver(200_000));
+    download(&mut world, 2000, 110);
+    assert_still_consumes(&mut world);
+}
+
+#[test]
+fn blazingmq_restores_its_subscriptions_after_a_download() {
+    let mut world = World::<Bmq>::ready();
+    assert!(world.deliver(200_000));
+    let session = world.client.session_mut();
+    session.set_timeout(Timeout::Configure, 10 * SECOND);
+    // This call times out, so the session asks for the earlier subscription again.
+    let other = Subscription { priority: 7, ..Subscription::default() };
+    session.configure(Handle { queue_id: 0, sub_queue_id: 0 }, &[other]).unwrap();
+    download(&mut world, 2000, 110);
+    assert_still_consumes(&mut world);
+}
+
+fn the_limits_of_the_application_run_during_a_download<P: Protocol>() {
+    let mut world = World::<P>::ready();
+    world.client.session_mut().set_limits(SessionLimits::new().with_input_timeout(50 * SECOND));
+    assert!(world.deliver(200_000) && world.produce(10));
+    download(&mut world, 2000, 40);
+    assert_eq!((world.outcomes.values().next(), world.client_end), (Some(&Outcome::Unknown), None));
+    download(&mut world, 2000, 15);
+    assert_eq!(world.client_end, Some(End::Session));
+}
+
+#[test]
+fn the_limits_of_the_application_still_run() {
+    the_limits_of_the_application_run_during_a_download::<Fila>();
+    the_limits_of_the_application_run_during_a_download::<Mx>();
+}
