@@ -6,15 +6,15 @@
 //! ```
 
 use std::error::Error;
-use std::io::{self, ErrorKind, Read, Write};
-use std::net::{Shutdown, TcpStream};
-use std::time::{Duration, Instant, UNIX_EPOCH};
+use std::net::TcpStream;
+use std::time::{Instant, UNIX_EPOCH};
 
 use bmq_codec::compression::Inflater;
 use bmq_codec::schema::QueueFlags;
 use bmq_codec::session::client::{ClientEvent, Output, Settings, connect};
-use bmq_codec::session::{Connection, Progress, Subscription, Wait};
+use bmq_codec::session::{Connection, Subscription};
 use bmq_codec::{NewProperty, PropertyValue};
+use codec_io::blocking::transfer;
 
 const ADDRESS: &str = "127.0.0.1:30114";
 const QUEUE: &str = "bmq://bmq.test.mem.priority/example";
@@ -24,7 +24,7 @@ const MAX_PAYLOAD_BYTES: usize = 64 << 20;
 
 fn main() -> Result<(), Box<dyn Error>> {
     let address = std::env::args().nth(1).unwrap_or_else(|| ADDRESS.into());
-    let mut socket = TcpStream::connect(address)?;
+    let socket = TcpStream::connect(address)?;
     socket.set_nodelay(true)?;
 
     // Six bytes that no other client has: the broker drops a message if it knows its GUID.
@@ -40,9 +40,8 @@ fn main() -> Result<(), Box<dyn Error>> {
 
     let mut inflater = Inflater::new();
     while let Some(mut wait) = connection.wait(start.elapsed())? {
-        if let Err(error) = transfer(&mut wait, &mut socket, start) {
+        if let Some(error) = transfer(&mut wait, &socket, start) {
             eprintln!("the socket failed: {error}");
-            wait.report(Progress::Failed, start.elapsed());
         }
         while let Some((event, session)) = connection.next_event() {
             match event {
@@ -72,42 +71,4 @@ fn handle(
         _ => {}
     }
     Ok(())
-}
-
-/// Does what `wait` offers, and reports it.
-fn transfer(wait: &mut Wait<'_>, socket: &mut TcpStream, start: Instant) -> io::Result<()> {
-    if wait.shut_down {
-        socket.shutdown(Shutdown::Write)?;
-        wait.report(Progress::ShutDown, start.elapsed());
-        return Ok(());
-    }
-    let mut timeout = wait.timeout;
-    if !wait.write.is_empty() {
-        // The broker may read nothing until we have read, so neither call may block for long.
-        timeout = Duration::from_millis(1);
-        socket.set_write_timeout(Some(timeout))?;
-        if let Some(len) = in_time(socket.write(wait.write))? {
-            wait.report(Progress::Wrote(len), start.elapsed());
-        }
-    }
-    if wait.read.is_empty() {
-        std::thread::sleep(timeout);
-        return Ok(());
-    }
-    socket.set_read_timeout(Some(timeout))?;
-    if let Some(len) = in_time(socket.read(wait.read))? {
-        wait.report(Progress::Read(len), start.elapsed());
-    }
-    Ok(())
-}
-
-/// Returns `None` if a read or a write has timed out.
-fn in_time(result: io::Result<usize>) -> io::Result<Option<usize>> {
-    match result {
-        Ok(len) => Ok(Some(len)),
-        Err(error) => match error.kind() {
-            ErrorKind::WouldBlock | ErrorKind::TimedOut | ErrorKind::Interrupted => Ok(None),
-            _ => Err(error),
-        },
-    }
 }

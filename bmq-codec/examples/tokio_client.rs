@@ -14,8 +14,8 @@ use std::time::{Duration, Instant, UNIX_EPOCH};
 
 use bmq_codec::schema::QueueFlags;
 use bmq_codec::session::client::{ClientEvent, Output, Refusal, Settings, connect};
-use bmq_codec::session::{Connection, Handle, Progress, Wait};
-use tokio::io::{AsyncReadExt, AsyncWriteExt};
+use bmq_codec::session::{Connection, Handle};
+use codec_io::tokio::transfer;
 use tokio::net::TcpStream;
 use tokio::time::{interval, sleep, timeout};
 
@@ -73,9 +73,13 @@ impl Producer {
             return Ok(());
         }
         let mut ticks = interval(Duration::from_secs(1));
-        while let Some(wait) = self.connection.wait(self.start.elapsed())? {
+        while let Some(mut wait) = self.connection.wait(self.start.elapsed())? {
             tokio::select! {
-                () = transfer(wait, &mut socket, self.start) => {}
+                error = transfer(&mut wait, &mut socket, self.start) => {
+                    if let Some(error) = error {
+                        eprintln!("the socket failed: {error}");
+                    }
+                }
                 _ = ticks.tick(), if self.unsent > 0 => self.send(),
             }
             self.take_events()?;
@@ -124,19 +128,4 @@ async fn open(address: &str) -> Option<TcpStream> {
         sleep(Duration::from_secs(1)).await;
     }
     None
-}
-
-/// Does one of the things that `wait` offers, whichever is possible first, and reports it.
-async fn transfer(mut wait: Wait<'_>, socket: &mut TcpStream, start: Instant) {
-    let (mut reader, mut writer) = socket.split();
-    let result = if wait.shut_down {
-        writer.shutdown().await.map(|()| Progress::ShutDown)
-    } else {
-        tokio::select! {
-            len = reader.read(wait.read), if !wait.read.is_empty() => len.map(Progress::Read),
-            len = writer.write(wait.write), if !wait.write.is_empty() => len.map(Progress::Wrote),
-            () = sleep(wait.timeout) => return,
-        }
-    };
-    wait.report(result.unwrap_or(Progress::Failed), start.elapsed());
 }

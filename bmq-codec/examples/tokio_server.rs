@@ -1,4 +1,4 @@
-//! Serves broadcast queues with tokio, until you press Ctrl-C.
+//! Serves broadcast queues with tokio. After Ctrl-C or SIGTERM, it acknowledges the messages that it has read, and ends.
 //!
 //! ```sh
 //! cargo run -p bmq-codec --example tokio_server -- [ADDRESS]
@@ -10,7 +10,8 @@
 
 use std::collections::HashMap;
 use std::error::Error;
-use std::io::{Write, stdout};
+use std::io::{self, Write, stdout};
+use std::pin::pin;
 use std::time::{Duration, Instant};
 
 use bmq_codec::schema::{RoutingFlags, StatusCategory};
@@ -18,11 +19,11 @@ use bmq_codec::session::broker::{
     AcceptOptions, BrokerEvent, Configure, Delivery, Output, Settings, StoredMessage, Unacknowledged,
     Unanswered, accept,
 };
-use bmq_codec::session::{Connection, Handle, Progress, Wait};
+use bmq_codec::session::{Connection, Handle};
 use bmq_codec::{AckStatus, MessageGuid};
-use tokio::io::{AsyncReadExt, AsyncWriteExt};
+use codec_io::tokio::transfer;
 use tokio::net::{TcpListener, TcpStream};
-use tokio::sync::{broadcast, mpsc};
+use tokio::sync::{broadcast, mpsc, watch};
 use tokio::time::sleep;
 
 const ADDRESS: &str = "127.0.0.1:30114";
@@ -62,8 +63,19 @@ async fn main() -> Result<(), Box<dyn Error>> {
     let (stored, records) = broadcast::channel(MAX_LAG);
     std::thread::spawn(move || store(jobs, stored));
 
+    let stop = watch::Sender::new(());
+    let mut first_signal = pin!(signal());
     for number in 0_u64.. {
-        let socket = match listener.accept().await {
+        let accepted = tokio::select! {
+            // This installs the signal handlers before the first connection.
+            biased;
+            received = &mut first_signal => {
+                received?;
+                break;
+            }
+            accepted = listener.accept() => accepted,
+        };
+        let socket = match accepted {
             Ok((socket, _)) => socket,
             Err(error) => {
                 // The process may be out of file descriptors until a client leaves.
@@ -74,13 +86,20 @@ async fn main() -> Result<(), Box<dyn Error>> {
         };
         let storage = storage.clone();
         let records = records.resubscribe();
+        let stop = stop.subscribe();
         tokio::spawn(async move {
-            if let Err(error) = serve(socket, number, storage, records).await {
+            if let Err(error) = serve(socket, number, storage, records, stop).await {
                 eprintln!("connection {number}: {error}");
             }
         });
     }
-    Ok(())
+    drop(listener);
+    stop.send_replace(());
+    // Each connection drops its receiver when it has ended.
+    tokio::select! {
+        () = stop.closed() => Ok(()),
+        _ = signal() => Err("stopped before the clean end".into()),
+    }
 }
 
 /// Writes each message to standard output, and then passes it to all connections.
@@ -119,6 +138,7 @@ async fn serve(
     number: u64,
     storage: mpsc::UnboundedSender<Job>,
     mut records: broadcast::Receiver<Record>,
+    mut stop: watch::Receiver<()>,
 ) -> Result<(), Box<dyn Error>> {
     socket.set_nodelay(true)?;
     let start = Instant::now();
@@ -142,9 +162,16 @@ async fn serve(
                 next_record = Some(records.try_recv()?);
             }
         }
-        let Some(wait) = connection.wait(start.elapsed())? else { return Ok(()) };
+        let Some(mut wait) = connection.wait(start.elapsed())? else { return Ok(()) };
         tokio::select! {
-            () = transfer(wait, &mut socket, start) => {}
+            error = transfer(&mut wait, &mut socket, start) => {
+                if let Some(error) = error {
+                    eprintln!("connection {number}: {error}");
+                }
+            }
+            Ok(()) = stop.changed() => {
+                connection.close(start.elapsed());
+            }
             Some((put, status)) = results.recv() => {
                 let session = connection.session_mut();
                 session.ack(put, status);
@@ -222,17 +249,16 @@ impl Client {
     }
 }
 
-/// Does one of the things that `wait` offers, whichever is possible first, and reports it.
-async fn transfer(mut wait: Wait<'_>, socket: &mut TcpStream, start: Instant) {
-    let (mut reader, mut writer) = socket.split();
-    let result = if wait.shut_down {
-        writer.shutdown().await.map(|()| Progress::ShutDown)
-    } else {
+async fn signal() -> io::Result<()> {
+    #[cfg(unix)]
+    {
+        use tokio::signal::unix::{SignalKind, signal};
+        let mut terminate = signal(SignalKind::terminate())?;
         tokio::select! {
-            len = reader.read(wait.read), if !wait.read.is_empty() => len.map(Progress::Read),
-            len = writer.write(wait.write), if !wait.write.is_empty() => len.map(Progress::Wrote),
-            () = sleep(wait.timeout) => return,
+            _ = terminate.recv() => Ok(()),
+            result = tokio::signal::ctrl_c() => result,
         }
-    };
-    wait.report(result.unwrap_or(Progress::Failed), start.elapsed());
+    }
+    #[cfg(not(unix))]
+    tokio::signal::ctrl_c().await
 }

@@ -10,13 +10,13 @@
 #![allow(clippy::arithmetic_side_effects, reason = "an example")]
 
 use std::error::Error;
-use std::io::{self, ErrorKind, Read, Write};
-use std::net::{Shutdown, TcpStream};
-use std::time::{Duration, Instant};
+use std::net::TcpStream;
+use std::time::Instant;
 
+use codec_io::blocking::transfer;
 use fila_codec::message::{Consume, CreateQueue, Enqueue, EnqueueMessage};
+use fila_codec::session::Connection;
 use fila_codec::session::client::{ClientEvent, Settings, connect};
-use fila_codec::session::{Connection, Progress, Wait};
 use fila_codec::{ErrorCode, Message};
 
 fn main() -> Result<(), Box<dyn Error>> {
@@ -29,12 +29,7 @@ fn main() -> Result<(), Box<dyn Error>> {
     run(TcpStream::connect(address)?, &queue, count, &text)
 }
 
-pub(crate) fn run(
-    mut socket: TcpStream,
-    queue: &str,
-    count: usize,
-    text: &str,
-) -> Result<(), Box<dyn Error>> {
+pub(crate) fn run(socket: TcpStream, queue: &str, count: usize, text: &str) -> Result<(), Box<dyn Error>> {
     socket.set_nodelay(true)?;
     let start = Instant::now();
     let settings = Settings { api_key: std::env::var("FILA_API_KEY").ok(), ..Settings::default() };
@@ -54,9 +49,8 @@ pub(crate) fn run(
     let mut received = 0;
 
     while let Some(mut wait) = connection.wait(start.elapsed())? {
-        if let Err(error) = transfer(&mut wait, &mut socket, start) {
+        if let Some(error) = transfer(&mut wait, &socket, start) {
             eprintln!("the socket failed: {error}");
-            wait.report(Progress::Failed, start.elapsed());
         }
         while let Some((event, session)) = connection.next_event() {
             match event? {
@@ -122,43 +116,5 @@ fn check(result: &Message<'_>) -> Result<(), String> {
     match code {
         None | Some(ErrorCode::Ok | ErrorCode::QueueAlreadyExists) => Ok(()),
         Some(code) => Err(format!("the server answered {code}")),
-    }
-}
-
-/// Does what `wait` offers.
-fn transfer(wait: &mut Wait<'_>, socket: &mut TcpStream, start: Instant) -> io::Result<()> {
-    if wait.shut_down {
-        socket.shutdown(Shutdown::Write)?;
-        wait.report(Progress::ShutDown, start.elapsed());
-        return Ok(());
-    }
-    let mut timeout = wait.timeout;
-    if !wait.write.is_empty() {
-        // A server reads nothing while it writes, so neither call may block for long.
-        timeout = Duration::from_millis(1);
-        socket.set_write_timeout(Some(timeout))?;
-        if let Some(len) = in_time(socket.write(wait.write))? {
-            wait.report(Progress::Wrote(len), start.elapsed());
-        }
-    }
-    if wait.read.is_empty() {
-        std::thread::sleep(timeout);
-        return Ok(());
-    }
-    socket.set_read_timeout(Some(timeout))?;
-    if let Some(len) = in_time(socket.read(wait.read))? {
-        wait.report(Progress::Read(len), start.elapsed());
-    }
-    Ok(())
-}
-
-/// Returns `None` if a read or a write has timed out.
-fn in_time(result: io::Result<usize>) -> io::Result<Option<usize>> {
-    match result {
-        Ok(len) => Ok(Some(len)),
-        Err(error) => match error.kind() {
-            ErrorKind::WouldBlock | ErrorKind::TimedOut | ErrorKind::Interrupted => Ok(None),
-            _ => Err(error),
-        },
     }
 }

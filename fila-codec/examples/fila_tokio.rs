@@ -17,13 +17,13 @@ use std::io;
 use std::sync::{Arc, LazyLock};
 use std::time::{Duration, Instant};
 
+use codec_io::tokio::transfer;
 use fila_codec::message::{self, Consume, CreateQueue, DeliveredMessage};
 use fila_codec::metadata::Advice;
+use fila_codec::session::Connection;
 use fila_codec::session::client::{ClientEvent, Output, Settings, Unsettled, connect};
-use fila_codec::session::{Connection, Progress, Wait};
 use fila_codec::{ErrorCode, Message, OwnedMessage, RequestId, Uuid};
 use greetings::Greetings;
-use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::net::TcpStream;
 use tokio::sync::{Notify, Semaphore};
 use tokio::task::JoinSet;
@@ -89,19 +89,6 @@ async fn signal() -> io::Result<()> {
 #[cfg(not(unix))]
 use tokio::signal::ctrl_c as signal;
 
-/// Does one of the things that `wait` offers, whichever is possible first. It is safe to cancel.
-async fn transfer(wait: &mut Wait<'_>, socket: &mut TcpStream) -> io::Result<()> {
-    let (mut reader, mut writer) = socket.split();
-    let progress = tokio::select! {
-        len = reader.read(wait.read), if !wait.read.is_empty() => Progress::Read(len?),
-        len = writer.write(wait.write), if !wait.write.is_empty() => Progress::Wrote(len?),
-        () = async {}, if wait.shut_down => writer.shutdown().await.map(|()| Progress::ShutDown)?,
-        () = sleep(wait.timeout) => return Ok(()),
-    };
-    wait.report(progress, START.elapsed());
-    Ok(())
-}
-
 #[derive(Default)]
 struct Worker {
     /// The addresses, in the order in which to try them.
@@ -160,7 +147,11 @@ impl Worker {
         while !self.must_move {
             let Some(mut wait) = connection.wait(START.elapsed())? else { break };
             tokio::select! {
-                result = transfer(&mut wait, &mut socket) => result?,
+                error = transfer(&mut wait, &mut socket, *START) => {
+                    if let Some(error) = error {
+                        eprintln!("the socket failed: {error}");
+                    }
+                }
                 Some(job) = self.jobs.join_next() => match job {
                     Ok((message, result)) => self.settle(message, result, connection.session_mut()),
                     Err(panic) => _ = self.failure.get_or_insert(panic.into()),

@@ -1,13 +1,11 @@
 //! The loop that serves a connection of any protocol.
 
-use std::io;
 use std::time::{Duration, Instant};
 
 use anyhow::Result;
 use codec_common::session::{Connection, Progress, Session, Wait};
-use tokio::io::{AsyncReadExt, AsyncWriteExt};
+use codec_io::tokio::transfer;
 use tokio::net::TcpStream;
-use tokio::time::{sleep, timeout_at};
 
 use crate::START;
 use crate::queues::Delivery;
@@ -86,43 +84,31 @@ impl Socket {
         Ok(())
     }
 
-    /// Does one of the things that `wait` offers, whichever is possible first.
+    /// Does what `wait` offers, and gives up on a client that does not read.
     async fn transfer(&mut self, mut wait: Wait<'_>) {
-        match self.progress(&mut wait).await {
-            Ok(Some(progress)) => wait.report(progress, START.elapsed()),
-            Ok(None) => {}
-            Err(error) => {
-                eprintln!("connection {}: {error}", self.number);
-                wait.report(Progress::Failed, START.elapsed());
-            }
-        }
-    }
-
-    async fn progress(&mut self, wait: &mut Wait<'_>) -> io::Result<Option<Progress>> {
         // A timer would delay the events that wait by a millisecond.
         if wait.timeout.is_zero() {
-            return Ok(None);
+            return;
         }
-        let (mut reader, mut writer) = self.stream.split();
-        if wait.shut_down {
-            return writer.shutdown().await.map(|()| Some(Progress::ShutDown));
-        }
+        let unwritten = wait.write.len();
         let stalled_since = self.stalled_since.unwrap_or_else(Instant::now);
-        self.stalled_since = (!wait.write.is_empty()).then_some(stalled_since);
-        let write = timeout_at((stalled_since + WRITE_TIMEOUT).into(), writer.write(wait.write));
-        tokio::select! {
-            len = reader.read(wait.read), if !wait.read.is_empty() => {
-                // The official BlazingMQ client sends long messages in pieces, and waits for the acknowledgement of one piece
-                // before it sends the next. Linux delays them by 40 ms on connections that are also written to.
-                #[cfg(target_os = "linux")]
-                let _ = reader.as_ref().set_quickack(true);
-                Ok(Some(Progress::Read(len?)))
-            }
-            len = write, if !wait.write.is_empty() => {
-                self.stalled_since = None;
-                Ok(Some(Progress::Wrote(len??)))
-            }
-            () = sleep(wait.timeout) => Ok(None),
+        self.stalled_since = (unwritten > 0).then_some(stalled_since);
+        if unwritten > 0 {
+            wait.timeout = wait.timeout.min(WRITE_TIMEOUT.saturating_sub(stalled_since.elapsed()));
+        }
+        if let Some(error) = transfer(&mut wait, &mut self.stream, *START).await {
+            eprintln!("connection {}: {error}", self.number);
+        } else if wait.write.len() < unwritten {
+            self.stalled_since = None;
+        } else if stalled_since.elapsed() >= WRITE_TIMEOUT && unwritten > 0 {
+            eprintln!("connection {}: the client does not read", self.number);
+            wait.report(Progress::Failed, START.elapsed());
+        }
+        // The official BlazingMQ client sends long messages in pieces, and waits for the acknowledgement of one piece
+        // before it sends the next. Linux delays them by 40 ms on connections that are also written to.
+        #[cfg(target_os = "linux")]
+        if wait.read.is_empty() {
+            let _ = self.stream.set_quickack(true);
         }
     }
 }

@@ -7,14 +7,14 @@
 
 use std::collections::VecDeque;
 use std::error::Error;
-use std::io::{self, ErrorKind, Read, Write};
-use std::net::{Shutdown, TcpStream};
-use std::time::{Duration, Instant};
+use std::net::TcpStream;
+use std::time::Instant;
 
+use codec_io::blocking::transfer;
 use mx_codec::json::{Object, RawBuf};
 use mx_codec::payload::{Bind, Consume, ExchangeDeclare, Publish, PublishOk, QueueDeclare, Request};
 use mx_codec::session::client::{ClientEvent, CommandId, Output, Settings, Unsettled, connect};
-use mx_codec::session::{self, Connection, Progress, Wait};
+use mx_codec::session::{self, Connection};
 
 fn main() -> Result<(), Box<dyn Error>> {
     let arguments: Vec<String> = std::env::args().skip(1).collect();
@@ -115,9 +115,8 @@ impl Client {
     /// Reads and writes once. Returns false at the clean end, which only `close` causes.
     fn wait(&mut self) -> Result<bool, Box<dyn Error>> {
         let Some(mut wait) = self.connection.wait(self.start.elapsed())? else { return Ok(false) };
-        if let Err(error) = transfer(&mut wait, &mut self.socket, self.start) {
+        if let Some(error) = transfer(&mut wait, &self.socket, self.start) {
             eprintln!("the socket failed: {error}");
-            wait.report(Progress::Failed, self.start.elapsed());
         }
         Ok(true)
     }
@@ -141,43 +140,5 @@ impl Client {
             }
         }
         Ok(payload)
-    }
-}
-
-/// Does what `wait` offers, and reports it.
-fn transfer(wait: &mut Wait<'_>, socket: &mut TcpStream, start: Instant) -> io::Result<()> {
-    if wait.shut_down {
-        socket.shutdown(Shutdown::Write)?;
-        wait.report(Progress::ShutDown, start.elapsed());
-        return Ok(());
-    }
-    let mut timeout = wait.timeout;
-    if !wait.write.is_empty() {
-        // The broker may read nothing until we have read, so neither call may block for long.
-        timeout = Duration::from_millis(1);
-        socket.set_write_timeout(Some(timeout))?;
-        if let Some(len) = in_time(socket.write(wait.write))? {
-            wait.report(Progress::Wrote(len), start.elapsed());
-        }
-    }
-    if wait.read.is_empty() {
-        std::thread::sleep(timeout);
-        return Ok(());
-    }
-    socket.set_read_timeout(Some(timeout))?;
-    if let Some(len) = in_time(socket.read(wait.read))? {
-        wait.report(Progress::Read(len), start.elapsed());
-    }
-    Ok(())
-}
-
-/// Returns `None` if a read or a write has timed out.
-fn in_time(result: io::Result<usize>) -> io::Result<Option<usize>> {
-    match result {
-        Ok(len) => Ok(Some(len)),
-        Err(error) => match error.kind() {
-            ErrorKind::WouldBlock | ErrorKind::TimedOut | ErrorKind::Interrupted => Ok(None),
-            _ => Err(error),
-        },
     }
 }

@@ -13,12 +13,12 @@ use std::io;
 use std::pin::pin;
 use std::time::{Duration, Instant};
 
+use codec_io::tokio::transfer;
 use mx_codec::json::{Object, Raw};
 use mx_codec::payload::{Bind, Consume, ExchangeDeclare, Publish, QueueDeclare};
 use mx_codec::session::client::{ClientEvent, CommandId, Output, Settings, Unsettled, connect};
 use mx_codec::session::{Connection, Error, Progress, Wait};
 use mx_codec::{OwnedMessage, names};
-use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::net::TcpStream;
 use tokio::task::JoinSet;
 use tokio::time::sleep;
@@ -99,7 +99,7 @@ async fn main() -> Result<(), BoxError> {
                     attempt.set(open(address, RETRY_DELAY));
                 }
             },
-            () = transfer(&mut wait, &mut socket, start) => {}
+            () = use_socket(&mut wait, &mut socket, start) => {}
         }
         while let Some((event, _)) = connection.next_event() {
             match event {
@@ -123,20 +123,12 @@ async fn open(address: &str, delay: Duration) -> io::Result<TcpStream> {
     Ok(socket)
 }
 
-/// Does one of the things that `wait` offers, whichever is possible first, and reports it.
-async fn transfer(wait: &mut Wait<'_>, socket: &mut Option<TcpStream>, start: Instant) {
+/// Uses the socket, or only waits if there is none yet.
+async fn use_socket(wait: &mut Wait<'_>, socket: &mut Option<TcpStream>, start: Instant) {
     let Some(socket) = socket else { return sleep(wait.timeout).await };
-    let (mut reader, mut writer) = socket.split();
-    let result = if wait.shut_down {
-        writer.shutdown().await.map(|()| Progress::ShutDown)
-    } else {
-        tokio::select! {
-            len = reader.read(wait.read), if !wait.read.is_empty() => len.map(Progress::Read),
-            len = writer.write(wait.write), if !wait.write.is_empty() => len.map(Progress::Wrote),
-            () = sleep(wait.timeout) => return,
-        }
-    };
-    wait.report(result.unwrap_or(Progress::Failed), start.elapsed());
+    if let Some(error) = transfer(wait, socket, start).await {
+        eprintln!("the socket failed: {error}");
+    }
 }
 
 async fn signal() -> io::Result<()> {

@@ -101,8 +101,11 @@ pub(crate) fn check(ws: &Workspace) -> Result<()> {
 fn write_crate(ws: &Workspace, blocks: &[Block], folder: &Path) -> Result<()> {
     let dependencies =
         blocks.iter().find(|block| block.language == "toml").context("the guide has no manifest")?;
-    let path = format!("path = {:?}", ws.root.join("bmq-codec"));
-    let dependencies = dependencies.text.replace(r#"git = "file:///path/to/broker-codecs""#, &path);
+    let mut dependencies = dependencies.text.clone();
+    for name in ["bmq-codec", "codec-io"] {
+        let git = format!(r#"{name} = {{ git = "file:///path/to/broker-codecs""#);
+        dependencies = dependencies.replace(&git, &format!("{name} = {{ path = {:?}", ws.root.join(name)));
+    }
     let package = "[package]\nname = 'echo'\nedition = '2024'\n[lints.rust]\nwarnings = 'deny'\n";
     write(&folder.join("Cargo.toml"), &format!("{package}{dependencies}"))?;
 

@@ -9,8 +9,16 @@ use crate::command::Cmd;
 use crate::workspace::Workspace;
 
 /// The libraries that the small program uses.
-const LIBRARIES: &[&str] =
-    &["codec-common", "bmq-codec", "fila-codec", "mx-codec", "bridge-codec", "bmq-tokio", "mini-broker"];
+const LIBRARIES: &[&str] = &[
+    "codec-common",
+    "codec-io",
+    "bmq-codec",
+    "fila-codec",
+    "mx-codec",
+    "bridge-codec",
+    "bmq-tokio",
+    "mini-broker",
+];
 
 /// The small program. It prints `hello`.
 const PROGRAM: &str = "bmq-tokio/examples/hello.rs";

@@ -138,7 +138,9 @@ fn clippy(ws: &Workspace) -> Result<()> {
 /// Runs the tests with the features that select other code.
 fn no_std(ws: &Workspace) -> Result<()> {
     let test = |rest| ws.cmd(&format!("cargo test --no-default-features --lib {rest}")).run();
-    test("--tests -p codec-common -p bmq-codec -p fila-codec -p mx-codec")?;
+    // The examples of the codecs use codec-io, which would turn on `alloc` in codec-common.
+    test("--tests -p codec-common")?;
+    test("--tests -p bmq-codec -p fila-codec -p mx-codec")?;
     // Only bmq-codec has code for `alloc` without `std`: its compression.
     test("--test behaviour -p bmq-codec --features alloc")
 }

@@ -276,3 +276,46 @@ fn the_embedded_broker_cuts_connections_of_all_protocols() {
         assert_eq!(stream.read(&mut [0; 4096]).unwrap(), 0);
     }
 }
+
+#[cfg(unix)]
+#[test]
+#[ignore = "needs the built examples: cargo xtask test --only programs"]
+fn the_blazingmq_server_example_acknowledges_what_it_has_stored_before_it_ends() {
+    use bmq_codec::schema::QueueFlags;
+    use bmq_codec::session::client::{ClientEvent, Settings, connect};
+
+    let mut command = command("tokio_server", &["127.0.0.1:0"]);
+    command.stdout(Stdio::piped()).stderr(Stdio::piped());
+    let mut server = Running(command.spawn().expect("the example is not built"));
+    let stored = BufReader::new(server.0.stdout.take().unwrap());
+    let stored = std::thread::spawn(|| stored.lines().count());
+    let mut log = BufReader::new(server.0.stderr.take().unwrap()).lines();
+    let first_line = log.next().unwrap().unwrap();
+    let socket = std::net::TcpStream::connect(first_line.strip_prefix("listening on ").unwrap()).unwrap();
+
+    let start = std::time::Instant::now();
+    let mut client = codec_common::session::Connection::new(connect(Settings::new([1; 6]), start.elapsed()));
+    let queue = client.session_mut().open("bmq://d/q", QueueFlags::WRITE, &[]).unwrap();
+    let mut acknowledged = 0;
+    while let Ok(Some(mut wait)) = client.wait(start.elapsed()) {
+        assert!(codec_io::blocking::transfer(&mut wait, &socket, start).is_none());
+        while let Some((event, session)) = client.next_event() {
+            // The messages that the server has not read are "unknown".
+            if let Ok(ClientEvent::Ack(ack)) = event
+                && session.outcome(&ack).is_ok()
+            {
+                acknowledged += 1;
+                if acknowledged == 100 {
+                    Command::new("sh").args(["-c", &format!("kill {}", server.0.id())]).status().unwrap();
+                }
+            }
+        }
+        while client.session().fill().pending < 1000 {
+            client.session_mut().put(queue, &[], b"hello").unwrap();
+        }
+    }
+    drop(socket);
+    assert!(server.0.wait().unwrap().success());
+    assert_eq!(stored.join().unwrap(), acknowledged);
+    assert_eq!(log.next().transpose().unwrap(), None);
+}

@@ -1,0 +1,59 @@
+//! Transfers on a stream of tokio.
+
+use crate::{Attempt, Stream, report_failure, try_both};
+use codec_common::session::Wait;
+use std::future::poll_fn;
+use std::io;
+use std::pin::Pin;
+use std::task::{Context, Poll};
+use std::time::Instant;
+use tokio::io::{AsyncRead, AsyncWrite, ReadBuf};
+
+/// Waits until it can read or write what `wait` offers, at most for `wait.timeout`. Does that, and reports it.
+///
+/// Returns the error if the stream has failed. The connection knows that already, so [continue the loop](crate#failures).
+///
+/// `start` is the moment from which the connection counts its time. The stream can be one of TLS: this function flushes it,
+/// and its shutdown sends `close_notify`. **You can cancel the future at any time**, so it can be a branch of `select!`.
+///
+/// # Panics
+/// Panics outside a runtime of tokio with timers.
+#[must_use = "only this error has the cause of a lost connection"]
+pub async fn transfer(
+    wait: &mut Wait<'_>,
+    stream: &mut (impl AsyncRead + AsyncWrite + Unpin),
+    start: Instant,
+) -> Option<io::Error> {
+    let timeout = wait.timeout;
+    // Each poll reports what it has moved, so cancelling loses nothing.
+    let progress = poll_fn(|context| match try_both(wait, &mut Polled { stream, context }, start) {
+        Ok(Attempt::Progress) => Poll::Ready(None),
+        Ok(Attempt::Blocked | Attempt::Idle) => Poll::Pending,
+        Err(error) => Poll::Ready(Some(report_failure(wait, error, start))),
+    });
+    tokio::time::timeout(timeout, progress).await.unwrap_or(None)
+}
+
+struct Polled<'a, 'w, S> {
+    stream: &'a mut S,
+    context: &'a mut Context<'w>,
+}
+
+impl<S: AsyncRead + AsyncWrite + Unpin> Stream for Polled<'_, '_, S> {
+    fn read(&mut self, buffer: &mut [u8]) -> Poll<io::Result<usize>> {
+        let mut buffer = ReadBuf::new(buffer);
+        Pin::new(&mut *self.stream).poll_read(self.context, &mut buffer).map_ok(|()| buffer.filled().len())
+    }
+
+    fn write(&mut self, bytes: &[u8]) -> Poll<io::Result<usize>> {
+        Pin::new(&mut *self.stream).poll_write(self.context, bytes)
+    }
+
+    fn flush(&mut self) -> Poll<io::Result<()>> {
+        Pin::new(&mut *self.stream).poll_flush(self.context)
+    }
+
+    fn shut_down(&mut self) -> Poll<io::Result<()>> {
+        Pin::new(&mut *self.stream).poll_shutdown(self.context)
+    }
+}
