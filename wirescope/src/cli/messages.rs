@@ -6,11 +6,10 @@ use super::input::Input;
 use super::output::{self, plain};
 use super::{Failure, Outcome, interrupt};
 use crate::filter::MessageFilter;
-use crate::messages::client_table::client_tables;
 use crate::messages::select::Wanted;
 use crate::messages::table::{PREVIEW, message_table};
 use crate::messages::{Ledger, Message, STOPPED};
-use crate::sink::JsonText;
+use crate::sink::{JsonText, Values};
 use crate::text::table::Table;
 use crate::{NoteKind, Options};
 use clap::Args;
@@ -115,17 +114,21 @@ pub(super) fn clients(args: &ClientsArgs) -> Result<Outcome, Failure> {
     ledger.max_payload = 0;
     let outcome = record(&args.input, &mut ledger, &mut |_, _| Ok(()));
     let most = args.input.read.limit.and_then(|limit| limit.try_into().ok()).unwrap_or(usize::MAX);
-    let mut rows: Vec<_> = ledger.clients().into_iter().map(Value::Object).collect();
-    let mut consumers = rows.iter().filter_map(|client| client["consumers"].as_array()).flatten();
-    if !args.queues.is_empty() && !args.input.read.quiet && consumers.any(|one| one["queue"].is_null()) {
+    let mut rows = ledger.client_rows();
+    if !args.queues.is_empty()
+        && !args.input.read.quiet
+        && rows.iter().any(|row| ledger.has_unnamed_queue(row))
+    {
         say!("the input does not name the queue of some consumers; leave out --queue to see them");
     }
-    rows.retain_mut(|client| args.wanted().select_client(client));
+    rows.retain_mut(|row| ledger.select_client(row, &args.wanted()));
     let mut out = plain();
     if args.json {
-        rows.iter().take(most).try_for_each(|row| output::json(row, &mut out))?;
+        for row in rows.iter().take(most) {
+            output::json(&Value::Object(Values::collect(|sink| ledger.write_client(row, sink))), &mut out)?;
+        }
     } else {
-        out.write_all(client_tables(&rows, most).as_bytes())?;
+        out.write_all(ledger.client_tables(&rows, most).as_bytes())?;
     }
     out.flush()?;
     outcome

@@ -2,6 +2,7 @@
 
 use super::Ledger;
 use super::clients::Client;
+use super::ids::QueueId;
 use super::record::{Message, NEAR};
 use crate::Direction::{ClientToServer, ServerToClient};
 use crate::model::Protocol;
@@ -12,7 +13,7 @@ use std::collections::HashMap;
 #[derive(Default)]
 pub(super) struct Blind {
     /// Those to the known applications of each queue.
-    by_queue: HashMap<usize, Vec<(Box<str>, Unseen)>>,
+    by_queue: HashMap<QueueId, Vec<(Box<str>, Unseen)>>,
     /// Those to consumers whose queue is unknown.
     pub(super) unplaced: HashMap<Protocol, Unseen>,
     /// Those to any consumer.
@@ -20,7 +21,7 @@ pub(super) struct Blind {
     /// True if the input shows only one replica, and so not the deliveries of the other nodes.
     pub(super) is_one_replica: bool,
     /// The root of each queue that is the same as another one.
-    roots: HashMap<usize, usize>,
+    roots: HashMap<QueueId, QueueId>,
     /// The minimum number of nanoseconds by which the clock of a consumer's capture lags a producer's.
     skew: u64,
 }

@@ -3,6 +3,7 @@
 use super::Ledger;
 use super::consumer::{Change, Window};
 use super::entries::{Entries, Entry};
+use super::ids::{ClientId, QueueId};
 use super::record::{Answer, Content, Delivery, Fate, Id, Message, Place, Settlement, Via};
 use super::requests::{Half, Key, Outcome, Request};
 use crate::Direction::{self, ClientToServer, ServerToClient};
@@ -16,7 +17,7 @@ use bmq_codec::MessageGuid;
 use serde_json::Value;
 
 impl Ledger {
-    pub(super) fn bmq(&mut self, client: usize, frame: &ReadFrame<'_>) {
+    pub(super) fn bmq(&mut self, client: ClientId, frame: &ReadFrame<'_>) {
         let facts = frame.facts;
         let at = Place { client, offset: facts.offset, time: facts.origin.time };
         let usual = match &*facts.kind {
@@ -75,7 +76,7 @@ impl Ledger {
         [if sender == usual { ClientToServer } else { ServerToClient }, sender]
     }
 
-    fn put(&mut self, at: Place, queue: usize, item: &Item, content: Content) {
+    fn put(&mut self, at: Place, queue: QueueId, item: &Item, content: Content) {
         let message = Message { producer: Some(at), content, ..Message::new(Bmq, Some(queue), at.time) };
         match item.correlation_id {
             0 => self.publish(Message { id: guid(item), ..message }),
@@ -87,7 +88,7 @@ impl Ledger {
         }
     }
 
-    fn ack(&mut self, at: Place, queue: usize, item: &Item, status: &str) {
+    fn ack(&mut self, at: Place, queue: QueueId, item: &Item, status: &str) {
         let outcome = Outcome { id: guid(item), ..Outcome::new(status) };
         // The answer counts even if its PUT was not captured.
         if outcome.id.is_some() || item.correlation_id == 0 {
@@ -99,7 +100,7 @@ impl Ledger {
         }
     }
 
-    fn push(&mut self, at: Place, queue: usize, guid: MessageGuid, entry: Entry) {
+    fn push(&mut self, at: Place, queue: QueueId, guid: MessageGuid, entry: Entry) {
         let ids = if entry.subscriptions.is_empty() { &[0] } else { &entry.subscriptions[..] };
         let delivery = |(position, id): (u32, &u32)| {
             let via = Via::Subscription(*id);

@@ -1,97 +1,109 @@
 //! The tables of consumers and connections, for people.
 
+use super::Ledger;
+use super::clients::Client;
+use super::consumer::Consumer;
+use super::row::ClientRow;
 use crate::text::table::Table;
 use crate::time::span;
-use serde_json::Value;
 use std::cmp::Reverse;
 
-/// The title of a column, and its cell for a connection and one of its consumers.
-type Column = (&'static str, fn(&Value, &Value) -> Option<String>);
+/// The title of a column, and its cell in a row.
+type Column<Row> = (&'static str, fn(&Row) -> Option<String>);
 
-const CONSUMERS: [Column; 14] = [
-    ("conn", |client, _| text(&client["conn"])),
-    ("address", |client, _| text(&client["address"])),
-    ("queue", |_, one| text(&one["queue"]).or(text(&one["queueId"]).map(|id| format!("queue {id}")))),
-    ("app", |_, one| text(&one["app"])),
-    ("window", |_, one| windows(one)),
-    ("deliveries", |_, one| text(&one["deliveries"])),
-    ("confirmed", |_, one| text(&one["confirmed"])),
-    ("stuck", |_, one| text(&one["stuck"])),
-    ("most unconfirmed", |_, one| text(&one["mostUnconfirmed"])),
-    ("last unconfirmed", |_, one| match (text(&one["lastUnconfirmed"])?, one["unknown"].as_u64()?) {
-        (last, 0) => Some(last),
-        (last, unknown) => Some(format!("{last} ({unknown} unknown)")),
-    }),
-    ("oldest", |_, one| duration(&one["oldestUnconfirmed"])),
-    ("held back", |_, one| duration(&one["heldBack"]).filter(|_| one["heldBack"] != 0.0)),
-    ("mean to confirm", |_, one| duration(&one["latency"]["mean"])),
-    ("max", |_, one| duration(&one["latency"]["max"])),
+struct ConsumerRow<'l> {
+    client: &'l Client,
+    queue: Option<String>,
+    consumer: &'l Consumer,
+}
+
+fn consumer_columns<'l>() -> [Column<ConsumerRow<'l>>; 14] {
+    [
+        ("conn", |row| number(row.client.conn?)),
+        ("address", |row| text(&row.client.address)),
+        ("queue", |row| row.queue.clone()),
+        ("app", |row| text(&row.consumer.app)),
+        ("window", |row| windows(row.consumer)),
+        ("deliveries", |row| number(row.consumer.deliveries)),
+        ("confirmed", |row| number(row.consumer.confirmed)),
+        ("stuck", |row| number(row.consumer.stuck)),
+        ("most unconfirmed", |row| row.consumer.now.and(number(row.consumer.most_unconfirmed))),
+        ("last unconfirmed", |row| match (row.consumer.unconfirmed, row.consumer.unknown) {
+            (last, 0) => number(last),
+            (last, unknown) => Some(format!("{last} ({unknown} unknown)")),
+        }),
+        ("oldest", |row| row.consumer.oldest.map(span)),
+        ("held back", |row| (row.consumer.held_back > 0).then(|| span(row.consumer.held_back))),
+        ("mean to confirm", |row| Some(span(row.consumer.latency.mean()?))),
+        ("max", |row| row.consumer.latency.max.map(span)),
+    ]
+}
+
+const CONNECTIONS: [Column<Client>; 8] = [
+    ("conn", |client| number(client.conn?)),
+    ("protocol", |client| Some(client.protocol?.name().into())),
+    ("address", |client| text(&client.address)),
+    ("process", process),
+    ("end", |client| Some(client.end().into())),
+    ("published", |client| number(client.published)),
+    ("refused", |client| number(client.refused)),
+    ("refused requests", |client| number(client.refused_requests)),
 ];
 
-const CONNECTIONS: [Column; 8] = [
-    ("conn", |client, _| text(&client["conn"])),
-    ("protocol", |client, _| text(&client["protocol"])),
-    ("address", |client, _| text(&client["address"])),
-    ("process", |client, _| process(client)),
-    ("end", |client, _| text(&client["end"])),
-    ("published", |client, _| text(&client["published"])),
-    ("refused", |client, _| text(&client["refused"])),
-    ("refused requests", |client, _| text(&client["refusedRequests"])),
-];
-
-/// Returns both tables for rows of [`Ledger::clients`](super::Ledger::clients), each with at most `most` rows.
-pub(crate) fn client_tables(clients: &[Value], most: usize) -> String {
-    let mut consumers = Vec::new();
-    for client in clients {
-        consumers.extend(client["consumers"].as_array().into_iter().flatten().map(|one| (client, one)));
+impl Ledger {
+    /// Returns both tables, each with at most `most` rows.
+    pub(crate) fn client_tables(&self, rows: &[ClientRow<'_>], most: usize) -> String {
+        let mut consumers = Vec::new();
+        for ClientRow { client, consumers: own } in rows {
+            for consumer in own {
+                let number = self.clients.queues.unmerged(consumer.queue).number;
+                let name = self.queue_name(Some(consumer.queue)).map(str::to_owned);
+                let queue = name.or(number.map(|number| format!("queue {number}")));
+                consumers.push(ConsumerRow { client, queue, consumer });
+            }
+        }
+        consumers.sort_by_key(|row| Reverse(trouble(row.consumer)));
+        let consumers = table(&consumer_columns(), consumers.iter().take(most));
+        let between = if consumers.is_empty() { "" } else { "\n" };
+        consumers + between + &table(&CONNECTIONS, rows.iter().map(|row| row.client).take(most))
     }
-    consumers.sort_by_cached_key(|(_, consumer)| Reverse(trouble(consumer)));
-    let consumers = table(&CONSUMERS, consumers.into_iter().take(most));
-    let between = if consumers.is_empty() { "" } else { "\n" };
-    consumers + between + &table(&CONNECTIONS, clients.iter().map(|client| (client, client)).take(most))
 }
 
 /// Ranks a consumer. The page uses the same order.
-fn trouble(consumer: &Value) -> [Option<u64>; 4] {
+fn trouble(consumer: &Consumer) -> impl Ord + use<> {
     // In a late capture, the deliveries of a consumer that confirms nothing may all be unknown.
-    let silent = if consumer["confirmed"] == 0 { consumer["unknown"].as_u64() } else { Some(0) };
-    let held_back = nanos(&consumer["heldBack"]).or(Some(0));
-    [consumer["stuck"].as_u64(), silent, held_back, nanos(&consumer["oldestUnconfirmed"])]
+    let silent = if consumer.confirmed == 0 { consumer.unknown } else { 0 };
+    (consumer.stuck, silent, consumer.held_back, consumer.oldest)
 }
 
-fn table<'v>(columns: &[Column], rows: impl Iterator<Item = (&'v Value, &'v Value)>) -> String {
+fn table<'r, Row: 'r>(columns: &[Column<Row>], rows: impl Iterator<Item = &'r Row>) -> String {
     let mut table = Table::new(5, &columns.iter().map(|(title, _)| *title).collect::<Vec<_>>());
-    for (client, consumer) in rows {
-        columns.iter().for_each(|(_, cell)| table.text(cell(client, consumer).as_deref().unwrap_or("-")));
+    for row in rows {
+        columns.iter().for_each(|(_, cell)| table.text(cell(row).as_deref().unwrap_or("-")));
     }
     table.take()
 }
 
-fn process(client: &Value) -> Option<String> {
+fn process(client: &Client) -> Option<String> {
     let parts = [
-        text(&client["process"]),
-        text(&client["pid"]).map(|pid| format!("pid {pid}")),
-        text(&client["host"]).map(|host| format!("on {host}")),
-        (client["isBroker"] == true).then(|| "(broker)".into()),
+        text(&client.process),
+        client.pid.map(|pid| format!("pid {pid}")),
+        text(&client.host).map(|host| format!("on {host}")),
+        client.is_broker.then(|| "(broker)".into()),
     ];
     parts.into_iter().flatten().reduce(|all, part| all + " " + &part)
 }
 
-fn windows(consumer: &Value) -> Option<String> {
-    let mut all: Vec<_> =
-        consumer["windows"].as_array()?.iter().filter_map(|one| text(&one["messages"])).collect();
+fn windows(consumer: &Consumer) -> Option<String> {
+    let mut all: Vec<_> = consumer.windows.iter().map(|window| window.messages.to_string()).collect();
     all.dedup();
     (!all.is_empty()).then(|| all.join(", "))
 }
 
-fn nanos(seconds: &Value) -> Option<u64> {
-    seconds.as_f64().map(|seconds| (seconds * 1e9).round() as u64)
+fn number(number: u64) -> Option<String> {
+    Some(number.to_string())
 }
 
-fn duration(seconds: &Value) -> Option<String> {
-    nanos(seconds).map(span)
-}
-
-fn text(value: &Value) -> Option<String> {
-    value.as_str().map(str::to_owned).or(value.as_u64().map(|number| number.to_string()))
+fn text(text: &Option<Box<str>>) -> Option<String> {
+    text.as_deref().filter(|text| !text.is_empty()).map(str::to_owned)
 }

@@ -1,6 +1,7 @@
 //! The connections of an input with their queues and consumers, and what the input lacks of each.
 
 use super::consumer::Consumer;
+use super::ids::{ClientId, ConsumerId, QueueId};
 use super::queues::Queues;
 use super::record::{Delivery, Via};
 use crate::model::{Ending, Link, Protocol};
@@ -88,8 +89,8 @@ impl Client {
         self.ends = ends;
         self.ending = ending;
         if self.is_reversed {
-            self.ends.iter_mut().for_each(|ends| ends.reverse());
-            self.ending.iter_mut().for_each(|ending| ending.by = ending.by.other());
+            self.ends = ends.map(|[client, server]| [server, client]);
+            self.ending = ending.map(|ending| Ending { by: ending.by.other(), ..ending });
         }
         self.address = self.ends.map(|[client, _]| client.to_string().into());
     }
@@ -122,27 +123,26 @@ pub(super) struct Clients {
     pub(super) all: Vec<Client>,
     pub(super) queues: Queues,
     pub(super) consumers: Vec<Consumer>,
-    by_conn: HashMap<Option<u64>, usize>,
-    by_name: HashMap<(Protocol, Box<str>), usize>,
-    by_app: HashMap<(usize, usize, Option<Box<str>>), usize>,
+    by_conn: HashMap<Option<u64>, ClientId>,
+    by_name: HashMap<(Protocol, Box<str>), QueueId>,
+    by_app: HashMap<(ClientId, QueueId, Option<Box<str>>), ConsumerId>,
     /// BlazingMQ's queue ids by connection, the side that opened the queue, and the side that uses the id. Each
     /// direction has its own entry, because it may be read ahead of the other one, and ids are used again.
-    by_number: HashMap<(usize, Direction, Direction, u64), usize>,
+    by_number: HashMap<(ClientId, Direction, Direction, u64), QueueId>,
     /// Consumers by connection and queue. [`Via::Queue`] has none if there are several.
-    routes: HashMap<(usize, usize, Via), Option<usize>>,
+    routes: HashMap<(ClientId, QueueId, Via), Option<ConsumerId>>,
     /// Fila: the queue of each subscription, by its connection and request id.
-    subscriptions: HashMap<(usize, i64), usize>,
+    subscriptions: HashMap<(ClientId, i64), QueueId>,
     /// True if frames may be in the wrong connection.
     pub(super) is_mixed: bool,
     pub(super) cost: usize,
 }
 
 impl Clients {
-    fn client(&mut self, conn: Option<u64>) -> usize {
+    fn client(&mut self, conn: Option<u64>) -> ClientId {
         *self.by_conn.entry(conn).or_insert_with(|| {
             self.cost += 2 * ENTRY;
-            self.all.push(Client { conn, ..Client::default() });
-            self.all.len() - 1
+            ClientId::push(&mut self.all, Client { conn, ..Client::default() })
         })
     }
 
@@ -181,7 +181,7 @@ impl Clients {
     }
 
     /// Records the bytes that are missing before a frame or in it. Returns its connection.
-    pub(super) fn frame(&mut self, frame: &ReadFrame<'_>) -> usize {
+    pub(super) fn frame(&mut self, frame: &ReadFrame<'_>) -> ClientId {
         let facts = frame.facts;
         let index = self.client(facts.origin.conn);
         let client = &mut self.all[index];
@@ -200,7 +200,7 @@ impl Clients {
     }
 
     /// Returns the queue with this name.
-    pub(super) fn queue(&mut self, protocol: Protocol, name: &str) -> usize {
+    pub(super) fn queue(&mut self, protocol: Protocol, name: &str) -> QueueId {
         *self.by_name.entry((protocol, name.into())).or_insert_with(|| {
             self.cost += ENTRY + 3 * name.len();
             self.queues.named(name, (protocol != Protocol::Bmq).then_some(false))
@@ -208,14 +208,25 @@ impl Clients {
     }
 
     /// Sets the queue that has an id in the frames of `user` from now on.
-    pub(super) fn open(&mut self, client: usize, [opener, user]: [Direction; 2], number: u64, queue: usize) {
+    pub(super) fn open(
+        &mut self,
+        client: ClientId,
+        [opener, user]: [Direction; 2],
+        number: u64,
+        queue: QueueId,
+    ) {
         if self.by_number.insert((client, opener, user, number), queue).is_none() {
             self.cost += ENTRY;
         }
     }
 
     /// Returns the queue that has an id in the frames of `user`.
-    pub(super) fn numbered(&mut self, client: usize, [opener, user]: [Direction; 2], number: u64) -> usize {
+    pub(super) fn numbered(
+        &mut self,
+        client: ClientId,
+        [opener, user]: [Direction; 2],
+        number: u64,
+    ) -> QueueId {
         let known = |user: Direction| self.by_number.get(&(client, opener, user, number)).copied();
         if let Some(queue) = known(user).or_else(|| known(user.other())) {
             return queue;
@@ -226,38 +237,38 @@ impl Clients {
     }
 
     /// Returns the consumer of an application, whose name is empty in a queue that has only one.
-    pub(super) fn consumer(&mut self, client: usize, queue: usize, app: Option<&str>) -> usize {
+    pub(super) fn consumer(&mut self, client: ClientId, queue: QueueId, app: Option<&str>) -> ConsumerId {
         let app: Option<Box<str>> = app.map(|app| cut(app).into());
         *self.by_app.entry((client, queue, app.clone())).or_insert_with(|| {
-            let index = self.consumers.len();
-            if app.is_some() {
+            let is_known = app.is_some();
+            let index = ConsumerId::push(&mut self.consumers, Consumer::new(client, queue, app));
+            if is_known {
                 self.routes
                     .entry((client, queue, Via::Queue))
                     .and_modify(|one| *one = None)
                     .or_insert(Some(index));
             }
             self.cost += 2 * ENTRY;
-            self.consumers.push(Consumer::new(client, queue, app));
             index
         })
     }
 
     /// Returns the application that got a delivery, if it is known.
     pub(super) fn app(&self, delivery: &Delivery) -> Option<&str> {
-        self.consumers.get(delivery.consumer?)?.app.as_deref()
+        self.consumers[delivery.consumer?].app.as_deref()
     }
 
-    pub(super) fn subscribe(&mut self, client: usize, request: i64, queue: usize) {
+    pub(super) fn subscribe(&mut self, client: ClientId, request: i64, queue: QueueId) {
         if self.subscriptions.insert((client, request), queue).is_none() {
             self.cost += ENTRY / 4;
         }
     }
 
-    pub(super) fn subscribed(&self, client: usize, request: i64) -> Option<usize> {
+    pub(super) fn subscribed(&self, client: ClientId, request: i64) -> Option<QueueId> {
         self.subscriptions.get(&(client, request)).copied()
     }
 
-    pub(super) fn add_route(&mut self, via: Via, consumer: usize) {
+    pub(super) fn add_route(&mut self, via: Via, consumer: ConsumerId) {
         let Consumer { client, queue, .. } = self.consumers[consumer];
         if self.routes.insert((client, queue, via), Some(consumer)).is_none() {
             self.cost += ENTRY / 4;
@@ -266,7 +277,13 @@ impl Clients {
 
     /// Returns the consumer that a frame names, if its application is known. With `may_guess`, the only one of the
     /// queue will do.
-    pub(super) fn route(&self, client: usize, queue: usize, via: Via, may_guess: bool) -> Option<usize> {
+    pub(super) fn route(
+        &self,
+        client: ClientId,
+        queue: QueueId,
+        via: Via,
+        may_guess: bool,
+    ) -> Option<ConsumerId> {
         let route = |via: Via| self.routes.get(&(client, queue, via)).copied().flatten();
         match via {
             Via::Queue | Via::Tag(_) => route(Via::Queue),
@@ -275,7 +292,7 @@ impl Clients {
     }
 
     /// Like [`route`](Self::route), but adds a consumer whose start the input lacks.
-    pub(super) fn find(&mut self, client: usize, queue: usize, via: Via, may_guess: bool) -> usize {
+    pub(super) fn find(&mut self, client: ClientId, queue: QueueId, via: Via, may_guess: bool) -> ConsumerId {
         // Only BlazingMQ has queues with several applications.
         let app = matches!(via, Via::Queue | Via::Tag(_)).then_some("");
         self.route(client, queue, via, may_guess).unwrap_or_else(|| self.consumer(client, queue, app))

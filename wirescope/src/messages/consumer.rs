@@ -1,5 +1,6 @@
 //! Measures a consumer: its unconfirmed messages over time, and how long its window was full.
 
+use super::ids::{ClientId, QueueId};
 use super::record::{Delivery, Fate};
 use crate::time::Time;
 
@@ -28,10 +29,30 @@ pub(super) enum Change {
     Credit(u32),
 }
 
+/// The times to confirm, in nanoseconds.
+#[derive(Default)]
+pub(super) struct Latency {
+    count: u64,
+    sum: u128,
+    pub(super) max: Option<u64>,
+}
+
+impl Latency {
+    fn add(&mut self, nanos: u64) {
+        self.count += 1;
+        self.sum += u128::from(nanos);
+        self.max = self.max.max(Some(nanos));
+    }
+
+    pub(super) fn mean(&self) -> Option<u64> {
+        self.sum.checked_div(self.count.into())?.try_into().ok()
+    }
+}
+
 #[derive(Default)]
 pub(super) struct Consumer {
-    pub(super) client: usize,
-    pub(super) queue: usize,
+    pub(super) client: ClientId,
+    pub(super) queue: QueueId,
     /// The application, if known.
     pub(super) app: Option<Box<str>>,
     /// True if it is known to exist. A request alone may be refused.
@@ -42,8 +63,7 @@ pub(super) struct Consumer {
     pub(super) confirmed: u64,
     pub(super) rejected: u64,
     pub(super) unknown: u64,
-    /// The number, the sum and the maximum of the times to confirm, in nanoseconds.
-    pub(super) latency: (u64, u128, u64),
+    pub(super) latency: Latency,
     pub(super) unconfirmed: u64,
     pub(super) most_unconfirmed: u64,
     /// The nanoseconds with a full window.
@@ -67,7 +87,7 @@ pub(super) struct Consumer {
 }
 
 impl Consumer {
-    pub(super) fn new(client: usize, queue: usize, app: Option<Box<str>>) -> Self {
+    pub(super) fn new(client: ClientId, queue: QueueId, app: Option<Box<str>>) -> Self {
         Self { client, queue, app, ..Self::default() }
     }
 
@@ -85,8 +105,7 @@ impl Consumer {
         self.rejected += u64::from(delivery.outcome == Fate::Rejected);
         self.unknown += u64::from(delivery.outcome == Fate::Unknown);
         if let (Fate::Confirmed, Some(nanos)) = (delivery.outcome, delivery.latency()) {
-            let (count, sum, max) = self.latency;
-            self.latency = (count + 1, sum + u128::from(nanos), max.max(nanos));
+            self.latency.add(nanos);
         }
         if !delivery.is_seen || matches!(delivery.outcome, Fate::Delivered | Fate::Unknown) {
             return;
@@ -121,13 +140,15 @@ impl Consumer {
         let end = end.max(own.map(|(time, _)| *time).max());
         self.advance(end);
         self.changes = Vec::new();
-        end.into_iter().for_each(|end| self.wait(end));
+        if let Some(end) = end {
+            self.wait(end);
+        }
     }
 
     /// Counts the deliveries that are stuck when it has finished. `usual` is the longest time to confirm in its queue.
     pub(super) fn find_stuck(&mut self, has_ended: bool, usual: Option<u64>) {
         let [least, most] = PATIENCE;
-        let usual = if self.latency.0 > 0 { Some(self.latency.2) } else { usual };
+        let usual = self.latency.max.or(usual);
         let patience = usual
             .map_or(most, |usual| usual.saturating_mul(10).clamp(least, most).max(usual.saturating_mul(2)));
         for time in std::mem::take(&mut self.open) {

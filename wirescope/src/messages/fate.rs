@@ -3,6 +3,7 @@
 use super::Ledger;
 use super::blind::{Blind, Unseen};
 use super::doubt::Doubt;
+use super::ids::{ClientId, QueueId};
 use super::record::{Delivery, Fate, Message, NEAR, Via};
 use crate::time::Time;
 
@@ -13,7 +14,7 @@ pub(super) enum App<'a> {
     /// The position in a PUSH to several applications.
     Position(u32),
     /// A subscription of a connection. Others may belong to the same application.
-    Subscription(usize, Via),
+    Subscription(ClientId, Via),
 }
 
 /// What one application did with a message.

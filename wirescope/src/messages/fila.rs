@@ -4,6 +4,7 @@ use super::Ledger;
 use super::consumer::Change;
 use super::doubt::Doubt;
 use super::entries::Entries;
+use super::ids::ClientId;
 use super::record::{Delivery, Fate, Id, Message, Place, SUCCESS, Settlement, Via};
 use super::requests::{Half, Key, Outcome, Request};
 use crate::Direction::{ClientToServer, ServerToClient};
@@ -13,7 +14,7 @@ use crate::protocol::ReadFrame;
 use serde_json::Value;
 
 impl Ledger {
-    pub(super) fn fila(&mut self, client: usize, frame: &ReadFrame<'_>) {
+    pub(super) fn fila(&mut self, client: ClientId, frame: &ReadFrame<'_>) {
         let facts = frame.facts;
         let at = Place { client, offset: facts.offset, time: facts.origin.time };
         let Some(RequestId::Number(request)) = facts.request else { return };

@@ -18,7 +18,7 @@
 mod blind;
 mod bmq;
 #[cfg(feature = "cli")]
-pub(crate) mod client_table;
+mod client_table;
 mod clients;
 mod complete;
 mod consumer;
@@ -26,6 +26,7 @@ mod doubt;
 mod entries;
 mod fate;
 mod fila;
+mod ids;
 mod mx;
 mod outline;
 pub(crate) mod payload;
@@ -50,6 +51,7 @@ use crate::protocol::ReadFrame;
 use crate::time::Time;
 use crate::{Given, Note, NoteKind, Session};
 use clients::Clients;
+use ids::QueueId;
 use record::{Id, Records, Settlement};
 use requests::Requests;
 use std::collections::HashMap;
@@ -169,7 +171,12 @@ impl Ledger {
     }
 
     /// Changes the record of a message, which may be new.
-    fn update(&mut self, key: (Protocol, usize, Id), time: Option<Time>, change: impl FnOnce(&mut Message)) {
+    fn update(
+        &mut self,
+        key: (Protocol, QueueId, Id),
+        time: Option<Time>,
+        change: impl FnOnce(&mut Message),
+    ) {
         self.records.change(key, time, &mut self.clients.queues, change);
     }
 
@@ -183,9 +190,11 @@ impl Ledger {
         }
         let Clients { all, consumers, queues, .. } = &mut self.clients;
         let mut usual = HashMap::new();
-        for consumer in consumers.iter().filter(|consumer| consumer.latency.0 > 0) {
-            let longest = usual.entry(queues.root(consumer.queue)).or_insert(0);
-            *longest = consumer.latency.2.max(*longest);
+        for consumer in consumers.iter() {
+            if let Some(max) = consumer.latency.max {
+                let longest = usual.entry(queues.root(consumer.queue)).or_insert(0);
+                *longest = max.max(*longest);
+            }
         }
         for consumer in consumers {
             let client = &all[consumer.client];
@@ -226,12 +235,16 @@ impl Session {
     /// Like [`finish`](Self::finish), and also completes the ledger.
     pub fn finish_record(&mut self, ledger: &mut Ledger, give: &mut dyn FnMut(Given)) {
         self.end(&mut |event| pass(event, ledger, give));
-        ledger.finish().into_iter().for_each(|note| give(Given::Note(note)));
+        if let Some(note) = ledger.finish() {
+            give(Given::Note(note));
+        }
     }
 }
 
 fn pass(event: Event<'_>, ledger: &mut Ledger, give: &mut dyn FnMut(Given)) {
     let note = ledger.event(&event);
     event.give(give);
-    note.into_iter().for_each(|note| give(Given::Note(note)));
+    if let Some(note) = note {
+        give(Given::Note(note));
+    }
 }

@@ -2,6 +2,7 @@
 
 use super::Ledger;
 use super::clients::ENTRY;
+use super::ids::{ClientId, QueueId};
 use super::record::{Content, Delivery, Fate, Id, Message, Place, Route, Settlement, Via};
 use super::requests::{Half, Key, Outcome, Request};
 use crate::Direction::{ClientToServer, ServerToClient};
@@ -18,7 +19,7 @@ use std::collections::HashMap;
 use std::hash::{DefaultHasher, Hash, Hasher};
 
 impl Ledger {
-    pub(super) fn mx(&mut self, client: usize, frame: &ReadFrame<'_>) {
+    pub(super) fn mx(&mut self, client: ClientId, frame: &ReadFrame<'_>) {
         let facts = frame.facts;
         let at = Place { client, offset: facts.offset, time: facts.origin.time };
         let name = facts.name().unwrap_or_default();
@@ -56,7 +57,8 @@ impl Ledger {
             names::ACK | names::NACK => {
                 let outcome = if name == names::ACK { Fate::Confirmed } else { Fate::Rejected };
                 let via = Via::Tag(hash(&text(tag)?));
-                return Some(Request::Settle(None, Settlement::new(at, 0, via, outcome)));
+                // Its queue is set when its delivery is found.
+                return Some(Request::Settle(None, Settlement::new(at, QueueId::default(), via, outcome)));
             }
             names::CONSUME => return Some(Request::Consume(self.clients.queue(Mx, &text(queue)?), 0)),
             names::CONNECT => {
@@ -132,7 +134,7 @@ impl Ledger {
         for settlement in std::mem::take(&mut self.tagged) {
             if let Some(index) = tags.get(&(settlement.at.client, settlement.via)) {
                 let message = &mut messages[*index];
-                message.settle(Settlement { queue: message.queue.unwrap_or(0), ..settlement });
+                message.settle(Settlement { queue: message.queue.unwrap_or_default(), ..settlement });
             } else {
                 let until = &mut self.clients.all[settlement.at.client].unplaced_until;
                 *until = settlement.at.time.max(*until);

@@ -66,7 +66,9 @@ impl Session {
                 Event::Note(note) => give(Err(note)),
                 Event::Link(_) | Event::File(_) => {}
             }
-            note.into_iter().for_each(|note| give(Err(note)));
+            if let Some(note) = note {
+                give(Err(note));
+            }
         };
         match chunk {
             Some(chunk) => self.read(chunk, receive),

@@ -1,6 +1,7 @@
 //! The queues of an input. BlazingMQ's frames name a queue by a number, which each connection chooses. If the input
 //! lacks its `openQueue`, only the messages show which numbers mean the same queue.
 
+use super::ids::{ClientId, QueueId};
 use crate::model::control::short_queue;
 use std::collections::HashMap;
 use std::ops::{Index, IndexMut};
@@ -10,41 +11,40 @@ pub(super) struct Queue {
     /// The name or URI. If it is unknown, the queue belongs to one connection, and has a number there.
     pub(super) name: Option<Box<str>>,
     pub(super) number: Option<u64>,
-    pub(super) client: Option<usize>,
+    pub(super) client: Option<ClientId>,
     /// Whether its messages need no settlement, if that is known.
     pub(super) is_broadcast: Option<bool>,
     /// True if another URI ends with the same name.
     #[cfg_attr(not(feature = "cli"), allow(dead_code, reason = "only the program shortens names"))]
     pub(super) has_namesake: bool,
     /// The queue that it has turned out to be, and the length of the longest chain that leads to it.
-    same_as: Option<usize>,
+    same_as: Option<QueueId>,
     depth: u8,
 }
 
 #[derive(Default)]
 pub(super) struct Queues {
     all: Vec<Queue>,
-    by_short_name: HashMap<Box<str>, usize>,
+    by_short_name: HashMap<Box<str>, QueueId>,
 }
 
 impl Queues {
-    pub(super) fn named(&mut self, name: &str, is_broadcast: Option<bool>) -> usize {
-        let index = self.all.len();
+    pub(super) fn named(&mut self, name: &str, is_broadcast: Option<bool>) -> QueueId {
+        let index =
+            QueueId::push(&mut self.all, Queue { name: Some(name.into()), is_broadcast, ..Queue::default() });
         let first = *self.by_short_name.entry(short_queue(name).into()).or_insert(index);
-        self.all.push(Queue { name: Some(name.into()), is_broadcast, ..Queue::default() });
         for queue in [first, index] {
             self.all[queue].has_namesake = first != index;
         }
         index
     }
 
-    pub(super) fn numbered(&mut self, client: usize, number: u64) -> usize {
-        self.all.push(Queue { number: Some(number), client: Some(client), ..Queue::default() });
-        self.all.len() - 1
+    pub(super) fn numbered(&mut self, client: ClientId, number: u64) -> QueueId {
+        QueueId::push(&mut self.all, Queue { number: Some(number), client: Some(client), ..Queue::default() })
     }
 
     /// Returns the queue that represents all that are the same as this one. It has their name.
-    pub(super) fn root(&self, mut queue: usize) -> usize {
+    pub(super) fn root(&self, mut queue: QueueId) -> QueueId {
         while let Some(same) = self.all[queue].same_as {
             queue = same;
         }
@@ -52,7 +52,7 @@ impl Queues {
     }
 
     /// Makes two queues one. Returns false if their names, or their numbers on one connection, differ.
-    pub(super) fn unite(&mut self, one: usize, other: usize) -> bool {
+    pub(super) fn unite(&mut self, one: QueueId, other: QueueId) -> bool {
         let mut roots = [one, other].map(|queue| self.root(queue));
         if roots[0] == roots[1] {
             return true;
@@ -70,22 +70,22 @@ impl Queues {
     }
 
     /// Returns a queue itself instead of its root.
-    pub(super) fn get(&self, queue: Option<usize>) -> Option<&Queue> {
-        self.all.get(queue?)
+    pub(super) fn unmerged(&self, queue: QueueId) -> &Queue {
+        &self.all[queue]
     }
 }
 
 /// An index returns the [root](Queues::root) of a queue.
-impl Index<usize> for Queues {
+impl Index<QueueId> for Queues {
     type Output = Queue;
 
-    fn index(&self, queue: usize) -> &Queue {
+    fn index(&self, queue: QueueId) -> &Queue {
         &self.all[self.root(queue)]
     }
 }
 
-impl IndexMut<usize> for Queues {
-    fn index_mut(&mut self, queue: usize) -> &mut Queue {
+impl IndexMut<QueueId> for Queues {
+    fn index_mut(&mut self, queue: QueueId) -> &mut Queue {
         let root = self.root(queue);
         &mut self.all[root]
     }

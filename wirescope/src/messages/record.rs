@@ -1,6 +1,7 @@
 //! The record of a message, and the index that finds it.
 
 use super::doubt::Doubt;
+use super::ids::{ClientId, ConsumerId, QueueId};
 use super::queues::Queues;
 use crate::model::Protocol;
 use crate::time::Time;
@@ -62,7 +63,7 @@ pub struct Message {
     pub(super) protocol: Protocol,
     /// The time of its first frame.
     pub(super) time: Option<Time>,
-    pub(super) queue: Option<usize>,
+    pub(super) queue: Option<QueueId>,
     pub(super) id: Option<Id>,
     pub(super) producer: Option<Place>,
     pub(super) answer: Option<Answer>,
@@ -99,7 +100,7 @@ pub(super) enum Id {
 /// A frame of a connection.
 #[derive(Clone, Copy)]
 pub(super) struct Place {
-    pub(super) client: usize,
+    pub(super) client: ClientId,
     pub(super) offset: u64,
     pub(super) time: Option<Time>,
 }
@@ -130,11 +131,11 @@ pub(super) struct Route {
     /// The number of queues that got a copy, if known.
     pub(super) copies: Option<usize>,
     /// These queues, if the bindings show them.
-    pub(super) queues: Vec<usize>,
+    pub(super) queues: Vec<QueueId>,
     /// The time at which the broker has made a delivered copy, by its own clock.
     pub(super) created: Option<Time>,
     /// The queues whose copies have other records, which came first.
-    pub(super) seen: Vec<usize>,
+    pub(super) seen: Vec<QueueId>,
 }
 
 /// The way in which a frame names a consumer on its connection.
@@ -152,7 +153,7 @@ pub(super) enum Via {
 #[derive(Clone)]
 pub(super) struct Delivery {
     pub(super) at: Place,
-    pub(super) queue: usize,
+    pub(super) queue: QueueId,
     pub(super) via: Via,
     /// Its position among the subscriptions of one PUSH, if there are several.
     pub(super) position: Option<u32>,
@@ -161,7 +162,7 @@ pub(super) struct Delivery {
     /// True if its PUSH has the option SUB_QUEUE_INFOS.
     pub(super) has_infos: bool,
     /// Its consumer. If the frames before it do not show that, it is found when the input has ended.
-    pub(super) consumer: Option<usize>,
+    pub(super) consumer: Option<ConsumerId>,
     pub(super) outcome: Fate,
     /// The reason why its outcome is unknown.
     pub(super) doubt: Option<Doubt>,
@@ -172,10 +173,10 @@ pub(super) struct Delivery {
 #[derive(Clone, Copy)]
 pub(super) struct Settlement {
     pub(super) at: Place,
-    pub(super) queue: usize,
+    pub(super) queue: QueueId,
     pub(super) via: Via,
     /// Its consumer, if the frames before it show that.
-    pub(super) consumer: Option<usize>,
+    pub(super) consumer: Option<ConsumerId>,
     /// Confirmed or rejected.
     pub(super) outcome: Fate,
     /// The reason why the broker may have refused it.
@@ -183,13 +184,13 @@ pub(super) struct Settlement {
 }
 
 impl Settlement {
-    pub(super) const fn new(at: Place, queue: usize, via: Via, outcome: Fate) -> Self {
+    pub(super) const fn new(at: Place, queue: QueueId, via: Via, outcome: Fate) -> Self {
         Self { at, queue, via, consumer: None, outcome, doubt: None }
     }
 }
 
 impl Delivery {
-    pub(super) const fn new(at: Place, queue: usize, via: Via) -> Self {
+    pub(super) const fn new(at: Place, queue: QueueId, via: Via) -> Self {
         let outcome = Fate::Unconfirmed;
         Self {
             at,
@@ -228,7 +229,7 @@ impl Content {
 }
 
 impl Message {
-    pub(super) fn new(protocol: Protocol, queue: Option<usize>, time: Option<Time>) -> Self {
+    pub(super) fn new(protocol: Protocol, queue: Option<QueueId>, time: Option<Time>) -> Self {
         Self {
             protocol,
             time,
@@ -319,7 +320,7 @@ pub(super) struct Records {
     all: Vec<Message>,
     /// The first message with each id, and those with the same id in other queues.
     first: HashMap<Id, usize>,
-    others: HashMap<(Id, Option<usize>), usize>,
+    others: HashMap<(Id, Option<QueueId>), usize>,
     pub(super) cost: usize,
 }
 
@@ -327,7 +328,7 @@ impl Records {
     /// Changes the message with this id, or a new one. Queues that share an id are one, unless they are known to differ.
     pub(super) fn change(
         &mut self,
-        (protocol, queue, id): (Protocol, usize, Id),
+        (protocol, queue, id): (Protocol, QueueId, Id),
         time: Option<Time>,
         queues: &mut Queues,
         change: impl FnOnce(&mut Message),

@@ -5,6 +5,7 @@ use super::Ledger;
 use super::clients::Clients;
 use super::consumer::{Change, Window};
 use super::doubt::Doubt;
+use super::ids::{ClientId, ConsumerId, QueueId};
 use super::record::{Answer, Id, Message, Place, SUCCESS, Settlement};
 use crate::model::Protocol;
 use crate::text::names::cut;
@@ -19,7 +20,7 @@ const OVERHEAD: usize = 256;
 #[derive(Clone, PartialEq, Eq, Hash)]
 pub(super) enum Key {
     /// BlazingMQ: the queue and the correlation id.
-    Correlation(usize, u64),
+    Correlation(QueueId, u64),
     Number(i64),
     Text(Box<str>),
 }
@@ -30,9 +31,9 @@ pub(super) enum Request {
     /// A settlement of a message or, in MessageX, of a delivery.
     Settle(Option<Id>, Settlement),
     /// A subscription to a queue, with Fila's credit.
-    Consume(usize, u32),
+    Consume(QueueId, u32),
     /// MessageX: an exchange, a routing key with a queue, and whether they are bound or unbound.
-    Bind(Box<str>, (Box<str>, usize), bool),
+    Bind(Box<str>, (Box<str>, QueueId), bool),
 }
 
 /// The result of an item.
@@ -78,7 +79,7 @@ type Waiting = (u64, Place, Half);
 /// The requests and results whose counterpart was not read yet. Those of one key are all of the same kind.
 #[derive(Default)]
 pub(super) struct Requests {
-    waiting: HashMap<(usize, Key), VecDeque<Waiting>>,
+    waiting: HashMap<(ClientId, Key), VecDeque<Waiting>>,
     /// The number of halves so far. It keeps those of one frame in order.
     count: u64,
     pub(super) cost: usize,
@@ -190,7 +191,7 @@ impl Ledger {
         }
     }
 
-    pub(super) fn change(&mut self, consumer: usize, at: Place, change: Change) {
+    pub(super) fn change(&mut self, consumer: ConsumerId, at: Place, change: Change) {
         if self.measures_consumers {
             self.records.cost += size_of::<(Place, Change)>();
             self.clients.consumers[consumer].change(at.time, change);
@@ -220,6 +221,8 @@ impl Ledger {
                 message.content = new.content;
             }
         });
-        resent.into_iter().for_each(|at| all[at.client].published += 1);
+        if let Some(at) = resent {
+            all[at.client].published += 1;
+        }
     }
 }

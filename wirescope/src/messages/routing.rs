@@ -2,6 +2,7 @@
 //!
 //! A producer never learns the id of its message, so only the contents connect a PUBLISH with its deliveries.
 
+use super::ids::QueueId;
 use super::mx::hash;
 use super::record::{Content, Message, NEAR, Route};
 use crate::model::Protocol::Mx;
@@ -24,12 +25,12 @@ pub(super) struct Exchange {
     /// Whether its type is `direct`, if that is known.
     pub(super) is_direct: Option<bool>,
     /// Routing keys and queues.
-    bindings: Vec<(Box<str>, usize)>,
+    bindings: Vec<(Box<str>, QueueId)>,
     changed: Option<Time>,
 }
 
 impl Exchange {
-    pub(super) fn bind(&mut self, binding: (Box<str>, usize), is_bound: bool, time: Option<Time>) {
+    pub(super) fn bind(&mut self, binding: (Box<str>, QueueId), is_bound: bool, time: Option<Time>) {
         self.changed = self.changed.max(time);
         self.bindings.retain(|known| *known != binding);
         if is_bound && self.bindings.len() < BINDINGS {
@@ -39,7 +40,7 @@ impl Exchange {
 
     /// Returns the queues of a message, or none unless the bindings agree with the broker's count. `is_whole` means
     /// that the input is not known to lack bindings.
-    pub(super) fn queues(&self, route: &Route, time: Option<Time>, is_whole: bool) -> Vec<usize> {
+    pub(super) fn queues(&self, route: &Route, time: Option<Time>, is_whole: bool) -> Vec<QueueId> {
         let bound = |by_key: bool| {
             let matching = self.bindings.iter().filter(|(key, _)| !by_key || *key == route.key);
             let mut queues: Vec<_> = matching.map(|(_, queue)| *queue).collect();
@@ -53,7 +54,7 @@ impl Exchange {
 }
 
 /// Returns the queues whose copy of a published message was not seen, if the bindings show them.
-pub(super) fn other_queues(message: &Message) -> Option<Vec<usize>> {
+pub(super) fn other_queues(message: &Message) -> Option<Vec<QueueId>> {
     let route = message.content.route.as_ref().filter(|_| message.queue.is_none())?;
     let queues: Vec<_> = route.queues.iter().copied().filter(|queue| !route.seen.contains(queue)).collect();
     (!queues.is_empty()).then_some(queues)
@@ -63,7 +64,7 @@ pub(super) fn other_queues(message: &Message) -> Option<Vec<usize>> {
 #[derive(Default)]
 struct Equals {
     published: Vec<usize>,
-    delivered: Vec<(usize, usize)>,
+    delivered: Vec<(QueueId, usize)>,
 }
 
 /// Gives each delivered message its PUBLISH. Removes those whose copies were all seen.
@@ -117,7 +118,7 @@ pub(super) fn connect(messages: &mut Vec<Message>) {
 fn connect_queue(
     messages: &mut [Message],
     published: &[usize],
-    copies: &[(usize, usize)],
+    copies: &[(QueueId, usize)],
     lag: u64,
     skew: u64,
 ) {
@@ -151,7 +152,9 @@ fn connect_queue(
         copy.producer = publish.producer;
         copy.answer.clone_from(&publish.answer);
         copy.content.route.clone_from(&publish.content.route);
-        publish.content.route.iter_mut().for_each(|route| route.seen.push(queue));
+        if let Some(route) = &mut publish.content.route {
+            route.seen.push(queue);
+        }
         rest = &rest[1..];
     }
     rest.iter().for_each(|at| messages[*at].may_be_delivered |= has_doubt);
@@ -167,7 +170,7 @@ impl Route {
         self.copies.is_none_or(|copies| copies > self.seen.len())
     }
 
-    fn may_reach(&self, queue: usize) -> bool {
+    fn may_reach(&self, queue: QueueId) -> bool {
         self.has_copies()
             && !self.seen.contains(&queue)
             && (self.queues.is_empty() || self.queues.contains(&queue))

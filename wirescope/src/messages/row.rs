@@ -2,6 +2,7 @@
 
 use super::clients::Client;
 use super::consumer::Consumer;
+use super::ids::QueueId;
 use super::payload::{Payload, compact, is_json};
 use super::record::{Fate, Id, Place};
 use super::{Ledger, Message};
@@ -11,6 +12,12 @@ use crate::pairing::seconds;
 use crate::sink::{Sink, Values};
 use crate::time::Time;
 use serde_json::{Map, Value};
+
+/// A connection with its consumers.
+pub(crate) struct ClientRow<'l> {
+    pub(super) client: &'l Client,
+    pub(super) consumers: Vec<&'l Consumer>,
+}
 
 impl Message {
     /// Returns the payload for people: indented JSON, text, or hexadecimal digits. Control characters other than
@@ -50,20 +57,25 @@ impl Ledger {
     /// complete when the input has ended.
     #[must_use]
     pub fn clients(&self) -> Vec<Map<String, Value>> {
-        let mut all: Vec<_> = self.clients.all.iter().map(|client| (client, Vec::new())).collect();
-        // A consumer whose application was learnt later is the same as another one.
-        let consumers =
-            self.clients.consumers.iter().filter(|one| {
-                (one.is_granted && !self.clients.all[one.client].is_broker) || one.deliveries > 0
-            });
-        consumers.for_each(|consumer| all[consumer.client].1.push(consumer));
-        all.retain(|(client, _)| client.protocol.is_some() && !client.is_copy);
-        all.sort_by_key(|(client, _)| client.conn);
-        all.iter().map(|(client, own)| Values::collect(|sink| self.client(client, own, sink))).collect()
+        self.client_rows().iter().map(|row| Values::collect(|sink| self.write_client(row, sink))).collect()
     }
 
-    pub(super) fn queue_name(&self, queue: Option<usize>) -> Option<&str> {
-        self.clients.queues.get(queue)?;
+    pub(crate) fn client_rows(&self) -> Vec<ClientRow<'_>> {
+        let row = |client| ClientRow { client, consumers: Vec::new() };
+        let mut rows: Vec<_> = self.clients.all.iter().map(row).collect();
+        for consumer in &self.clients.consumers {
+            // A consumer whose application was learnt later is the same as another one.
+            if consumer.is_granted && !self.clients.all[consumer.client].is_broker || consumer.deliveries > 0
+            {
+                rows[consumer.client.position()].consumers.push(consumer);
+            }
+        }
+        rows.retain(|row| row.client.protocol.is_some() && !row.client.is_copy);
+        rows.sort_by_key(|row| row.client.conn);
+        rows
+    }
+
+    pub(super) fn queue_name(&self, queue: Option<QueueId>) -> Option<&str> {
         self.clients.queues[queue?].name.as_deref()
     }
 
@@ -78,7 +90,9 @@ impl Ledger {
         }
         sink.text("fate", message.fate().name());
         if let Some(route) = &message.content.route {
-            route.exchange.iter().for_each(|exchange| sink.text("exchange", exchange));
+            if let Some(exchange) = &route.exchange {
+                sink.text("exchange", exchange);
+            }
             sink.text("routingKey", &route.key);
         }
         if let Some(at) = message.producer {
@@ -90,14 +104,18 @@ impl Ledger {
             }
             sink.end();
         }
-        message.answer.iter().for_each(|answer| sink.text("status", &answer.status));
+        if let Some(answer) = &message.answer {
+            sink.text("status", &answer.status);
+        }
         sink.list("deliveries");
         for delivery in &message.deliveries {
             sink.object("");
             self.place(delivery.at, delivery.is_seen, sink);
             app(self.clients.app(delivery), sink);
             sink.text("outcome", delivery.outcome.name());
-            delivery.latency().iter().for_each(|nanos| sink.value("latency", seconds(*nanos)));
+            if let Some(nanos) = delivery.latency() {
+                sink.value("latency", seconds(nanos));
+            }
             sink.end();
         }
         sink.end();
@@ -119,30 +137,40 @@ impl Ledger {
         }
     }
 
-    fn queue(&self, queue: Option<usize>, sink: &mut dyn Sink) {
+    fn queue(&self, queue: Option<QueueId>, sink: &mut dyn Sink) {
         if let Some(name) = self.queue_name(queue) {
             return sink.text("queue", name);
         }
         sink.value("queue", Value::Null);
-        let number = self.clients.queues.get(queue).and_then(|queue| queue.number);
-        number.iter().for_each(|number| sink.number("queueId", *number));
+        let number = queue.and_then(|queue| self.clients.queues.unmerged(queue).number);
+        if let Some(number) = &number {
+            sink.number("queueId", *number);
+        }
     }
 
     /// Writes the client of a frame, and the frame itself if it `is_seen`.
     fn place(&self, at: Place, is_seen: bool, sink: &mut dyn Sink) {
-        self.clients.all.get(at.client).iter().for_each(|client| identity(client, sink));
+        identity(&self.clients.all[at.client], sink);
         if is_seen {
             sink.number("offset", at.offset);
             time("time", at.time, sink);
         }
     }
 
-    fn client(&self, client: &Client, consumers: &[&Consumer], sink: &mut dyn Sink) {
+    pub(crate) fn write_client(&self, ClientRow { client, consumers }: &ClientRow<'_>, sink: &mut dyn Sink) {
         identity(client, sink);
-        client.pid.iter().for_each(|pid| sink.number("pid", *pid));
-        client.host.iter().for_each(|host| sink.text("host", host));
-        client.ends.iter().for_each(|[_, server]| sink.text("server", &server.to_string()));
-        client.protocol.iter().for_each(|protocol| sink.text("protocol", protocol.name()));
+        if let Some(pid) = &client.pid {
+            sink.number("pid", *pid);
+        }
+        if let Some(host) = &client.host {
+            sink.text("host", host);
+        }
+        if let Some([_, server]) = &client.ends {
+            sink.text("server", &server.to_string());
+        }
+        if let Some(protocol) = &client.protocol {
+            sink.text("protocol", protocol.name());
+        }
         sink.value("isBroker", client.is_broker.into());
         sink.text("end", client.end());
         time("endTime", client.ending.and_then(|ending| ending.time), sink);
@@ -154,12 +182,16 @@ impl Ledger {
             sink.object("");
             self.queue(Some(consumer.queue), sink);
             app(consumer.app.as_deref(), sink);
-            consumer.windows.last().iter().for_each(|window| sink.number("window", window.messages));
+            if let Some(window) = consumer.windows.last() {
+                sink.number("window", window.messages);
+            }
             sink.list("windows");
             for window in &consumer.windows {
                 sink.object("");
                 sink.number("messages", window.messages);
-                window.bytes.iter().for_each(|bytes| sink.number("bytes", *bytes));
+                if let Some(bytes) = &window.bytes {
+                    sink.number("bytes", *bytes);
+                }
                 sink.end();
             }
             sink.end();
@@ -169,15 +201,17 @@ impl Ledger {
             sink.number("unknown", consumer.unknown);
             sink.number("lastUnconfirmed", consumer.unconfirmed);
             sink.number("stuck", consumer.stuck);
-            consumer.oldest.iter().for_each(|nanos| sink.value("oldestUnconfirmed", seconds(*nanos)));
+            if let Some(nanos) = &consumer.oldest {
+                sink.value("oldestUnconfirmed", seconds(*nanos));
+            }
             if consumer.now.is_some() {
                 sink.number("mostUnconfirmed", consumer.most_unconfirmed);
                 sink.value("fullWindow", seconds(consumer.full));
                 sink.value("heldBack", seconds(consumer.held_back));
             }
-            if let (count @ 1.., sum, max) = consumer.latency {
+            if let Some((mean, max)) = consumer.latency.mean().zip(consumer.latency.max) {
                 sink.object("latency");
-                sink.value("mean", seconds(u64::try_from(sum / u128::from(count)).unwrap_or(max)));
+                sink.value("mean", seconds(mean));
                 sink.value("max", seconds(max));
                 sink.end();
             }
@@ -189,7 +223,7 @@ impl Ledger {
 
 impl Client {
     /// Describes how the connection ended.
-    fn end(&self) -> &'static str {
+    pub(super) fn end(&self) -> &'static str {
         match self.ending.map(|ending| (ending.by, ending.is_reset)) {
             _ if self.has_disconnected => "disconnected",
             Some((Direction::ClientToServer, false)) => "closed by client",
@@ -203,15 +237,25 @@ impl Client {
 }
 
 fn identity(client: &Client, sink: &mut dyn Sink) {
-    client.conn.iter().for_each(|conn| sink.number("conn", *conn));
-    client.address.iter().for_each(|address| sink.text("address", address));
-    client.process.iter().for_each(|process| sink.text("process", process));
+    if let Some(conn) = &client.conn {
+        sink.number("conn", *conn);
+    }
+    if let Some(address) = &client.address {
+        sink.text("address", address);
+    }
+    if let Some(process) = &client.process {
+        sink.text("process", process);
+    }
 }
 
 fn app(app: Option<&str>, sink: &mut dyn Sink) {
-    app.iter().filter(|app| !app.is_empty()).for_each(|app| sink.text("app", app));
+    if let Some(app) = app.filter(|app| !app.is_empty()) {
+        sink.text("app", app);
+    }
 }
 
 fn time(name: &str, time: Option<Time>, sink: &mut dyn Sink) {
-    time.iter().for_each(|time| sink.text(name, &time.to_string()));
+    if let Some(time) = &time {
+        sink.text(name, &time.to_string());
+    }
 }

@@ -1,8 +1,8 @@
 //! Selects the rows of queues and connections.
 
+use super::row::ClientRow;
 use super::{Ledger, Message};
 use crate::filter::is_queue;
-use serde_json::Value;
 
 /// The rows to show. Each list that is not empty must contain a value that matches.
 pub(crate) struct Wanted<'w> {
@@ -19,17 +19,19 @@ impl Wanted<'_> {
     fn has_conn(&self, conn: Option<u64>) -> bool {
         self.conns.is_empty() || conn.is_some_and(|conn| self.conns.contains(&conn))
     }
-
-    /// Removes the other consumers from the row of a connection. Returns true if the row is wanted.
-    pub(crate) fn select_client(&self, client: &mut Value) -> bool {
-        let has_conn = self.has_conn(client["conn"].as_u64());
-        let Some(consumers) = client["consumers"].as_array_mut() else { return false };
-        consumers.retain(|consumer| self.has_queue(consumer["queue"].as_str()));
-        has_conn && (self.queues.is_empty() || !consumers.is_empty())
-    }
 }
 
 impl Ledger {
+    /// Removes the other consumers from the row of a connection. Returns true if the row is wanted.
+    pub(crate) fn select_client(&self, row: &mut ClientRow<'_>, wanted: &Wanted<'_>) -> bool {
+        row.consumers.retain(|consumer| wanted.has_queue(self.queue_name(Some(consumer.queue))));
+        wanted.has_conn(row.client.conn) && (wanted.queues.is_empty() || !row.consumers.is_empty())
+    }
+
+    pub(crate) fn has_unnamed_queue(&self, row: &ClientRow<'_>) -> bool {
+        row.consumers.iter().any(|consumer| self.queue_name(Some(consumer.queue)).is_none())
+    }
+
     pub(crate) fn is_wanted(&self, message: &Message, wanted: &Wanted<'_>) -> bool {
         let places = message.deliveries.iter().map(|one| one.at).chain(message.producer);
         let mut places = places.chain(message.answer.as_ref().map(|answer| answer.at));

@@ -2,6 +2,7 @@
 
 use super::clients::Clients;
 use super::doubt::Doubt;
+use super::ids::ConsumerId;
 use super::record::{Delivery, Fate, Message, NEAR, Settlement, Via};
 use crate::Direction::ClientToServer;
 use crate::model::Protocol;
@@ -92,7 +93,7 @@ impl Clients {
     }
 
     /// Returns the consumer that sent a settlement, if its application is known.
-    fn sender(&self, settlement: &Settlement) -> Option<usize> {
+    fn sender(&self, settlement: &Settlement) -> Option<ConsumerId> {
         settlement
             .consumer
             .or_else(|| self.route(settlement.at.client, settlement.queue, settlement.via, true))

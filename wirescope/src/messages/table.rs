@@ -57,11 +57,17 @@ impl Ledger {
         };
         line("queue", self.queue_name(message.queue).unwrap_or(&self.queue_label(message)));
         if let Some(route) = &message.content.route {
-            route.exchange.iter().for_each(|exchange| line("exchange", exchange));
+            if let Some(exchange) = &route.exchange {
+                line("exchange", exchange);
+            }
             line("key", &route.key);
         }
-        message.producer.iter().for_each(|place| line("producer", &(self.party(*place) + &at(*place))));
-        message.answer.iter().for_each(|answer| line("status", &answer.status));
+        if let Some(place) = &message.producer {
+            line("producer", &(self.party(*place) + &at(*place)));
+        }
+        if let Some(answer) = &message.answer {
+            line("status", &answer.status);
+        }
         message.deliveries.iter().for_each(|one| line("delivery", &(self.delivery(one) + &at(one.at))));
         if !message.content.properties.is_empty() {
             line("properties", &message.content.properties);
@@ -78,7 +84,7 @@ impl Ledger {
 
     fn queue_label(&self, message: &Message) -> String {
         let exchange = || message.content.route.as_ref()?.exchange.as_ref();
-        let queue = self.clients.queues.get(message.queue);
+        let queue = message.queue.map(|queue| self.clients.queues.unmerged(queue));
         match queue.map(|queue| (&queue.name, queue.number, queue.has_namesake)) {
             Some((Some(name), _, false)) if name.starts_with("bmq://") => short_queue(name).into(),
             Some((Some(name), ..)) => name.to_string(),
