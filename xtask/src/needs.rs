@@ -33,6 +33,7 @@ const NEEDS: &[Need] = &[
         probe: "PATH=$PATH:/usr/sbin command -v rabbitmq-server",
         steps: &["peers"],
     },
+    Need { package: "python3", probe: "python3 --version", steps: &["programs"] },
     Need { package: "tshark", probe: "tshark --version", steps: &["programs"] },
     Need { package: "lua5.4", probe: "luac5.4 -v", steps: &["programs"] },
     Need { package: "groff", probe: "groff --version", steps: &["programs"] },

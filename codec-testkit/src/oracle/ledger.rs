@@ -59,5 +59,11 @@ fn rows(files: &[&[u8]], size: usize) -> [Vec<Map<String, Value>>; 2] {
         assert!(message.readable_payload().is_none_or(is_harmless), "a payload can control the terminal");
         ledger.json(message)
     };
-    [messages.iter().map(row).collect(), ledger.clients()]
+    let clients = ledger.clients();
+    for consumer in clients.iter().filter_map(|client| client["consumers"].as_array()).flatten() {
+        let [handed_back, stuck, all] =
+            ["handedBack", "stuck", "deliveries"].map(|name| consumer[name].as_u64());
+        assert!(handed_back <= stuck && stuck <= all, "the numbers of a consumer contradict each other");
+    }
+    [messages.iter().map(row).collect(), clients]
 }

@@ -60,6 +60,8 @@ export interface ConsumerRow {
   lastUnconfirmed: number;
   /** The unconfirmed deliveries that are not merely in flight. */
   stuck?: number;
+  /** The stuck deliveries that it no longer holds: the message was delivered again, or the consumer has left. */
+  handedBack?: number;
   /** The age of the oldest message that was unconfirmed at the end. */
   oldestUnconfirmed?: number;
   mostUnconfirmed?: number;

@@ -71,8 +71,8 @@ pub(super) enum Command {
     Messages(MessagesArgs),
     /// Show who is not confirming: each consumer with its unconfirmed messages and its window, and each connection
     ///
-    /// The consumer with the most stuck messages comes first. A message is stuck if it was not confirmed or rejected
-    /// before it was delivered again or its connection ended, or if it has waited much longer than usual.
+    /// The consumer that still holds the most stuck messages comes first. A message is stuck if it has waited much
+    /// longer than usual, or if it was handed back: delivered again, or left unsettled by a consumer that has gone.
     /// docs/messages.md explains every number.
     #[command(after_help = "Example: wirescope clients FILE")]
     Clients(ClientsArgs),
@@ -352,13 +352,13 @@ pub(super) struct ReadArgs {
     layout: LayoutArg,
     // The aliases are earlier names.
     /// The maximum length of a frame. For MessageX it is never above 1 MiB [default: the protocol's own]
-    #[arg(long, alias = "limit-frame", value_name = "BYTES", hide_short_help = true)]
+    #[arg(long, alias = "limit-frame", value_name = "BYTES", value_parser = super::size::parse, hide_short_help = true)]
     max_frame: Option<usize>,
     /// The maximum length of a message after decompression [default: the protocol's own]
-    #[arg(long, alias = "limit-message", value_name = "BYTES", hide_short_help = true)]
+    #[arg(long, alias = "limit-message", value_name = "BYTES", value_parser = super::size::parse, hide_short_help = true)]
     max_message: Option<usize>,
     /// BlazingMQ: the maximum length of all messages of an event after decompression [default: 134217728]
-    #[arg(long, value_name = "BYTES", hide_short_help = true)]
+    #[arg(long, value_name = "BYTES", value_parser = super::size::parse, hide_short_help = true)]
     max_inflated: Option<usize>,
     /// The maximum number of fields of a frame. Frames with more are reported as malformed [default: 1048576]
     #[arg(long, value_name = "FIELDS", hide_short_help = true)]
@@ -370,13 +370,13 @@ pub(super) struct ReadArgs {
     #[arg(long, value_name = "OPERATIONS", hide_short_help = true)]
     max_open_streams: Option<usize>,
     /// Fila: the maximum size of all incomplete operations together [default: the protocol's own]
-    #[arg(long, value_name = "BYTES", hide_short_help = true)]
+    #[arg(long, value_name = "BYTES", value_parser = super::size::parse, hide_short_help = true)]
     max_buffered: Option<usize>,
     /// Captures: the maximum number of open connections [default: 16384]
     #[arg(long, value_name = "CONNECTIONS", hide_short_help = true)]
     max_connections: Option<usize>,
     /// Captures: the maximum size of data that is out of order or of an unknown protocol [default: 67108864]
-    #[arg(long, value_name = "BYTES", hide_short_help = true)]
+    #[arg(long, value_name = "BYTES", value_parser = super::size::parse, hide_short_help = true)]
     max_unordered: Option<usize>,
     /// The maximum number of requests that wait for their response [default: 65536]
     #[arg(long, value_name = "REQUESTS", hide_short_help = true)]

@@ -4,7 +4,7 @@ use super::args::InputArgs;
 use super::frames::Frames;
 use super::input::Input;
 use super::output::{self, plain};
-use super::{Failure, Outcome, interrupt};
+use super::{Failure, Outcome, interrupt, size};
 use crate::filter::MessageFilter;
 use crate::messages::select::Wanted;
 use crate::messages::table::{PREVIEW, message_table};
@@ -41,8 +41,8 @@ pub(super) struct ClientsArgs {
     /// Select the rows of these connections, by number
     #[arg(short, long = "conn", value_name = "NUMBER", value_delimiter = ',')]
     conns: Vec<u64>,
-    /// The memory for messages. At this limit, older messages are completed early
-    #[arg(long, value_name = "BYTES", default_value_t = Ledger::MAX_MEMORY)]
+    /// The memory for messages, such as 100M. At this limit, older messages are completed early
+    #[arg(long, value_name = "BYTES", default_value_t = Ledger::MAX_MEMORY, value_parser = size::parse)]
     max_memory: usize,
 }
 
@@ -171,11 +171,11 @@ fn record(args: &InputArgs, ledger: &mut Ledger, show: Show<'_>) -> Result<Outco
     if interrupt::is_requested() && !args.follow {
         say!("interrupted; the rows cover the input so far");
     }
-    let doubts = ledger.finish();
+    let notes = ledger.finish();
     let messages = ledger.take_messages();
     show(ledger, messages)?;
-    if let Some(note) = doubts.filter(|_| !args.read.quiet) {
-        say!("{note}");
+    if !args.read.quiet {
+        notes.iter().for_each(|note| say!("{note}"));
     }
     unread?;
     if ledger.is_stopped {

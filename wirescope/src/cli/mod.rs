@@ -21,6 +21,7 @@ mod output;
 mod proxy;
 mod replace;
 mod select;
+mod size;
 mod stats;
 mod unpack;
 

@@ -3,7 +3,7 @@
 use super::Context;
 use super::detect::{Held, MOST};
 use super::stream::{Part, Splitter, splitter};
-use crate::model::{Ending, Link, Origin};
+use crate::model::{Coverage, Ending, Link, Origin};
 use crate::protocol::{Protocol, is_tls, secrets};
 use crate::time::Time;
 use crate::{Direction, Note, NoteKind, Options, hex};
@@ -28,8 +28,7 @@ pub(crate) struct Connection {
     /// The address of the server in the other direction, if it differs.
     pub(super) other_server: Option<SocketAddr>,
     pub(super) ending: Option<Ending>,
-    /// The end of its captures, once that is known.
-    pub(super) seen_until: Option<Time>,
+    pub(super) coverage: Coverage,
 }
 
 /// The bytes that one side sent.
@@ -189,9 +188,9 @@ impl Connection {
 
     fn report_link(&self, cx: &mut Context<'_>) {
         if let (Some(conn), Some(ends)) = (self.origin().conn, self.ends) {
-            let Self { ending, seen_until, is_server_guessed, .. } = *self;
+            let Self { ending, coverage, is_server_guessed, .. } = *self;
             let is_seen = [0, 1].map(|side| self.sides[side].is_seen);
-            cx.link(Link { conn, ends, is_server_guessed, is_seen, ending, seen_until });
+            cx.link(Link { conn, ends, is_server_guessed, is_seen, ending, coverage });
         }
     }
 

@@ -1,7 +1,9 @@
-//! Finds the deliveries that gaps in the input may hide.
+//! Finds the deliveries that the input may lack: because of a gap, a late start, an early end or a missing primary.
 
 use super::Ledger;
-use super::clients::Client;
+use super::client::Client;
+use super::clients::Clients;
+use super::doubt::{Doubt, need};
 use super::ids::QueueId;
 use super::record::{Message, NEAR};
 use crate::Direction::{ClientToServer, ServerToClient};
@@ -18,39 +20,60 @@ pub(super) struct Blind {
     pub(super) unplaced: HashMap<Protocol, Unseen>,
     /// Those to any consumer.
     pub(super) all: HashMap<Protocol, Unseen>,
-    /// True if the input shows only one replica, and so not the deliveries of the other nodes.
-    pub(super) is_one_replica: bool,
+    /// True if the input shows only replicas or a proxy, and so not the deliveries of the other nodes.
+    lacks_primary: bool,
     /// The root of each queue that is the same as another one.
     roots: HashMap<QueueId, QueueId>,
     /// The minimum number of nanoseconds by which the clock of a consumer's capture lags a producer's.
     skew: u64,
 }
 
-/// The time until which a delivery may be missing, and that until which its settlement may be missing too.
+/// The times at which the input does not show some consumers.
 #[derive(Clone, Copy, Default)]
 pub(super) struct Unseen {
-    pub(super) delivery: Option<Time>,
-    pub(super) both: Option<Time>,
+    /// The last time at which a gap may hide a delivery, and that at which its settlement may be missing too.
+    gap: Option<Time>,
+    pub(super) double_gap: Option<Time>,
+    /// The last time before their captures began, and the time at which these ended.
+    before_start: Option<Time>,
+    end: Option<Time>,
 }
 
 impl Blind {
-    /// Adds and returns what a consumer on this connection lacks. It `is_placed` if its queue is known.
-    fn add(&mut self, client: &Client, is_placed: bool) -> Option<Unseen> {
-        // A connection delivers nothing after its end.
-        let end = client.ending.and_then(|ending| ending.time).unwrap_or(Time(u64::MAX));
-        let delivery = Some(client.lacks_until(ServerToClient)?.min(end));
-        let both = delivery.min(client.lacks_until(ClientToServer).max(client.unplaced_until));
-        let unseen = Unseen { delivery, both };
-        self.all.entry(client.protocol?).or_default().add(unseen);
-        if !is_placed {
-            self.unplaced.entry(client.protocol?).or_default().add(unseen);
+    /// Adds and returns what a consumer on this connection lacks. It `is_placed` if its queue is known, and the
+    /// capture of its host stops at `end`.
+    fn add(&mut self, client: &Client, is_placed: bool, end: Option<Time>) -> Unseen {
+        // A connection delivers nothing after it was closed.
+        let closed = client.ending.and_then(|ending| ending.time).unwrap_or(Time(u64::MAX));
+        let gap = client.lacks_until(ServerToClient).min(Some(closed));
+        let double_gap = gap.min(client.lacks_until(ClientToServer).max(client.unplaced_until));
+        let before_start = client.late_start().map(|start| Time(start.0.saturating_sub(1)));
+        let unseen = Unseen { gap, double_gap, before_start, end };
+        if let Some(protocol) = client.protocol {
+            self.all.entry(protocol).or_default().add(unseen);
+            if !is_placed {
+                self.unplaced.entry(protocol).or_default().add(unseen);
+            }
         }
-        Some(unseen)
+        unseen
     }
 
     pub(super) fn apps(&self, message: &Message) -> impl Iterator<Item = &(Box<str>, Unseen)> {
         let queue = message.queue.map(|queue| self.roots.get(&queue).copied().unwrap_or(queue));
         queue.and_then(|queue| self.by_queue.get(&queue)).into_iter().flatten()
+    }
+
+    /// Checks that the input shows some consumers from the PUT of a message on.
+    pub(super) fn shows(&self, unseen: Unseen, message: &Message) -> Result<(), Doubt> {
+        need(!self.reaches(unseen.gap, message.published()), Doubt::Gap)?;
+        need(!self.reaches(unseen.before_start, message.published()), Doubt::LateStart)?;
+        let answered = message.answer.as_ref().and_then(|answer| answer.at.time);
+        need(unseen.end.is_none() || unseen.end >= answered.max(message.time), Doubt::EarlyEnd)
+    }
+
+    /// Returns true if other nodes may have consumers of a message that the input does not show.
+    pub(super) fn lacks_primary(&self, message: &Message) -> bool {
+        self.lacks_primary && message.protocol == Protocol::Bmq
     }
 
     /// Returns true if `until` is known, and may be as late as `time`, which another clock may have measured.
@@ -60,16 +83,37 @@ impl Blind {
 }
 
 impl Unseen {
-    fn add(&mut self, other: Self) {
-        self.delivery = self.delivery.max(other.delivery);
-        self.both = self.both.max(other.both);
+    pub(super) fn add(&mut self, other: Self) {
+        self.gap = self.gap.max(other.gap);
+        self.double_gap = self.double_gap.max(other.double_gap);
+        self.before_start = self.before_start.max(other.before_start);
+        self.end = self.end.min(other.end).or(self.end).or(other.end);
+    }
+}
+
+impl Clients {
+    /// Returns true if the input seems to be that of BlazingMQ replicas or of a proxy, without their primary.
+    pub(super) fn lacks_primary(&self) -> bool {
+        let mut files = 0;
+        for link in self.all.iter().filter(|link| link.replicates) {
+            // A dump is one file.
+            let own = link.coverage.files.max(1);
+            // Only a capture of the primary has several connections with STORAGE events.
+            if files & own != 0 {
+                return false;
+            }
+            files |= own;
+        }
+        // A proxy passes the messages of its clients to a server at which the input shows no client.
+        let has_clients =
+            |link: &Client| self.all.iter().any(|one| !one.is_broker && one.server() == link.server());
+        files != 0 || !self.all.iter().filter(|link| link.relays).take(NEAR).all(has_clients)
     }
 }
 
 impl Ledger {
     pub(super) fn blind(&self, messages: &[Message]) -> Blind {
-        let replicas = self.clients.all.iter().filter(|one| one.replicates).count();
-        let mut blind = Blind { is_one_replica: replicas == 1, ..Blind::default() };
+        let mut blind = Blind { lacks_primary: self.clients.lacks_primary(), ..Blind::default() };
         for message in messages {
             let delivered = message.deliveries.first().and_then(|one| one.at.time);
             let early = message.published().zip(delivered).map_or(0, |(sent, got)| sent.since(got));
@@ -77,9 +121,14 @@ impl Ledger {
             let pair = message.queue.map(|queue| (queue, self.clients.queues.root(queue)));
             blind.roots.extend(pair.filter(|(queue, root)| queue != root));
         }
+        // A capture has stopped early only if one of its connections was still open.
+        let open = self.clients.all.iter().filter(|one| one.ending.is_none());
+        let ends: HashMap<_, _> =
+            open.filter_map(|one| Some((one.coverage.files, one.coverage.until?))).collect();
         for consumer in &self.clients.consumers {
             let is_placed = self.queue_name(Some(consumer.queue)).is_some();
-            let Some(unseen) = blind.add(&self.clients.all[consumer.client], is_placed) else { continue };
+            let client = &self.clients.all[consumer.client];
+            let unseen = blind.add(client, is_placed, ends.get(&client.coverage.files).copied());
             let app = consumer.app.as_deref().unwrap_or_default();
             let apps = blind.by_queue.entry(self.clients.queues.root(consumer.queue)).or_default();
             match apps.iter().position(|(known, _)| **known == *app).or((apps.len() >= NEAR).then_some(0)) {
@@ -89,9 +138,9 @@ impl Ledger {
         }
         // A missing request may have opened any queue.
         for client in
-            self.clients.all.iter().filter(|one| one.lacks_requests() && !one.is_broker && !one.is_copy)
+            self.clients.all.iter().filter(|one| one.lacks_openings() && !one.is_broker && !one.is_copy)
         {
-            blind.add(client, false);
+            blind.add(client, false, None);
         }
         blind
     }

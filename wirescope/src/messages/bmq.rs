@@ -1,8 +1,10 @@
 //! Reads what BlazingMQ's frames say about messages and consumers.
 
 use super::Ledger;
+use super::clients::ENTRY;
 use super::consumer::{Change, Window};
 use super::entries::{Entries, Entry};
+use super::handles::Handle;
 use super::ids::{ClientId, QueueId};
 use super::record::{Answer, Content, Delivery, Fate, Id, Message, Place, Settlement, Via};
 use super::requests::{Half, Key, Outcome, Request};
@@ -27,7 +29,7 @@ impl Ledger {
             "STORAGE" => {
                 for guid in Entries::of(frame, 0).deleted {
                     if let Some(message) = self.records.find(&Id::Guid(guid)) {
-                        message.deletions = message.deletions.saturating_add(1);
+                        message.is_deleted = true;
                     }
                 }
                 self.clients.all[client].replicates = true;
@@ -59,15 +61,33 @@ impl Ledger {
                 "ACK" => self.ack(at, queue, item, item.status.map_or("", |status| &facts[status])),
                 "PUSH" => self.push(at, queue, guid, entry),
                 kind => {
-                    self.clients.queues[queue].is_broadcast.get_or_insert(false);
                     let outcome = if kind == "CONFIRM" { Fate::Confirmed } else { Fate::Rejected };
-                    let via = Via::SubQueue(item.sub_queue_id);
-                    let consumer = self.clients.route(client, queue, via, false);
-                    let settlement = Settlement { consumer, ..Settlement::new(at, queue, via, outcome) };
-                    self.update((Bmq, queue, Id::Guid(guid)), at.time, |message| message.settle(settlement));
+                    let handle = Handle { client, queue_id: number, sub_queue_id: item.sub_queue_id };
+                    if !self.is_ignored(at, queue, handle) {
+                        self.settle(
+                            guid,
+                            Settlement::new(at, queue, Via::SubQueue(item.sub_queue_id), outcome),
+                        );
+                    }
                 }
             }
         }
+    }
+
+    /// Returns true if the input proves that the broker ignores a settlement.
+    fn is_ignored(&mut self, at: Place, queue: QueueId, handle: Handle) -> bool {
+        let client = &self.clients.all[at.client];
+        let is_whole = client.has_identity && !client.lacks_openings() && !self.clients.is_mixed;
+        let is_opened = self.clients.queues.unmerged(queue).name.is_some();
+        is_whole && !client.is_broker && self.handles.ignores(handle, is_opened, at)
+    }
+
+    fn settle(&mut self, guid: MessageGuid, settlement: Settlement) {
+        let Settlement { at, queue, via, .. } = settlement;
+        self.clients.queues[queue].is_broadcast.get_or_insert(false);
+        let settlement =
+            Settlement { consumer: self.clients.route(at.client, queue, via, false), ..settlement };
+        self.update((Bmq, queue, Id::Guid(guid)), at.time, |message| message.settle(settlement));
     }
 
     /// Returns the side that opened the queues of a frame, and its sender. Between brokers, both sides open queues.
@@ -143,6 +163,7 @@ impl Ledger {
                 client.pid = body["pid"].as_u64().filter(|pid| *pid > 0);
             }
             "disconnect" => client.has_disconnected = true,
+            "closeQueue" => self.close(at, sides, body),
             "configureStream" | "configureQueueStream" => self.configure(at, sides, body, true),
             "configureStreamResponse" | "configureQueueStreamResponse" => {
                 self.configure(at, sides, &body["request"], !has_requests);
@@ -156,13 +177,38 @@ impl Ledger {
         if is_response {
             self.clients.queues[queue].is_broadcast = Some(facts.is_broadcast);
         }
-        let handle = &(if is_response { &body["originalRequest"] } else { body })["handleParameters"];
-        if handle["readCount"].as_u64() > Some(0) {
-            let consumer = self.clients.consumer(at.client, queue, Some(app(&handle["subIdInfo"])));
-            self.clients.consumers[consumer].is_granted |= is_response;
+        let parameters = &(if is_response { &body["originalRequest"] } else { body })["handleParameters"];
+        if let Some(readers @ 1..) = parameters["readCount"].as_u64() {
+            let handle = handle(at, parameters);
+            let consumer = self.clients.consumer(at.client, queue, Some(app(&parameters["subIdInfo"])));
+            if is_response {
+                self.clients.consumers[consumer].is_granted = true;
+            } else {
+                self.clients.consumers[consumer].is_closed = false;
+                self.clients.cost += if self.handles.open(handle, readers) { ENTRY / 4 } else { 0 };
+            }
             // Without times, one direction may be read far ahead. So it must not change the ids of the other one.
             if !is_response || at.time.is_some() {
-                self.clients.add_route(Via::SubQueue(id(&handle["subIdInfo"]["subId"])), consumer);
+                self.clients.add_route(Via::SubQueue(handle.sub_queue_id), consumer);
+            }
+        }
+    }
+
+    /// The broker handles the frames of a connection in order, so a queue is closed from the request on.
+    fn close(&mut self, at: Place, sides: [Direction; 2], request: &Value) {
+        self.clients.all[at.client].has_closed = true;
+        let parameters = &request["handleParameters"];
+        let handle = handle(at, parameters);
+        let readers =
+            if request["isFinal"] == true { Some(u64::MAX) } else { parameters["readCount"].as_u64() };
+        if let Some(readers @ 1..) = readers
+            && self.handles.close(handle, readers)
+        {
+            let queue = self.clients.numbered(at.client, sides, handle.queue_id);
+            if let Some(consumer) =
+                self.clients.route(at.client, queue, Via::SubQueue(handle.sub_queue_id), true)
+            {
+                self.clients.consumers[consumer].is_closed = true;
             }
         }
     }
@@ -204,6 +250,11 @@ impl Ledger {
 /// Returns the member `appId`, or nothing for the only application of a queue.
 fn app(owner: &Value) -> &str {
     owner["appId"].as_str().filter(|app| *app != "__default").unwrap_or_default()
+}
+
+fn handle(at: Place, parameters: &Value) -> Handle {
+    let queue_id = parameters["qId"].as_u64().unwrap_or(0);
+    Handle { client: at.client, queue_id, sub_queue_id: id(&parameters["subIdInfo"]["subId"]) }
 }
 
 fn guid(item: &Item) -> Option<Id> {

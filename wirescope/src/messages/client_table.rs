@@ -1,7 +1,7 @@
 //! The tables of consumers and connections, for people.
 
 use super::Ledger;
-use super::clients::Client;
+use super::client::Client;
 use super::consumer::Consumer;
 use super::row::ClientRow;
 use crate::text::table::Table;
@@ -17,7 +17,7 @@ struct ConsumerRow<'l> {
     consumer: &'l Consumer,
 }
 
-fn consumer_columns<'l>() -> [Column<ConsumerRow<'l>>; 14] {
+fn consumer_columns<'l>() -> [Column<ConsumerRow<'l>>; 16] {
     [
         ("conn", |row| number(row.client.conn?)),
         ("address", |row| text(&row.client.address)),
@@ -26,7 +26,9 @@ fn consumer_columns<'l>() -> [Column<ConsumerRow<'l>>; 14] {
         ("window", |row| windows(row.consumer)),
         ("deliveries", |row| number(row.consumer.deliveries)),
         ("confirmed", |row| number(row.consumer.confirmed)),
+        ("rejected", |row| number(row.consumer.rejected)),
         ("stuck", |row| number(row.consumer.stuck)),
+        ("handed back", |row| number(row.consumer.handed_back)),
         ("most unconfirmed", |row| row.consumer.now.and(number(row.consumer.most_unconfirmed))),
         ("last unconfirmed", |row| match (row.consumer.unconfirmed, row.consumer.unknown) {
             (last, 0) => number(last),
@@ -73,7 +75,10 @@ impl Ledger {
 fn trouble(consumer: &Consumer) -> impl Ord + use<> {
     // In a late capture, the deliveries of a consumer that confirms nothing may all be unknown.
     let silent = if consumer.confirmed == 0 { consumer.unknown } else { 0 };
-    (consumer.stuck, silent, consumer.held_back, consumer.oldest)
+    // A consumer that hung until it was stopped has had its messages for longer than one that left in order.
+    let waited = if consumer.stuck > 0 { consumer.oldest } else { None };
+    let others = consumer.handed_back + consumer.rejected + consumer.unknown;
+    (consumer.stuck - consumer.handed_back, silent, waited, others, consumer.held_back, consumer.oldest)
 }
 
 fn table<'r, Row: 'r>(columns: &[Column<Row>], rows: impl Iterator<Item = &'r Row>) -> String {

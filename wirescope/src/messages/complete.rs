@@ -1,12 +1,15 @@
 //! Draws the conclusions from the records, and counts each message for its clients.
 
+use super::blind::Blind;
 use super::doubt::Doubt;
 use super::record::{Fate, Message, NEAR};
 use super::{Ledger, routing};
+use crate::Direction::ServerToClient;
 
 impl Ledger {
-    /// Removes all messages, and returns them with their fates so far, in the order of their times.
-    pub(super) fn judged(&mut self) -> Vec<Message> {
+    /// Removes all messages, and returns them with their fates so far, in the order of their times. Also returns what
+    /// the input lacks.
+    pub(super) fn judged(&mut self) -> (Vec<Message>, Blind) {
         let mut messages = self.records.take();
         sort(&mut messages);
         routing::connect(&mut messages);
@@ -21,11 +24,11 @@ impl Ledger {
         let blind = self.blind(&messages);
         messages.iter_mut().for_each(|message| message.fate = self.fate(message, &blind));
         sort(&mut messages);
-        messages
+        (messages, blind)
     }
 
     /// Counts a message for its clients, and hands it out. `is_early` means that later frames may concern it.
-    pub(super) fn complete(&mut self, mut message: Message, is_early: bool) {
+    pub(super) fn complete(&mut self, mut message: Message, blind: &Blind, is_early: bool) {
         if is_early && !message.fate().is_final() {
             message.fate = Err(Doubt::Limit);
             let open = message.deliveries.iter_mut().filter(|one| one.outcome == Fate::Unconfirmed);
@@ -39,15 +42,20 @@ impl Ledger {
         if self.measures_consumers {
             self.measure(&mut message);
         }
-        let first = self.done.len();
-        match routing::other_queues(&message) {
-            Some(queues) => {
-                let copy = |queue| Message { queue: Some(queue), ..message.clone() };
-                self.done.extend(queues.into_iter().map(copy));
+        let Some(queues) = routing::other_queues(&message) else { return self.hand_out(message) };
+        for queue in queues {
+            let mut copy = Message { queue: Some(queue), ..message.clone() };
+            // A loss concerns only the copies in some queues.
+            if !is_early {
+                copy.fate = self.fate(&copy, blind);
             }
-            None => self.done.push(message),
+            self.hand_out(copy);
         }
-        self.done[first..].iter().filter_map(|row| row.fate.err()).for_each(|doubt| self.doubts.add(doubt));
+    }
+
+    fn hand_out(&mut self, message: Message) {
+        self.count_for_notes(&message);
+        self.done.push(message);
     }
 
     /// Counts the deliveries of a message for their consumers.
@@ -64,11 +72,16 @@ impl Ledger {
                 is_released = true;
             }
             if let Some(consumer) = delivery.consumer {
-                self.clients.consumers[consumer].count(
-                    delivery,
-                    message.content.size.unwrap_or(0),
-                    is_released,
-                );
+                let consumer = &mut self.clients.consumers[consumer];
+                consumer.count(delivery, message.content.size.unwrap_or(0), is_released);
+                // A delivery that no gap hides was before the capture.
+                let client = &self.clients.all[delivery.at.client];
+                if !delivery.is_seen
+                    && client.lacks_until(ServerToClient).is_none()
+                    && let Some((start, settled)) = client.late_start().zip(delivery.until)
+                {
+                    consumer.slowest_unseen = consumer.slowest_unseen.max(Some(settled.since(start)));
+                }
             }
             rest = later;
         }

@@ -57,6 +57,8 @@ pub(super) struct Consumer {
     pub(super) app: Option<Box<str>>,
     /// True if it is known to exist. A request alone may be refused.
     pub(super) is_granted: bool,
+    /// BlazingMQ: true if it has closed its queue.
+    pub(super) is_closed: bool,
     /// The latest windows, in order.
     pub(super) windows: Vec<Window>,
     pub(super) deliveries: u64,
@@ -64,6 +66,10 @@ pub(super) struct Consumer {
     pub(super) rejected: u64,
     pub(super) unknown: u64,
     pub(super) latency: Latency,
+    /// The least number of nanoseconds that its slowest settlement of a delivery before the capture has taken.
+    pub(super) slowest_unseen: Option<u64>,
+    /// The number of deliveries that are unconfirmed unless its queue is a broadcast.
+    pub(super) unanswered: u64,
     pub(super) unconfirmed: u64,
     pub(super) most_unconfirmed: u64,
     /// The nanoseconds with a full window.
@@ -73,6 +79,8 @@ pub(super) struct Consumer {
     is_held_back: bool,
     /// The number of unconfirmed deliveries that are not merely in flight.
     pub(super) stuck: u64,
+    /// The number of those that it no longer holds.
+    pub(super) handed_back: u64,
     /// The age of the oldest unconfirmed delivery at the end, in nanoseconds.
     pub(super) oldest: Option<u64>,
     /// The times of the deliveries that are unconfirmed, and were not repeated.
@@ -118,7 +126,10 @@ impl Consumer {
         match delivery.at.time {
             _ if delivery.is_settled() => {}
             Some(time) if !is_released => self.open.push(time),
-            _ => self.stuck += 1,
+            _ => {
+                self.stuck += 1;
+                self.handed_back += u64::from(is_released);
+            }
         }
     }
 
@@ -148,13 +159,15 @@ impl Consumer {
     /// Counts the deliveries that are stuck when it has finished. `usual` is the longest time to confirm in its queue.
     pub(super) fn find_stuck(&mut self, has_ended: bool, usual: Option<u64>) {
         let [least, most] = PATIENCE;
-        let usual = self.latency.max.or(usual);
+        let usual = self.latency.max.or(usual).max(self.slowest_unseen);
         let patience = usual
             .map_or(most, |usual| usual.saturating_mul(10).clamp(least, most).max(usual.saturating_mul(2)));
+        let has_left = has_ended || self.is_closed;
         for time in std::mem::take(&mut self.open) {
             let age = self.now.map_or(0, |now| now.since(time));
             self.oldest = self.oldest.max(Some(age));
-            self.stuck += u64::from(has_ended || age > patience);
+            self.stuck += u64::from(has_left || age > patience);
+            self.handed_back += u64::from(has_left);
         }
     }
 

@@ -16,14 +16,19 @@ pub(super) enum Doubt {
     Limit,
 }
 
+/// Returns `doubt` as an error if the evidence is missing.
+pub(super) fn need(has_evidence: bool, doubt: Doubt) -> Result<(), Doubt> {
+    if has_evidence { Ok(()) } else { Err(doubt) }
+}
+
 /// For each doubt in order: what the input lacks, and how to get it.
 const TEXTS: [&str; 8] = [
     "no answer to the producer and no delivery (capture both directions, and ask for ACKs)",
     "missing bytes that may be a delivery or a settlement (capture both directions, with `tcpdump -s 0 -B 65536`)",
     "a way through another broker (add the captures of all nodes)",
-    "a connection whose start is missing, so a broadcast, an application or a Fila cluster cannot be recognised \
+    "a connection whose start is missing, which hides earlier deliveries and the kind of queue or server \
      (start the capture before the clients)",
-    "a settlement whose result had not arrived yet (capture for longer)",
+    "a capture that ends before the result of a settlement, or before a possible delivery (capture for longer)",
     "the same contents as another MessageX message (capture the bindings, and start with empty queues)",
     "connections that the dump does not tell apart (capture with tcpdump)",
     "an early row because of the limit on memory (--max-memory)",

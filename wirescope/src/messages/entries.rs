@@ -51,7 +51,9 @@ impl Entries {
     pub(super) fn of(frame: &ReadFrame<'_>, max_payload: usize) -> Self {
         let all = Vec::with_capacity(frame.facts.items.len());
         let mut entries = Self { all, max_payload, ..Self::default() };
-        frame.decoded.iter().for_each(|decoded| decoded.write(&mut entries));
+        if let Some(decoded) = frame.decoded {
+            decoded.write(&mut entries);
+        }
         entries
     }
 

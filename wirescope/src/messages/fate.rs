@@ -2,9 +2,10 @@
 
 use super::Ledger;
 use super::blind::{Blind, Unseen};
-use super::doubt::Doubt;
-use super::ids::{ClientId, QueueId};
+use super::doubt::{Doubt, need};
+use super::ids::ClientId;
 use super::record::{Delivery, Fate, Message, NEAR, Via};
+use crate::model::Protocol;
 use crate::time::Time;
 
 /// An application, or what tells it from others if its name is unknown.
@@ -26,11 +27,8 @@ struct History<'a> {
     /// The reason why one of its deliveries may have been settled unseen.
     doubt: Option<Doubt>,
     last_delivery: Option<Time>,
-}
-
-/// Returns `doubt` as an error if the evidence is missing.
-fn need(has_evidence: bool, doubt: Doubt) -> Result<(), Doubt> {
-    if has_evidence { Ok(()) } else { Err(doubt) }
+    /// BlazingMQ: true if the consumer of its last delivery is still there.
+    is_held: bool,
 }
 
 impl Ledger {
@@ -41,7 +39,9 @@ impl Ledger {
             return self.undelivered(message, blind);
         }
         let fates = histories.iter().map(|history| self.fate_for(history, &histories, message, blind));
-        let unseen = self.shows_all_apps(&histories, message, blind).err().map(Err);
+        // In a fan-out queue, one more application may have got it.
+        let others =
+            if message.is_fan_out { self.shows_consumers(message, &histories, blind) } else { Ok(()) };
         let rank = |fate: &Result<Fate, Doubt>| match fate {
             Ok(Fate::Unconfirmed) => 0,
             Err(_) => 1,
@@ -49,20 +49,19 @@ impl Ledger {
             Ok(Fate::Confirmed) => 3,
             Ok(_) => 4,
         };
-        fates.chain(unseen).min_by_key(rank).unwrap_or(Err(Doubt::Gap))
+        fates.chain(others.err().map(Err)).min_by_key(rank).unwrap_or(Err(Doubt::Gap))
     }
 
-    /// `refused` needs the broker's error. `accepted` needs its success, and a view of every way out of the queue.
+    /// `refused` needs the broker's error. `accepted` needs its success, and a view of every possible consumer.
     fn undelivered(&self, message: &Message, blind: &Blind) -> Result<Fate, Doubt> {
         need(message.answer.is_some(), Doubt::NoAnswer)?;
         if !message.is_accepted() {
             return Ok(Fate::Refused);
         }
-        let known = blind.apps(message).map(|(_, unseen)| unseen.delivery);
-        let until = known.fold(self.strangers(message, blind).delivery, Option::max);
-        need(!blind.reaches(until, message.published()), Doubt::Gap)?;
-        need(!message.is_gone_elsewhere(), Doubt::OtherBroker)?;
-        need(!message.may_be_delivered, Doubt::EqualContents)?;
+        self.shows_consumers(message, &[], blind)?;
+        // A forwarder doubles each PUBLISH, but not the message that comes of it.
+        let is_doubled = message.protocol == Protocol::Mx && self.forwarder.legs.is_some();
+        need(!message.may_be_delivered && !is_doubled, Doubt::EqualContents)?;
         Ok(Fate::Accepted)
     }
 
@@ -82,12 +81,18 @@ impl Ledger {
             return Ok(Fate::Delivered);
         }
         history.doubt.map_or(Ok(()), Err)?;
+        // BlazingMQ gives a message that a consumer holds to no other one of that application, so nothing else matters.
+        if history.is_held && !history.is_rejected && !message.is_deleted {
+            return Ok(Fate::Unconfirmed);
+        }
         let own = blind.apps(message).find(|(app, _)| App::Named(app) == history.app);
-        let until = own.and_then(|(_, unseen)| unseen.both).max(self.strangers(message, blind).both);
+        let until =
+            own.and_then(|(_, unseen)| unseen.double_gap).max(self.strangers(message, blind).double_gap);
         // An earlier rejection would change the fate too.
         let earlier = if history.is_rejected { None } else { message.published() };
         need(!blind.reaches(until, earlier.or(history.last_delivery)), Doubt::Gap)?;
-        need(!message.is_gone_elsewhere(), Doubt::OtherBroker)?;
+        // A consumer of another node may have confirmed it.
+        need(!blind.lacks_primary(message) || !message.is_deleted, Doubt::OtherBroker)?;
         // A consumer whose application is unknown may have confirmed it for this one, or the other way round.
         let may_be_same = |other: &History<'_>| match (history.app, other.app) {
             (App::Position(_), App::Position(_)) => false,
@@ -99,25 +104,22 @@ impl Ledger {
         Ok(if history.is_rejected { Fate::Rejected } else { Fate::Unconfirmed })
     }
 
-    /// Checks that no gap or other node may hide the delivery to another application of a fan-out queue.
-    fn shows_all_apps(
+    /// Checks that the input shows every possible consumer from the PUT on, except the applications that got it.
+    fn shows_consumers(
         &self,
-        histories: &[History<'_>],
         message: &Message,
+        histories: &[History<'_>],
         blind: &Blind,
     ) -> Result<(), Doubt> {
-        if !message.is_fan_out {
-            return Ok(());
+        let has_got_it = |app: &str| histories.iter().take(NEAR).any(|one| one.app == App::Named(app));
+        let mut unseen = self.strangers(message, blind);
+        for (_, other) in blind.apps(message).filter(|(app, _)| app.is_empty() || !has_got_it(app)) {
+            unseen.add(*other);
         }
-        let is_seen = |app: &str| histories.iter().take(NEAR).any(|one| one.app == App::Named(app));
-        let others = blind.apps(message).filter(|(app, _)| app.is_empty() || !is_seen(app));
-        let until = others
-            .map(|(_, unseen)| unseen.delivery)
-            .fold(self.strangers(message, blind).delivery, Option::max);
-        need(!blind.reaches(until, message.published()), Doubt::Gap)?;
+        blind.shows(unseen, message)?;
         // The primary deletes a message when the applications of all nodes have settled it.
-        let is_at_replica = blind.is_one_replica && !message.copies.is_empty();
-        need(!is_at_replica || message.deletions > 0, Doubt::OtherBroker)
+        let is_settled_everywhere = message.is_deleted && !histories.is_empty();
+        need(!blind.lacks_primary(message) || is_settled_everywhere, Doubt::OtherBroker)
     }
 
     /// Returns what the input lacks of consumers that may or may not belong to the queue of a message.
@@ -160,11 +162,15 @@ impl Ledger {
                     is_broadcast: false,
                     doubt: None,
                     last_delivery: None,
+                    is_held: false,
                 });
             }
             let at = all.len() - 1 - known.unwrap_or(0);
             let history = &mut all[at];
             history.last_delivery = history.last_delivery.max(one.at.time);
+            let client = &self.clients.all[one.at.client];
+            history.is_held =
+                message.protocol == Protocol::Bmq && client.ending.is_none() && !client.has_closed;
             match one.outcome {
                 Fate::Confirmed => history.is_confirmed = true,
                 _ if is_copy => history.doubt = Some(Doubt::OtherBroker),

@@ -1,7 +1,7 @@
 //! The positions of clients, consumers and queues in their lists. Each has its own type, so that none can be taken for
 //! another.
 
-use super::clients::Client;
+use super::client::Client;
 use super::consumer::Consumer;
 use super::queues::Queue;
 use std::ops::{Index, IndexMut};

@@ -16,7 +16,9 @@
 //! ```
 
 mod blind;
+mod blind_spots;
 mod bmq;
+mod client;
 #[cfg(feature = "cli")]
 mod client_table;
 mod clients;
@@ -26,6 +28,8 @@ mod doubt;
 mod entries;
 mod fate;
 mod fila;
+mod forwarder;
+mod handles;
 mod ids;
 mod mx;
 mod outline;
@@ -68,6 +72,10 @@ pub struct Ledger {
     /// MessageX: settlements, which name a delivery instead of a message.
     tagged: Vec<Settlement>,
     exchanges: HashMap<Box<str>, routing::Exchange>,
+    /// MessageX: the messages whose queues are unknown.
+    unrouted: blind_spots::Traffic,
+    handles: handles::Handles,
+    forwarder: forwarder::Forwarder,
     doubts: doubt::Doubts,
     /// The messages that are complete, and were not taken yet.
     done: Vec<Message>,
@@ -115,6 +123,9 @@ impl Ledger {
             requests: Requests::default(),
             tagged: Vec::new(),
             exchanges: HashMap::new(),
+            unrouted: blind_spots::Traffic::default(),
+            handles: handles::Handles::default(),
+            forwarder: forwarder::Forwarder::default(),
             doubts: doubt::Doubts::default(),
             done: Vec::new(),
             max_memory: bytes,
@@ -138,7 +149,10 @@ impl Ledger {
             _ if self.is_stopped => return None,
             Event::Frame(frame) => self.frame(frame),
             Event::Note(note) => self.clients.note(note),
-            Event::Link(link) => self.clients.link(link),
+            Event::Link(link) => {
+                let client = self.clients.client(Some(link.conn));
+                self.clients.all[client].link(link);
+            }
             Event::File(_) => {}
         }
         let text = if self.clients.cost > (self.max_memory / 4).max(1 << 16) {
@@ -158,11 +172,13 @@ impl Ledger {
     }
 
     fn frame(&mut self, frame: &ReadFrame<'_>) {
-        let client = self.clients.frame(frame);
+        let client = self.clients.client(frame.facts.origin.conn);
+        self.clients.all[client].frame(frame);
         self.last_time = self.last_time.max(frame.facts.origin.time);
         if !frame.facts.has_message || self.clients.all[client].is_copy {
             return;
         }
+        self.forwarder.frame(&mut self.clients, client, frame);
         match frame.protocol {
             Protocol::Bmq => self.bmq(client, frame),
             Protocol::Fila => self.fila(client, frame),
@@ -180,13 +196,14 @@ impl Ledger {
         self.records.change(key, time, &mut self.clients.queues, change);
     }
 
-    /// Completes all messages, because the input has ended. Returns a note if some fates are unknown.
-    pub(crate) fn finish(&mut self) -> Option<Note> {
+    /// Completes all messages, because the input has ended. Returns the notes about them.
+    pub(crate) fn finish(&mut self) -> Vec<Note> {
         self.give_up_requests();
         // Without times, a settlement may have been read long before its delivery, and be forgotten.
         let is_early = self.is_stopped || self.is_limited && self.last_time.is_none();
-        for message in self.judged() {
-            self.complete(message, is_early);
+        let (messages, blind) = self.judged();
+        for message in messages {
+            self.complete(message, &blind, is_early);
         }
         let Clients { all, consumers, queues, .. } = &mut self.clients;
         let mut usual = HashMap::new();
@@ -198,10 +215,14 @@ impl Ledger {
         }
         for consumer in consumers {
             let client = &all[consumer.client];
-            consumer.finish(client.ending.map_or(client.seen_until.or(self.last_time), |ending| ending.time));
+            consumer
+                .finish(client.ending.map_or(client.coverage.until.or(self.last_time), |ending| ending.time));
             consumer.find_stuck(client.ending.is_some(), usual.get(&queues.root(consumer.queue)).copied());
         }
-        self.doubts.note()
+        let mut notes = self.handles.notes(&self.clients);
+        notes.append(&mut self.blind_spots());
+        notes.extend(self.doubts.note());
+        notes
     }
 
     /// Frees half of the memory. The newest messages stay, and as many as possible of those that are still open.
@@ -209,18 +230,27 @@ impl Ledger {
         if self.requests.cost > self.max_memory / 4 {
             self.give_up_requests();
         }
-        let all = self.judged();
+        let (all, blind) = self.judged();
         let mut kept = 0;
-        let mut newest = self.last_time;
         let mut stays = vec![false; all.len()];
-        for (message, stays) in all.iter().zip(&mut stays).rev() {
-            let is_new = kept + message.cost() <= self.max_memory / 4;
-            *stays = is_new || !message.fate().is_final() && kept + message.cost() <= self.max_memory / 2;
-            kept += if *stays { message.cost() } else { 0 };
-            newest = if is_new { message.time } else { newest };
-        }
+        let mut keep = |room: usize, is_wanted: fn(&Message) -> bool| {
+            let mut oldest = None;
+            for (message, stays) in all.iter().zip(&mut stays).rev() {
+                if !*stays && is_wanted(message) && kept + message.cost() <= room {
+                    *stays = true;
+                    kept += message.cost();
+                    oldest = Some(message.time);
+                }
+            }
+            oldest
+        };
+        let newest = keep(self.max_memory / 4, |_| true).unwrap_or(self.last_time);
+        // The few messages that a consumer holds tell who hangs. A backlog does not.
+        keep(self.max_memory / 2, |message| message.fate() == Fate::Unconfirmed);
+        keep(self.max_memory / 2, |message| !message.fate().is_final() && !message.deliveries.is_empty());
+        keep(self.max_memory / 2, |message| !message.fate().is_final());
         for (message, stays) in all.into_iter().zip(stays) {
-            if stays { self.records.push(message) } else { self.complete(message, true) }
+            if stays { self.records.push(message) } else { self.complete(message, &blind, true) }
         }
         self.clients.consumers.iter_mut().for_each(|consumer| consumer.advance(newest));
     }
@@ -235,7 +265,7 @@ impl Session {
     /// Like [`finish`](Self::finish), and also completes the ledger.
     pub fn finish_record(&mut self, ledger: &mut Ledger, give: &mut dyn FnMut(Given)) {
         self.end(&mut |event| pass(event, ledger, give));
-        if let Some(note) = ledger.finish() {
+        for note in ledger.finish() {
             give(Given::Note(note));
         }
     }

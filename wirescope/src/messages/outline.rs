@@ -74,7 +74,9 @@ impl Session {
             Some(chunk) => self.read(chunk, receive),
             None => {
                 self.end(receive);
-                ledger.and_then(Ledger::finish).into_iter().for_each(|note| give(Err(note)));
+                for note in ledger.map(Ledger::finish).unwrap_or_default() {
+                    give(Err(note));
+                }
             }
         }
     }
@@ -86,8 +88,10 @@ fn outline<'f>(frame: &ReadFrame<'f>, pairing: &mut Pairing) -> Outline<'f> {
     let mut pairs = Vec::new();
     pairing.frame(facts, &mut |pair| pairs.push(pair));
     let mut members = Members::default();
-    if frame.protocol == Protocol::Fila || matches!(&*facts.kind, "PUT" | "PUSH") {
-        frame.decoded.iter().for_each(|decoded| decoded.write(&mut members));
+    if let Some(decoded) = frame.decoded
+        && (frame.protocol == Protocol::Fila || matches!(&*facts.kind, "PUT" | "PUSH"))
+    {
+        decoded.write(&mut members);
     }
     let is_usual = facts.has_message && facts.error.is_none() && facts.findings.is_empty();
     let needs_line = !is_usual || facts.opened.is_some() || members.ends_operation;

@@ -1,6 +1,7 @@
 //! The queues of an input. BlazingMQ's frames name a queue by a number, which each connection chooses. If the input
 //! lacks its `openQueue`, only the messages show which numbers mean the same queue.
 
+use super::blind_spots::Traffic;
 use super::ids::{ClientId, QueueId};
 use crate::model::control::short_queue;
 use std::collections::HashMap;
@@ -17,6 +18,7 @@ pub(super) struct Queue {
     /// True if another URI ends with the same name.
     #[cfg_attr(not(feature = "cli"), allow(dead_code, reason = "only the program shortens names"))]
     pub(super) has_namesake: bool,
+    pub(super) traffic: Traffic,
     /// The queue that it has turned out to be, and the length of the longest chain that leads to it.
     same_as: Option<QueueId>,
     depth: u8,
@@ -67,6 +69,10 @@ impl Queues {
         self.all[root].depth = self.all[root].depth.max(self.all[child].depth + 1);
         self.all[root].is_broadcast = self.all[root].is_broadcast.or(self.all[child].is_broadcast);
         true
+    }
+
+    pub(super) fn roots(&self) -> impl Iterator<Item = &Queue> {
+        self.all.iter().filter(|queue| queue.same_as.is_none())
     }
 
     /// Returns a queue itself instead of its root.

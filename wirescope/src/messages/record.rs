@@ -75,10 +75,8 @@ pub struct Message {
     pub(super) settlements: Vec<Settlement>,
     /// True if a delivery or a settlement shows that its queue has several applications.
     pub(super) is_fan_out: bool,
-    /// True if its PUT has passed between brokers.
-    pub(super) is_relayed: bool,
-    /// The number of brokers that were told to delete it.
-    pub(super) deletions: u8,
+    /// True if the primary has told a replica to delete it.
+    pub(super) is_deleted: bool,
     /// MessageX: true if a delivered message with the same contents may be this one.
     pub(super) may_be_delivered: bool,
     pub(super) fate: Result<Fate, Doubt>,
@@ -242,8 +240,7 @@ impl Message {
             copies: Vec::new(),
             settlements: Vec::new(),
             is_fan_out: false,
-            is_relayed: false,
-            deletions: 0,
+            is_deleted: false,
             may_be_delivered: false,
             fate: Err(Doubt::NoAnswer),
         }
@@ -283,12 +280,6 @@ impl Message {
     /// Returns the time of its PUT. A delivery can precede the answer to the producer.
     pub(super) fn published(&self) -> Option<Time> {
         self.producer?.time
-    }
-
-    /// Returns true if another node has deleted it, perhaps after a confirmation that the input lacks. A capture of
-    /// that node itself shows the deletion once for each replica.
-    pub(super) fn is_gone_elsewhere(&self) -> bool {
-        self.deletions == 1 && (self.is_relayed || !self.copies.is_empty())
     }
 
     /// Keeps the first content that has a payload.

@@ -203,13 +203,11 @@ impl Ledger {
     pub(super) fn publish(&mut self, new: Message) {
         let (Some(id), Some(queue)) = (new.id.clone(), new.queue) else { return self.records.push(new) };
         let Clients { all, queues, .. } = &mut self.clients;
-        let mut resent = None;
+        let mut puts = None;
         let is_direct = |at: &Place| !all[at.client].is_broker;
         let rank = |answer: &Answer| (is_direct(&answer.at), answer.status == SUCCESS);
         self.records.change((new.protocol, queue, id), new.time, queues, |message| {
-            message.is_relayed |= new.producer.is_some_and(|at| !is_direct(&at));
-            resent =
-                new.producer.filter(|at| is_direct(at) && message.producer.as_ref().is_some_and(is_direct));
+            puts = message.producer.zip(new.producer);
             if new.producer.as_ref().map(is_direct) > message.producer.as_ref().map(is_direct) {
                 message.producer = new.producer;
             }
@@ -221,8 +219,11 @@ impl Ledger {
                 message.content = new.content;
             }
         });
-        if let Some(at) = resent {
-            all[at.client].published += 1;
+        let Some((earlier, later)) = puts else { return };
+        match (all[earlier.client].is_broker, all[later.client].is_broker) {
+            (false, false) => all[later.client].published += 1,
+            (false, true) => all[later.client].relays = true,
+            (true, _) => {}
         }
     }
 }

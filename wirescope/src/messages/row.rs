@@ -1,6 +1,6 @@
 //! Messages and clients as JSON. `docs/messages.md` describes the members.
 
-use super::clients::Client;
+use super::client::Client;
 use super::consumer::Consumer;
 use super::ids::QueueId;
 use super::payload::{Payload, compact, is_json};
@@ -201,6 +201,7 @@ impl Ledger {
             sink.number("unknown", consumer.unknown);
             sink.number("lastUnconfirmed", consumer.unconfirmed);
             sink.number("stuck", consumer.stuck);
+            sink.number("handedBack", consumer.handed_back);
             if let Some(nanos) = &consumer.oldest {
                 sink.value("oldestUnconfirmed", seconds(*nanos));
             }

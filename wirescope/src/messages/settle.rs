@@ -59,6 +59,9 @@ impl Clients {
             }
         }
         message.copies = deliveries.extract_if(.., |one| self.all[one.at.client].is_broker).collect();
+        for copy in &message.copies {
+            self.all[copy.at.client].relays |= !deliveries.is_empty();
+        }
     }
 
     /// Gives each settlement a delivery, which is a new one if it was not captured. Sorts the deliveries by time.

@@ -14,8 +14,24 @@ pub(crate) struct Link {
     /// For each direction, whether any packet was captured, even one without data.
     pub(crate) is_seen: [bool; 2],
     pub(crate) ending: Option<Ending>,
-    /// The end of the captures that contain it, once that is known.
-    pub(crate) seen_until: Option<Time>,
+    pub(crate) coverage: Coverage,
+}
+
+/// The captures that contain a connection.
+#[derive(Clone, Copy, Debug, Default)]
+pub(crate) struct Coverage {
+    /// The start of the first one, and the end of the last one once that is known.
+    pub(crate) from: Option<Time>,
+    pub(crate) until: Option<Time>,
+    /// A bit for each. Only the rotated files of one host are so many that they share bits.
+    pub(crate) files: u64,
+}
+
+impl Coverage {
+    pub(crate) fn add_file(&mut self, file: usize, start: Option<Time>) {
+        self.from = self.from.or(start);
+        self.files |= 1 << (file % 64);
+    }
 }
 
 /// The first FIN or RST of a connection.

@@ -93,6 +93,10 @@ pub enum NoteKind {
     Ambiguous,
     /// The reasons why the fates of some messages are unknown.
     UnknownFates,
+    /// Settlements that the broker ignores, and the reason.
+    Ignored,
+    /// Something about messages or consumers that the capture cannot show.
+    BlindSpot,
 }
 
 impl NoteKind {
@@ -126,6 +130,8 @@ impl NoteKind {
             Self::Duplicate => "duplicate",
             Self::Ambiguous => "ambiguous",
             Self::UnknownFates => "unknown_fates",
+            Self::Ignored => "ignored",
+            Self::BlindSpot => "blind_spot",
         }
     }
 }

@@ -2,6 +2,7 @@
 
 codec_testkit::count_allocations!();
 
+mod blind_spots;
 mod bombs;
 mod cluster;
 mod direct;
@@ -29,4 +30,5 @@ mod shell;
 mod spans;
 mod stats;
 mod terminal;
+mod truth;
 mod views;

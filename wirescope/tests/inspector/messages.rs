@@ -104,52 +104,6 @@ pub fn record(capture: &[u8]) -> (Vec<Value>, Ledger) {
     (messages.iter().map(|message| ledger.json(message).into()).collect(), ledger)
 }
 
-/// Checks that a part of a capture shows no other fate than the whole, and no more deliveries. Returns the number of
-/// unknown fates.
-fn check_part(whole: &[Value], part: &[u8], what: &str) -> usize {
-    let rows = record(part).0;
-    for row in rows.iter().filter(|row| !row["id"].is_null()) {
-        let known =
-            whole.iter().find(|known| known["id"] == row["id"]).unwrap_or_else(|| panic!("{what}: {row}"));
-        let deliveries = |row: &Value| row["deliveries"].as_array().unwrap().len();
-        assert!(row["fate"] == "unknown" || row["fate"] == known["fate"], "{what}: {row}");
-        assert!(deliveries(row) <= deliveries(known), "{what}: {row}");
-    }
-    rows.iter().filter(|row| row["fate"] == "unknown").count()
-}
-
-#[test]
-fn a_lost_packet_leaves_each_fate_as_it_is_or_makes_it_unknown() {
-    for file in ["flow", "priority", "poison", "two-apps-python", "broadcast", "full", "restart", "noguid"] {
-        let capture = read_testdata(&format!("bmq/broker/{file}.pcap"));
-        let whole = record(&capture).0;
-        let (header, records) = packets(&capture);
-        let mut unknown = 0;
-        for lost in 0..records.len() {
-            let part = [header, &records[..lost].concat(), &records[lost + 1..].concat()].concat();
-            unknown += check_part(&whole, &part, &format!("{file} without packet {lost}"));
-        }
-        assert!(unknown > 0, "{file}");
-    }
-}
-
-#[test]
-fn a_snapshot_length_leaves_each_fate_as_it_is_or_makes_it_unknown() {
-    for file in ["two-apps", "restart", "flow"] {
-        let capture = read_testdata(&format!("bmq/broker/{file}.pcap"));
-        let whole = record(&capture).0;
-        let (header, records) = packets(&capture);
-        for length in [128, 160, 200] {
-            let truncate = |record: &&[u8]| {
-                let kept = (record.len() - 16).min(length);
-                [&record[..8], &(kept as u32).to_le_bytes(), &record[12..16 + kept]].concat()
-            };
-            let part = [header.to_vec(), records.iter().flat_map(truncate).collect()].concat();
-            check_part(&whole, &part, &format!("{file} with {length} bytes"));
-        }
-    }
-}
-
 #[test]
 fn the_clocks_of_two_captures_may_differ() {
     let whole = read_testdata("bmq/broker/noguid.pcap");
@@ -362,7 +316,7 @@ fn a_late_capture_does_not_take_two_fan_out_applications_for_one() {
     let open = json!({"encoding": "BER", "control": {"rId": 1, "openQueue": {"handleParameters": handle}}});
     let push = || event("s2c", "PUSH", json!({"payload": "00"}));
     // Only the producer opens the queue during the capture. Sub-queue 0 is that of a queue without fan-out.
-    for (sub_queue, fate, unconfirmed) in [(1, "1 unknown/2", 1), (0, "1 confirmed/2", 0)] {
+    for (sub_queue, fate, unconfirmed) in [(1, "1 unconfirmed/2", 1), (0, "1 confirmed/2", 0)] {
         let (rows, ledger) = record(&capture(&[
             ("c2s", json!({"protocol": "bmq", "type": "CONTROL", "message": open})),
             event("c2s", "PUT", json!({"payload": "00"})),
@@ -375,6 +329,19 @@ fn a_late_capture_does_not_take_two_fan_out_applications_for_one() {
         let stalled = &ledger.clients()[1]["consumers"][0];
         assert_eq!([&stalled["queue"], &stalled["lastUnconfirmed"]], [&json!(uri), &json!(unconfirmed)]);
     }
+}
+
+#[test]
+fn a_rejection_after_a_confirmation_changes_nothing() {
+    let rows = rows(&["truth/reject-after-confirm.pcap"], b"");
+    assert_eq!([&rows[0]["fate"], &rows[0]["deliveries"][0]["outcome"]], ["confirmed"; 2]);
+}
+
+#[test]
+fn the_routing_key_tells_equal_messagex_messages_apart() {
+    let rows = rows(&["truth/mx-two-keys.pcap"], b"");
+    assert_eq!(rows.iter().map(|row| &row["fate"]).collect::<Vec<_>>(), ["accepted", "confirmed"]);
+    assert!(rows[0]["producer"]["offset"].as_u64() < rows[1]["producer"]["offset"].as_u64());
 }
 
 #[test]

@@ -4,23 +4,23 @@ use crate::messages::{
     capture, command, fates, fila, fila_delivery, mx, on, record, response, rows, without,
 };
 use crate::program::run;
-use crate::views::{Frame, Packet, bmq_client, event, file, packets, read};
+use crate::views::{Frame, Packet, bmq_client, close_queue, event, file, packets, read};
 use codec_testkit::fixtures::read_testdata;
 use serde_json::{Value, json};
 
-fn testdata(name: &str) -> Vec<Packet> {
+pub fn testdata(name: &str) -> Vec<Packet> {
     packets(&read_testdata(name))
 }
 
-fn all_on(conn: u64, frames: Vec<Frame>) -> Vec<Frame> {
+pub fn all_on(conn: u64, frames: Vec<Frame>) -> Vec<Frame> {
     frames.into_iter().map(|frame| on(conn, frame)).collect()
 }
 
-fn push(number: usize) -> Frame {
+pub fn push(number: usize) -> Frame {
     event("PUSH", number, json!({"payload": "00"}))
 }
 
-fn confirm(number: usize) -> Frame {
+pub fn confirm(number: usize) -> Frame {
     event("CONFIRM", number, json!({"subQueueId": 0}))
 }
 
@@ -247,19 +247,103 @@ fn messages_of_one_event_keep_the_order_of_the_wire() {
     assert_eq!(rows.iter().map(|row| row["payload"].as_str().unwrap()).collect::<String>(), "012345678");
 }
 
+/// Returns the connections of the consumers, in the order of the table.
+fn ranking(args: &[&str], capture: &[u8]) -> String {
+    let done = run(&[&["clients", "-"], args].concat(), capture);
+    done.text().lines().skip(1).map_while(|line| line.get(..1)).collect()
+}
+
+fn consumers(count: u64) -> Vec<Frame> {
+    (0..count).flat_map(|conn| all_on(conn, bmq_client("bmq://d/q", "", 1))).collect()
+}
+
 #[test]
-fn the_first_row_is_the_consumer_that_does_not_confirm() {
-    let mut frames = [bmq_client("bmq://d/q", "", 1), all_on(1, bmq_client("bmq://d/q", "", 1))].concat();
-    // The second consumer drops a message, which the first one gets again. Two others are merely in flight.
-    frames.extend([on(1, push(1)), push(1), confirm(1), push(2), push(3)]);
+fn ranks_held_messages_before_those_that_were_handed_back_or_rejected() {
+    let mut frames = consumers(5);
+    // Consumer 4 hangs. The messages that 3 drops and 2 rejects go to 0.
+    frames.push(on(4, push(9)));
+    for number in 1..=3 {
+        frames.extend([on(3, push(number)), push(number), confirm(number)]);
+    }
+    frames.extend([on(2, push(4)), on(2, event("REJECT", 4, json!({"subQueueId": 0}))), push(4), confirm(4)]);
+    // These are merely in flight.
+    frames.extend([push(5), push(6)]);
     let capture = capture(&frames);
-    let clients = run(&["clients", "--json", "-"], &capture).lines();
-    let numbers = |conn: usize| {
-        ["stuck", "lastUnconfirmed", "oldestUnconfirmed"].map(|name| &clients[conn]["consumers"][0][name])
+    assert_eq!(ranking(&[], &capture), "43201");
+    let numbers = |client: &Value| {
+        json!(
+            ["stuck", "handedBack", "rejected", "lastUnconfirmed"].map(|name| &client["consumers"][0][name])
+        )
     };
-    assert_eq!(json!([numbers(0), numbers(1)]), json!([[0, 2, 1.0], [1, 0, null]]));
-    assert!(run(&["clients", "-"], &capture).text().lines().nth(1).unwrap().starts_with("1 "));
-    assert!(run(&["clients", "bmq/broker/refusals.pcap"], b"").text().contains("refused requests"));
+    let clients = run(&["clients", "--json", "-"], &capture).lines();
+    let expected = json!([[0, 0, 0, 2], [0, 0, 0, 0], [0, 0, 1, 0], [3, 3, 0, 0], [1, 0, 0, 1]]);
+    assert_eq!(clients.iter().map(numbers).collect::<Value>(), expected);
+    let table = run(&["clients", "-"], &capture);
+    assert!(
+        table.text().contains("rejected  stuck  handed back") && table.text().contains("refused requests")
+    );
+}
+
+#[test]
+fn a_consumer_that_closes_its_queue_hands_its_messages_back() {
+    let mut frames = consumers(2);
+    frames.extend([push(1), push(2), close_queue(0, true), on(1, push(3))]);
+    frames.extend([4, 5].map(|number| event("PUT", number, json!({"payload": "00"}))));
+    assert_eq!(ranking(&[], &capture(&frames)), "10");
+}
+
+#[test]
+fn the_limit_on_memory_gives_up_a_backlog_before_the_messages_of_a_hung_consumer() {
+    let mut frames = consumers(2);
+    frames.push(on(1, push(1)));
+    for number in 2..400 {
+        frames.push(event("PUT", number, json!({"payload": "00"})));
+        frames.push(event("ACK", number, json!({"status": "SUCCESS"})));
+    }
+    let done = run(&["clients", "--json", "--max-memory", "32K", "-"], capture(&frames));
+    assert!(done.err.contains("limit on memory reached"), "{}", done.err);
+    assert_eq!(done.lines()[1]["consumers"][0]["stuck"], 1);
+}
+
+#[test]
+fn a_lost_messagex_packet_concerns_only_the_queues_of_its_consumer() {
+    let mut frames = Vec::new();
+    for queue in ["read", "waiting"] {
+        let binding = json!({"exchangeName": "e", "queueName": queue, "routingKey": "k"});
+        frames.extend([command("b", "BIND", binding), response("b", json!({}))]);
+    }
+    let [put, _] = publish("1");
+    frames.extend([put, response("1", json!({"routedQueues": 2}))]);
+    let lost =
+        json!({"queueName": "read", "messageId": "lost", "deliveryTag": "t", "body": {}, "routingKey": "k"});
+    frames.extend(all_on(
+        1,
+        vec![
+            command("c", "CONSUME", json!({"queueName": "read"})),
+            response("c", json!({})),
+            mx("s2c", "EVENT", json!({"version": 1, "event": "MESSAGE_DELIVERED", "payload": lost})),
+            command("p", "PING", json!({})),
+            response("p", json!({})),
+        ],
+    ));
+    let rows = rows(&["-"], &without(&capture(&frames), b"lost"));
+    let queues: Value = rows.iter().map(|row| json!([row["queue"], row["fate"]])).collect();
+    assert_eq!(queues, json!([["read", "unknown"], ["waiting", "accepted"]]));
+}
+
+#[test]
+fn a_lost_confirm_is_too_short_to_have_opened_another_queue() {
+    assert_eq!(fates(&rows(&["truth/two-lost.pcap", "--queue", "events"], b"")), "4 confirmed/2");
+}
+
+#[test]
+fn a_replica_does_not_show_that_a_message_waits() {
+    assert_eq!(fates(&rows(&["truth/replica-a.pcap"], b"")), "6 unknown/0");
+}
+
+#[test]
+fn a_late_capture_shows_the_fan_out_application_that_does_not_confirm() {
+    assert_eq!(fates(&rows(&["truth/late-fan-out.pcap"], b"")), "3 unconfirmed/2, 10 unknown/1");
 }
 
 #[test]

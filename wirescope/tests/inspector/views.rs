@@ -41,11 +41,11 @@ impl Packet {
     }
 
     /// Returns the addresses and ports of its sender and its receiver.
-    fn flow(&self) -> &[u8] {
+    pub fn flow(&self) -> &[u8] {
         &self.data[self.tcp() - 8..self.tcp() + 4]
     }
 
-    fn has_payload(&self) -> bool {
+    pub fn has_payload(&self) -> bool {
         self.data.len() > self.tcp() + 4 * usize::from(self.data[self.tcp() + 12] >> 4)
     }
 
@@ -249,14 +249,21 @@ pub fn event(kind: &str, number: usize, mut item: Value) -> Frame {
     (dir, json!({"protocol": "bmq", "type": kind, "message": {"messages": [item]}}))
 }
 
+pub fn control(dir: &'static str, control: Value) -> Frame {
+    (dir, json!({"protocol": "bmq", "type": "CONTROL", "message": {"encoding": "BER", "control": control}}))
+}
+
+/// Returns the request with which one reader closes a sub-queue of queue 0.
+pub fn close_queue(sub_queue: u32, is_final: bool) -> Frame {
+    let handle = json!({
+        "uri": "bmq://d/q", "qId": 0, "subIdInfo": {"subId": sub_queue, "appId": "a"},
+        "flags": 2, "readCount": 1, "writeCount": 0, "adminCount": 0,
+    });
+    control("c2s", json!({"rId": 9, "closeQueue": {"handleParameters": handle, "isFinal": is_final}}))
+}
+
 /// Returns the start of a BlazingMQ client with a window of 10. `app` is empty unless the queue has several.
 pub fn bmq_client(uri: &str, app: &str, readers: u32) -> Vec<Frame> {
-    let control = |dir, control: Value| {
-        (
-            dir,
-            json!({"protocol": "bmq", "type": "CONTROL", "message": {"encoding": "BER", "control": control}}),
-        )
-    };
     let mut handle =
         json!({"uri": uri, "qId": 0, "flags": 6, "readCount": readers, "writeCount": 1, "adminCount": 0});
     if !app.is_empty() {

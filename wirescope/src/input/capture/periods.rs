@@ -21,6 +21,10 @@ impl Periods {
         period.last = period.last.max(time);
     }
 
+    pub(super) fn start(&self, file: usize) -> Option<Time> {
+        self.0[file].first
+    }
+
     /// Records that a connection continues in another file.
     pub(super) fn join(&mut self, from: usize, to: usize) {
         if self.follows(from, to) {

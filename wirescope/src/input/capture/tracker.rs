@@ -124,7 +124,7 @@ impl Tracker {
             self.open.iter().map(|(ends, followed)| Reverse((followed.number, *ends))).collect();
         while let Some(Reverse((_, ends))) = ends.pop() {
             let Some(mut followed) = self.open.remove(&ends) else { continue };
-            followed.connection.seen_until = self.periods.end(followed.file);
+            followed.connection.coverage.until = self.periods.end(followed.file);
             followed.finish(cx);
             self.counts.ended(&followed);
         }
@@ -159,6 +159,7 @@ impl Tracker {
         self.aged(packet, ends);
         let Some(followed) = self.open.get_mut(&ends) else { return };
         followed.last_packet = packet;
+        followed.connection.coverage.add_file(self.file, self.periods.start(self.file));
         if followed.connection.bytes() == 0 && !segment.payload.is_empty() {
             followed.connection.original = self.copies.original(followed.number, segment);
         }

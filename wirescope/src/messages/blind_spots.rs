@@ -1,0 +1,148 @@
+//! The notes that say what a capture cannot show about its messages and consumers.
+
+use super::Ledger;
+use super::doubt::Doubt;
+use super::record::{Fate, Message};
+use crate::model::control::short_queue;
+use crate::model::{Origin, Protocol};
+use crate::text::plain::count;
+use crate::{Note, NoteKind};
+
+/// The maximum number of consumers that get a note, and of the queues or connections in one note.
+const NAMED: usize = 5;
+
+/// The messages of a queue.
+#[derive(Default)]
+pub(super) struct Traffic {
+    accepted: u64,
+    has_deliveries: bool,
+}
+
+impl Traffic {
+    fn add(&mut self, message: &Message) {
+        self.accepted += u64::from(message.fate() == Fate::Accepted);
+        self.has_deliveries |= !message.deliveries.is_empty() || !message.copies.is_empty();
+    }
+
+    const fn is_stalled(&self) -> bool {
+        self.accepted > 0 && !self.has_deliveries
+    }
+}
+
+impl Ledger {
+    /// Counts a row for the notes.
+    pub(super) fn count_for_notes(&mut self, message: &Message) {
+        if let Err(doubt) = message.fate {
+            self.doubts.add(doubt);
+        }
+        if let Some(queue) = message.queue {
+            self.clients.queues[queue].traffic.add(message);
+        }
+        // Any MessageX delivery may be from the queue of a PUBLISH whose bindings are unknown.
+        if message.protocol == Protocol::Mx && (message.queue.is_none() || !message.deliveries.is_empty()) {
+            self.unrouted.add(message);
+        }
+        for delivery in &message.deliveries {
+            self.clients.all[delivery.at.client].consumes = true;
+            if let Some(consumer) = delivery.consumer {
+                self.clients.consumers[consumer].unanswered +=
+                    u64::from(delivery.doubt == Some(Doubt::LateStart));
+            }
+        }
+    }
+
+    pub(super) fn blind_spots(&self) -> Vec<Note> {
+        let mut notes = Vec::new();
+        let mut add = |conn: Option<u64>, text: String| {
+            notes.push(Note::new(NoteKind::BlindSpot, text).of(Origin { conn, ..Origin::default() }));
+        };
+        let Ledger { clients, .. } = self;
+        // Any settlement would have shown that the queue is no broadcast.
+        let lone = clients
+            .consumers
+            .iter()
+            .filter(|one| one.unanswered > 0 && clients.queues[one.queue].is_broadcast.is_none());
+        for consumer in lone.filter(|one| !clients.all[one.client].is_broker).take(NAMED) {
+            let client = &clients.all[consumer.client];
+            let text = format!(
+                "{} got {} and settled none. It is stuck unless its queue is a broadcast, which only the start of \
+                 the connection shows",
+                client.address.as_deref().unwrap_or("the consumer"),
+                count(consumer.unanswered, "message", "messages"),
+            );
+            add(client.conn, text);
+        }
+        if let Some(text) = self.stalled_queues() {
+            add(None, text);
+        }
+        if let Some(legs) = self.forwarder.legs {
+            let [one, other] = legs.map(|leg| &clients.all[leg]);
+            let text = format!(
+                "has the same frames as connection {}, probably through a TCP forwarder, so messages and \
+                 deliveries count twice; capture only one of the two ports",
+                one.conn.unwrap_or(0),
+            );
+            add(other.conn, text);
+        }
+        if clients.lacks_primary() {
+            let text = "this may be a capture of a BlazingMQ proxy or replica, which cannot show the consumers \
+                        of other nodes; add a capture of the primary";
+            add(None, text.into());
+        }
+        notes
+    }
+
+    /// Describes the queues that accept messages and deliver none, and the connections that may be their consumers.
+    fn stalled_queues(&self) -> Option<String> {
+        let mut queues = List::default();
+        for queue in self.clients.queues.roots().filter(|queue| queue.traffic.is_stalled()) {
+            let accepted = queue.traffic.accepted;
+            queues.add(&match &queue.name {
+                Some(name) => format!("{accepted} in {}", short_queue(name)),
+                None => format!("{accepted} in queue {}", queue.number.unwrap_or(0)),
+            });
+        }
+        if self.unrouted.is_stalled() {
+            queues.add(&format!("{} in unknown queues", self.unrouted.accepted));
+        }
+        if queues.count == 0 {
+            return None;
+        }
+        let mut silent = List::default();
+        for client in self.clients.all.iter().filter(|one| one.is_late && one.ending.is_none()) {
+            if client.published == 0 && !client.consumes && !client.is_broker && !client.is_copy {
+                silent.add(&format!(
+                    "{} ({})",
+                    client.conn.unwrap_or(0),
+                    client.address.as_deref().unwrap_or("-")
+                ));
+            }
+        }
+        let silent =
+            if silent.count == 0 { String::new() } else { format!(" Silent connections: {}", silent.text) };
+        Some(format!(
+            "messages were accepted, but none of them was delivered: {}. Their consumer may be absent, slow, \
+             outside the capture, or stuck with a full window.{silent}",
+            queues.text
+        ))
+    }
+}
+
+/// The first few items of a list, as text.
+#[derive(Default)]
+struct List {
+    text: String,
+    count: usize,
+}
+
+impl List {
+    fn add(&mut self, item: &str) {
+        match self.count {
+            0 => self.text.push_str(item),
+            1..NAMED => self.text.extend([", ", item]),
+            NAMED => self.text.push_str(" and more"),
+            _ => {}
+        }
+        self.count += 1;
+    }
+}

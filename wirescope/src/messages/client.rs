@@ -1,0 +1,222 @@
+//! A connection, and what the input lacks of it.
+
+use super::forwarder::Start;
+use crate::model::{Coverage, Ending, Link, Protocol};
+use crate::protocol::ReadFrame;
+use crate::time::Time;
+use crate::{Direction, Note, NoteKind};
+use bmq_codec::EventType;
+use std::net::SocketAddr;
+
+/// A length that every BlazingMQ event has that opens a queue. The CONFIRM of one message is shorter.
+const OPEN_QUEUE_BYTES: u64 = 44;
+
+const END: Time = Time(u64::MAX);
+
+#[derive(Default)]
+pub(super) struct Client {
+    pub(super) conn: Option<u64>,
+    pub(super) protocol: Option<Protocol>,
+    pub(super) ends: Option<[SocketAddr; 2]>,
+    /// True until a frame shows whether the guess of the server was right, and true if it was wrong.
+    is_guessed: bool,
+    is_reversed: bool,
+    pub(super) coverage: Coverage,
+    /// True if it is older than its captures.
+    pub(super) is_late: bool,
+    /// The address of the client as text, which each row repeats.
+    pub(super) address: Option<Box<str>>,
+    pub(super) ending: Option<Ending>,
+    pub(super) process: Option<Box<str>>,
+    pub(super) pid: Option<u64>,
+    pub(super) host: Option<Box<str>>,
+    pub(super) is_broker: bool,
+    /// BlazingMQ: true if a primary sends its storage to a replica on it.
+    pub(super) replicates: bool,
+    /// BlazingMQ: true if it joins two brokers, and has carried a message of a client in the input.
+    pub(super) relays: bool,
+    /// BlazingMQ: true if it has closed a queue.
+    pub(super) has_closed: bool,
+    /// True if it repeats the packets of another connection.
+    pub(super) is_copy: bool,
+    pub(super) has_disconnected: bool,
+    /// Fila: whether the results of an `Ack` are right, if the handshake was captured.
+    pub(super) has_true_results: Option<bool>,
+    /// Fila: true if it sends settlements.
+    pub(super) settles: bool,
+    /// True if it gets deliveries.
+    pub(super) consumes: bool,
+    /// MessageX: the time of its last settlement whose delivery was not captured, so that its message is unknown.
+    pub(super) unplaced_until: Option<Time>,
+    /// True if any frame of the client is damaged.
+    is_damaged: bool,
+    /// BlazingMQ: true if its `clientIdentity` was captured.
+    pub(super) has_identity: bool,
+    pub(super) start: Start,
+    pub(super) published: u64,
+    pub(super) refused: u64,
+    pub(super) refused_requests: u64,
+    /// By the directions of the frames, even if those are reversed.
+    sides: [Side; 2],
+}
+
+/// What the input has of one direction.
+#[derive(Default)]
+struct Side {
+    is_seen: bool,
+    /// The offsets after the last frame, and after the last bytes that were lost.
+    next: u64,
+    lost_to: u64,
+    /// The latest time at which a settlement of the client, or a delivery of the server, may be missing.
+    lacks_until: Option<Time>,
+    /// The length of the longest gap before a frame.
+    longest_gap: u64,
+}
+
+impl Client {
+    pub(super) fn new(conn: Option<u64>) -> Self {
+        Self { conn, ..Self::default() }
+    }
+
+    fn side(&self, direction: Direction) -> &Side {
+        &self.sides[usize::from(self.is_reversed) ^ direction as usize]
+    }
+
+    /// Records a frame that usually has this direction, and returns its real one.
+    pub(super) fn sent(&mut self, seen: Option<Direction>, usual: Direction) -> Direction {
+        let seen = seen.unwrap_or(usual);
+        self.sides[seen as usize].is_seen = true;
+        if std::mem::take(&mut self.is_guessed) && seen != usual {
+            self.is_reversed = true;
+            self.set_ends(self.ends, self.ending);
+        }
+        if self.is_reversed { seen.other() } else { seen }
+    }
+
+    fn set_ends(&mut self, ends: Option<[SocketAddr; 2]>, ending: Option<Ending>) {
+        self.ends = ends;
+        self.ending = ending;
+        if self.is_reversed {
+            self.ends = ends.map(|[client, server]| [server, client]);
+            self.ending = ending.map(|ending| Ending { by: ending.by.other(), ..ending });
+        }
+        self.address = self.ends.map(|[client, _]| client.to_string().into());
+    }
+
+    pub(super) fn is_seen(&self, direction: Direction) -> bool {
+        self.side(direction).is_seen
+    }
+
+    /// Returns true if the server may have sent results that the input lacks. They can be very short.
+    pub(super) fn lacks_results(&self) -> bool {
+        self.side(Direction::ServerToClient).lost_to > 0
+            || self.lacks_until(Direction::ServerToClient).is_some()
+    }
+
+    /// Returns the latest time at which a settlement or a delivery may be missing in this direction.
+    pub(super) fn lacks_until(&self, direction: Direction) -> Option<Time> {
+        let side = self.side(direction);
+        let lacks_end = side.lost_to >= side.next + shortest(self.protocol);
+        if !side.is_seen || lacks_end { Some(END) } else { side.lacks_until }
+    }
+
+    /// Returns true if the client may have sent requests that the input lacks.
+    pub(super) fn lacks_requests(&self) -> bool {
+        self.is_late || self.is_damaged || self.lacks_until(Direction::ClientToServer).is_some()
+    }
+
+    /// Returns true if the client may have opened a queue unseen.
+    pub(super) fn lacks_openings(&self) -> bool {
+        if self.protocol != Some(Protocol::Bmq) || !self.has_identity {
+            return self.lacks_requests();
+        }
+        let side = self.side(Direction::ClientToServer);
+        let longest_gap = side.longest_gap.max(side.lost_to.saturating_sub(side.next));
+        self.is_late || self.is_damaged || longest_gap >= OPEN_QUEUE_BYTES
+    }
+
+    /// Returns the start of its captures, if it is older.
+    pub(super) fn late_start(&self) -> Option<Time> {
+        if self.is_late { self.coverage.from } else { None }
+    }
+
+    pub(super) fn server(&self) -> Option<SocketAddr> {
+        Some(self.ends?[1])
+    }
+
+    pub(super) fn link(&mut self, link: &Link) {
+        if self.ends.is_none() {
+            self.is_guessed = link.is_server_guessed;
+        } else {
+            // The connection has ended, and its gaps are known. So a side with only acknowledgements was silent.
+            for (side, is_seen) in self.sides.iter_mut().zip(link.is_seen) {
+                side.is_seen |= is_seen;
+            }
+        }
+        self.coverage = link.coverage;
+        self.set_ends(Some(link.ends), link.ending);
+    }
+
+    /// Records a note about a copy, a late start or lost bytes.
+    pub(super) fn note(&mut self, note: &Note) {
+        match note.kind {
+            NoteKind::Duplicate => return self.is_copy = true,
+            NoteKind::MidStream => return self.is_late = true,
+            _ => {}
+        }
+        let end = note.offset.unwrap_or(0).saturating_add(note.length.unwrap_or(0));
+        for direction in directions(note.dir) {
+            let side = &mut self.sides[direction as usize];
+            side.lost_to = side.lost_to.max(end);
+            // Bytes that are acknowledged but not captured show that the direction has lost nothing else.
+            side.is_seen |= note.dir.is_some();
+        }
+    }
+
+    /// Records the bytes that are missing before a frame or in it.
+    pub(super) fn frame(&mut self, frame: &ReadFrame<'_>) {
+        let facts = frame.facts;
+        self.protocol = Some(frame.protocol);
+        for direction in directions(facts.origin.dir) {
+            self.is_damaged |= facts.error.is_some() && direction == Direction::ClientToServer;
+            let side = &mut self.sides[direction as usize];
+            let gap = facts.offset.saturating_sub(side.next);
+            if facts.error.is_some() && may_matter(frame) || gap >= shortest(self.protocol) {
+                side.lacks_until = side.lacks_until.max(facts.origin.time.or(Some(END)));
+            }
+            side.longest_gap = side.longest_gap.max(gap);
+            side.next = facts.offset + facts.length;
+            side.is_seen |= facts.origin.dir.is_some();
+        }
+    }
+}
+
+/// Returns a length that every frame has that delivers or settles a message. So a lost heartbeat changes nothing.
+pub(super) const fn shortest(protocol: Option<Protocol>) -> u64 {
+    match protocol {
+        Some(Protocol::Bmq) => 30,
+        Some(Protocol::Mx) => 80,
+        Some(Protocol::Fila) | None => 18,
+    }
+}
+
+/// Returns a direction, or both if it is unknown.
+fn directions(known: Option<Direction>) -> impl Iterator<Item = Direction> {
+    Direction::ALL.into_iter().filter(move |direction| known.is_none_or(|known| known == *direction))
+}
+
+/// Returns true if a frame that cannot be read may deliver or settle a message.
+fn may_matter(frame: &ReadFrame<'_>) -> bool {
+    let facts = frame.facts;
+    // Only a truncated frame is sure to end where its header says.
+    let is_one_frame = !facts.is_unframed || facts.error.as_ref().is_some_and(|error| error.is_truncation());
+    match (frame.protocol, frame.bytes) {
+        _ if !is_one_frame => true,
+        (Protocol::Bmq, [_, _, _, _, kind, ..]) => {
+            [EventType::PUSH, EventType::CONFIRM, EventType::REJECT].contains(&EventType(kind & 0x3F))
+        }
+        // The two layouts have their deliveries and settlements between these opcodes.
+        (Protocol::Fila, [_, _, _, _, opcode, ..]) => (0x13..=0x19).contains(opcode),
+        _ => true,
+    }
+}
