@@ -2,7 +2,7 @@
 
 import type { Answer, Matches, Progress, Request, RequestName, Requests } from "./messages";
 // The worker is inlined, so that the page's Content-Security-Policy applies to it too.
-import Worker from "./worker?worker&inline";
+import InlineWorker from "./worker?worker&inline";
 
 interface Waiting {
   resolve(result: never): void;
@@ -14,17 +14,29 @@ export class Client {
   onMatches: (matches: Matches) => void = () => {};
   /** Called if the worker fails. */
   onFailure: (message: string) => void = () => {};
+  /** Called if the worker ran out of memory. Its capture is lost, and a new worker has taken its place. */
+  onOutOfMemory: () => void = () => {};
 
-  readonly #worker = new Worker();
+  #worker = this.#newWorker();
+  #module: WebAssembly.Module | undefined;
+  #started: Promise<unknown> = Promise.resolve();
   readonly #waiting = new Map<number, Waiting>();
   #next = 0;
 
-  constructor() {
-    this.#worker.onmessage = ({ data }: MessageEvent<Answer>) => this.#take(data);
-    this.#worker.onerror = (event) => this.onFailure(event.message);
+  /** Passes the compiled module to the worker. Later requests wait for this one. */
+  start(module: WebAssembly.Module): Promise<void> {
+    this.#module = module;
+    const started = this.#send("start", module);
+    this.#started = started.catch(() => undefined);
+    return started;
   }
 
-  ask<Name extends RequestName>(name: Name, ...args: Requests[Name]["args"]): Promise<Requests[Name]["result"]> {
+  async ask<Name extends RequestName>(name: Name, ...args: Requests[Name]["args"]): Promise<Requests[Name]["result"]> {
+    await this.#started;
+    return this.#send(name, ...args);
+  }
+
+  #send<Name extends RequestName>(name: Name, ...args: Requests[Name]["args"]): Promise<Requests[Name]["result"]> {
     const id = this.#next++;
     return new Promise((resolve, reject) => {
       this.#waiting.set(id, { resolve, reject });
@@ -32,10 +44,29 @@ export class Client {
     });
   }
 
+  #newWorker(): Worker {
+    const worker = new InlineWorker();
+    worker.onmessage = ({ data }: MessageEvent<Answer>) => this.#take(data);
+    worker.onerror = (event) => this.onFailure(event.message);
+    return worker;
+  }
+
+  /** A module is unusable after a trap, and only the end of its worker frees its memory. */
+  #replaceWorker(): void {
+    this.#worker.onmessage = null;
+    this.#worker.terminate();
+    this.#worker = this.#newWorker();
+    for (const waiting of this.#waiting.values()) waiting.reject(new Error("Not enough memory."));
+    this.#waiting.clear();
+    if (this.#module !== undefined) void this.start(this.#module);
+    this.onOutOfMemory();
+  }
+
   #take(answer: Answer): void {
     if ("event" in answer) {
       if (answer.event === "progress") this.onProgress(answer.progress);
-      else this.onMatches(answer.matches);
+      else if (answer.event === "matches") this.onMatches(answer.matches);
+      else this.#replaceWorker();
       return;
     }
     const waiting = this.#waiting.get(answer.id);

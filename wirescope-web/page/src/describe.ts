@@ -58,7 +58,8 @@ export function detailOf(capture: Capture, index: number): MessageDetail {
   const facts = all.flatMap(([name, value]): [string, string][] =>
     value ? [[plain(shorten(name, CELL)), plain(shorten(value, FACT))]] : [],
   );
-  return { facts, frames: framesOf(row), payload: payloadOf(capture, index, row) };
+  const key = { id: row.id, size: row.size, payload: toHex(capture.payload(index)?.subarray(0, DUMPED) ?? new Uint8Array()) };
+  return { facts, frames: framesOf(row), key, payload: payloadOf(capture, index, row) };
 }
 
 type Fact = [name: string, value: string | null | undefined];

@@ -2,7 +2,7 @@
 
 import type { Client } from "./client";
 import { byId, download, isModified, make, moved } from "./dom";
-import type { MessageDetail } from "./messages";
+import type { MessageDetail, MessageKey } from "./messages";
 import { messageOf } from "./text";
 import { VirtualList } from "./virtual";
 
@@ -18,7 +18,7 @@ const PAUSE = 200;
 
 export class MessageList {
   /** Called with a filter for the frames of a message. */
-  onFrames: (filter: string) => void = () => {};
+  onFrames: (filter: string, key: MessageKey) => void = () => {};
 
   readonly #element = byId("message-list");
   readonly #box = byId<HTMLInputElement>("message-filter");
@@ -172,10 +172,10 @@ export class MessageList {
     if (detail !== undefined && shown === this.#shown && row === this.#row) this.#show(index, detail);
   }
 
-  #show(index: number, { facts, frames, payload }: MessageDetail): void {
+  #show(index: number, { facts, frames, key, payload }: MessageDetail): void {
     byId("message-facts").replaceChildren(...facts.flatMap(([name, value]) => [make("dt", "", name), make("dd", "", value)]));
     byId("message-frames").hidden = frames === "";
-    byId("message-frames").onclick = frames === "" ? null : () => this.onFrames(frames);
+    byId("message-frames").onclick = frames === "" ? null : () => this.onFrames(frames, key);
     byId("payload-title").textContent = payload?.title ?? "The payload was not captured";
     byId("payload").textContent = payload?.text ?? "";
     byId("save-payload").hidden = payload === undefined;

@@ -2,6 +2,7 @@
 
 import { fromHex, parse, stringify, toHex, type CaptureOptions, type Explanation, type Field, type JsonObject, type Path, type Range } from "broker-codecs";
 import wasmUrl from "broker-codecs/broker_codecs.wasm?url";
+import { pointerOf } from "./batch";
 import { Client } from "./client";
 import { listenForDrops } from "./drop";
 import { byId, download, isModified, make } from "./dom";
@@ -12,7 +13,7 @@ import { listenForHelp } from "./help";
 import { HexView } from "./hex";
 import { MessageList } from "./ledger";
 import { FrameList } from "./list";
-import type { Detail, Found, Progress } from "./messages";
+import type { Detail, Found, MessageKey, Progress } from "./messages";
 import { Notes } from "./notes";
 import { clearOverview, showOverview } from "./overview";
 import { PasteDialog } from "./paste";
@@ -44,13 +45,18 @@ let shown: { frame: number; detail: Detail } | undefined;
 let edited = 0;
 /** The last search result. */
 let found: Found | undefined;
+/** The message whose frames the user asked for, and their filter. */
+let followed: { filter: string; key: MessageKey } | undefined;
+
+const TOO_LARGE =
+  "The program wirescope reads larger captures: run “wirescope clients FILE” or “wirescope messages FILE”.";
 
 const ready = start();
 
 async function start(): Promise<void> {
   try {
     // The page compiles the module, so that the worker needs no request of its own.
-    await client.ask("start", await compiled());
+    await client.start(await compiled());
   } catch (error) {
     say(`The decoder cannot be loaded: ${messageOf(error)}`);
     throw error;
@@ -91,6 +97,7 @@ async function read(files: Blob[], name: string, view: View, focus: boolean): Pr
   frames = new Frames();
   shown = undefined;
   found = undefined;
+  followed = undefined;
   edited = 0;
   byId("welcome").hidden = true;
   byId("nothing").hidden = true;
@@ -186,6 +193,8 @@ function advance(progress: Progress): void {
 }
 
 function finish({ failure, read, total }: Progress): void {
+  const lacksMemory = failure?.includes("memory") ?? false;
+  if (lacksMemory && frames.length === 0) return showOutOfMemory();
   byId("progress").hidden = true;
   byId("cancel").hidden = true;
   const parts = [count(frames.length, "frame", "frames"), size(read)];
@@ -194,18 +203,19 @@ function finish({ failure, read, total }: Progress): void {
   if (frames.length === 0) showNothing(total);
   if (failure !== undefined) parts.push(`${failure} after ${size(read)} of ${size(total)}`);
   say(parts.join(" · "));
-  void summarise(failure !== undefined);
+  void summarise(failure !== undefined, lacksMemory);
 }
 
 /** Shows the overview and the messages, which are known only at the end of the capture. */
-async function summarise(isPartial: boolean): Promise<void> {
+async function summarise(isPartial: boolean, lacksMemory: boolean): Promise<void> {
   const mine = turn;
   const result = await client.ask("overview").catch(() => undefined);
   if (mine !== turn) return;
   if (isPartial || result === undefined) {
-    clearOverview("The capture was not read to its end, so only its frames can be shown.");
+    const text = "The capture was not read to its end, so only its frames can be shown.";
+    clearOverview(lacksMemory ? `The page ran out of memory. ${text} ${TOO_LARGE}` : text);
   } else {
-    showOverview({ ...result, malformed: frames.errors, losses: notes.losses }, actions);
+    showOverview({ ...result, malformed: frames.errors, losses: notes.losses, warnings: notes.warnings }, actions);
     messages.open(result.messages);
   }
   document.body.dataset["done"] = String(mine);
@@ -242,6 +252,20 @@ function showNothing(total: number): void {
   byId("nothing-notes").replaceChildren(...texts.map((text) => make("li", "", text)));
 }
 
+/** Gives up the capture, and says what to use instead. */
+function showOutOfMemory(): void {
+  turn++;
+  edited = 0;
+  for (const id of ["progress", "cancel", "save"]) byId(id).hidden = true;
+  showView(undefined);
+  byId("nothing").hidden = false;
+  byId("nothing-title").textContent = "The page ran out of memory";
+  const texts = ["This capture is too large for a browser.", TOO_LARGE, "For this page, split it with “editcap -c”."];
+  byId("nothing-notes").replaceChildren(...texts.map((text) => make("li", "", text)));
+  say("Not enough memory.");
+  document.body.dataset["done"] = String(turn);
+}
+
 function size(bytes: number): string {
   if (bytes < 10_000) return count(bytes, "byte", "bytes");
   const units = ["kB", "MB", "GB"];
@@ -276,15 +300,19 @@ async function select(frame: number): Promise<void> {
   try {
     const detail = await client.ask("detail", frame);
     // The user may have selected another frame or opened another capture.
-    if (mine === turn && list.selected === frame) show(frame, detail);
+    if (mine !== turn || list.selected !== frame) return;
+    show(frame, detail, followed?.filter === filter.text ? followed.key : undefined);
   } catch (error) {
     if (mine === turn) say(messageOf(error));
   }
 }
 
-function show(frame: number, detail: Detail): void {
+/** Shows a frame. With `key`, it selects that message. */
+function show(frame: number, detail: Detail, key?: MessageKey): void {
   shown = { frame, detail };
   tree.show(parse(detail.text) as JsonObject, detail.ranges);
+  const chosen = key && pointerOf(key, tree.line);
+  if (chosen !== undefined) tree.reveal(chosen);
   hex.show(detail.bytes, detail.original, detail.hidden);
   hex.select(tree.range);
   related.show(detail.related);
@@ -495,10 +523,14 @@ hex.onPick = (byte) => {
 };
 tree.onFilter = filterBy;
 related.onGo = (frame) => list.select(frame);
-messages.onFrames = actions.frames;
+messages.onFrames = (text, key) => {
+  followed = { filter: text, key };
+  actions.frames(text);
+};
 filter.onStart = () => list.refilter();
 filter.onJump = () => list.selectFirst();
 filter.onShow = (found, searched) => list.show(found, searched);
+client.onOutOfMemory = showOutOfMemory;
 client.onFailure = (message) => say(`The decoder stopped: ${message}`);
 
 byId("open").onclick = byId("welcome-open").onclick = () => picker.click();

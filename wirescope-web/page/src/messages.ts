@@ -24,8 +24,17 @@ export interface MessageDetail {
   facts: [string, string][];
   /** A filter for its frames. It is empty if none is known. */
   frames: string;
+  /** What tells it from the other messages of a frame. */
+  key: MessageKey;
   /** The start of the payload for people, and the extension of a file for it. */
   payload: { title: string; text: string; extension: string } | undefined;
+}
+
+/** The id of a message, and the start of its payload as hexadecimal digits for frames that have no id yet. */
+export interface MessageKey {
+  id: string | null;
+  size: number | undefined;
+  payload: string;
 }
 
 /** The texts of a row. */
@@ -122,4 +131,5 @@ export type Answer =
   | { id: number; result: unknown }
   | { id: number; failure: string }
   | { event: "progress"; progress: Progress }
-  | { event: "matches"; matches: Matches };
+  | { event: "matches"; matches: Matches }
+  | { event: "outOfMemory" };

@@ -5,7 +5,7 @@ import { byId, make } from "./dom";
 import { connection } from "./expression";
 import { showGraph } from "./graph";
 import { consumersOf, deliveredTo, problemsOf, type Actions, type Consumer, type Summary } from "./problems";
-import { count, duration, plain, queueName, shorten } from "./text";
+import { count, duration, plain, shorten } from "./text";
 
 /** The maximum number of rows of a table. */
 const ROWS = 200;
@@ -19,7 +19,7 @@ const SHORT = 16;
 const FATES: Record<Fate, string> = {
   confirmed: "Each application that got them has confirmed them",
   delivered: "They need no confirmation, as in a broadcast",
-  accepted: "The broker accepted them. They were not seen delivered",
+  accepted: "The broker accepted them, and no consumer in the capture got them",
   unconfirmed: "An application that got them had not settled them when the capture ended",
   rejected: "An application rejected them",
   refused: "The broker answered the producer with an error",
@@ -44,18 +44,21 @@ const CLIENT_COLUMNS: Column<ClientRow>[] = [
 const CONSUMER_COLUMNS: Column<Consumer>[] = [
   ["Connection", ({ conn }) => conn],
   ["Client", ({ client }) => client],
-  ["Queue", (consumer) => consumer.queue ?? queueName(consumer)],
+  ["Queue", ({ shortQueue }) => shortQueue],
   ["App", ({ app }) => app],
   ["Window", ({ windows }) => windows.map(({ messages }) => messages.toLocaleString("en")).join(" → ")],
   ["Deliveries", ({ deliveries }) => deliveries],
   ["Confirmed", ({ confirmed }) => confirmed],
+  ["Rejected", ({ rejected }) => (rejected > 0 ? rejected : undefined)],
   ["Stuck", ({ stuck }) => stuck],
+  ["Handed back", ({ handedBack = 0 }) => (handedBack > 0 ? handedBack : undefined)],
   ["Unknown", ({ unknown }) => (unknown > 0 ? unknown : undefined)],
   ["Most unconfirmed", ({ mostUnconfirmed }) => mostUnconfirmed],
   ["Last unconfirmed", ({ lastUnconfirmed }) => lastUnconfirmed],
   ["Oldest", ({ oldestUnconfirmed }) => (oldestUnconfirmed === undefined ? undefined : duration(oldestUnconfirmed))],
   ["Held back", ({ heldBack }) => (heldBack ? duration(heldBack) : undefined)],
-  ["Time to confirm", ({ latency }) => latency && `mean ${duration(latency.mean)}, max ${duration(latency.max)}`],
+  ["Mean to confirm", ({ latency }) => latency && duration(latency.mean)],
+  ["Max", ({ latency }) => latency && duration(latency.max)],
 ];
 
 /** Shows only a text that says why there is no overview. */
@@ -68,7 +71,7 @@ export function showOverview(summary: Summary, actions: Actions): void {
   showFates(summary.overview, actions);
   const items = problemsOf(summary, actions).map(({ text, place, show }) => {
     const button = make("button", "problem");
-    button.append(make("span", "", plain(shorten(text, LONGEST))), make("small", "", `Show ${place}`));
+    button.append(make("span", "", plain(shorten(text, 2 * LONGEST))), make("small", "", `Show ${place}`));
     button.onclick = show;
     const item = make("li", "");
     item.append(button);
@@ -106,6 +109,15 @@ function processOf({ process, pid, host, isBroker }: ClientRow): string {
   return [process, pid && `pid ${pid}`, host && `on ${host}`, isBroker && "(broker)"].filter(Boolean).join(" ");
 }
 
+/** Long names get at most two lines, so that many rows fit the screen. Their title has the whole text. */
+function cellOf(text: string): HTMLElement {
+  if (text.length <= SHORT) return make("td", "short", text || "–");
+  const cell = make("td", "");
+  cell.append(make("span", "long", text));
+  cell.title = text;
+  return cell;
+}
+
 /** Fills a table, without the columns that are empty. Each row has a button that leads to `place`. */
 function table<Row extends ClientRow | Consumer>(
   id: string,
@@ -124,7 +136,7 @@ function table<Row extends ClientRow | Consumer>(
   for (const row of shown) {
     const texts = columns.map(([, cell]) => plain(shorten(cell(row)?.toLocaleString("en") ?? "", LONGEST)));
     const line = body.insertRow();
-    line.append(...texts.map((text) => make("td", text.length <= SHORT ? "short" : "", text || "–")));
+    line.append(...texts.map(cellOf));
     const button = make("button", "small", `Show ${place}`);
     button.onclick = () => show(row);
     line.insertCell().append(button);

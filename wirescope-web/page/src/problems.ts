@@ -1,6 +1,6 @@
 /** Finds the problems of a capture, and the filter that shows each of them. */
 
-import type { ClientRow, ConsumerRow, Overview, ProtocolName } from "broker-codecs";
+import type { ClientRow, ConsumerRow, Note, Overview, ProtocolName } from "broker-codecs";
 import { literal } from "./expression";
 import { count, duration, queueName } from "./text";
 
@@ -25,6 +25,8 @@ export interface Summary {
   malformed: number;
   /** The number of notes about missing data. */
   losses: number;
+  /** The notes about ignored settlements, and about what the capture cannot show. */
+  warnings: Note[];
 }
 
 /** The places that the overview leads to. */
@@ -41,21 +43,34 @@ export interface Problem {
   show(): void;
 }
 
-/** A consumer, with its connection and the process and address of its client. */
-export type Consumer = ConsumerRow & { conn: number | undefined; client: string };
+/** A consumer, with its connection, the process and address of its client, and a name for its queue. */
+export type Consumer = ConsumerRow & { conn: number | undefined; client: string; shortQueue: string };
 
 /** Ranks a consumer as `wirescope clients` does. */
-function trouble({ stuck = 0, confirmed, unknown, heldBack = 0, oldestUnconfirmed = -1 }: ConsumerRow): number[] {
+function trouble(consumer: ConsumerRow): number[] {
+  const { stuck = 0, handedBack = 0, confirmed, rejected, unknown, heldBack = 0, oldestUnconfirmed = -1 } = consumer;
   // In a late capture, the deliveries of a consumer that confirms nothing may all be unknown.
-  return [stuck, confirmed === 0 ? unknown : 0, heldBack, oldestUnconfirmed];
+  const silent = confirmed === 0 ? unknown : 0;
+  // A consumer that hung until it was stopped has had its messages for longer than one that left in order.
+  const waited = stuck > 0 ? oldestUnconfirmed : -1;
+  return [stuck - handedBack, silent, waited, handedBack + rejected + unknown, heldBack, oldestUnconfirmed];
+}
+
+/** Returns the name of a program without its folders. The official client of BlazingMQ gives a whole path. */
+export function programOf(process: string | undefined): string | undefined {
+  return process?.replace(/^(\w+:)?\/.*\/(?=.)/, "$1");
 }
 
 /** Returns all consumers, those with the most trouble first. */
 export function consumersOf(clients: ClientRow[]): Consumer[] {
   const all = clients.flatMap(({ conn, process, host, address, consumers }) => {
-    const client = [process, host && `on ${host}`, address].filter(Boolean).join(" ");
-    return consumers.map((consumer) => ({ ...consumer, conn, client }));
+    const client = [programOf(process), host && `on ${host}`, address].filter(Boolean).join(" ");
+    return consumers.map((consumer) => ({ ...consumer, conn, client, shortQueue: queueName(consumer) }));
   });
+  // Queues of different domains can have the same name.
+  const uris = new Map(all.map(({ shortQueue, queue }) => [shortQueue, queue]));
+  const shared = new Set(all.filter(({ shortQueue, queue }) => uris.get(shortQueue) !== queue).map(({ shortQueue }) => shortQueue));
+  for (const consumer of all) if (shared.has(consumer.shortQueue)) consumer.shortQueue = consumer.queue ?? consumer.shortQueue;
   return all.sort((a, b) => {
     const first = trouble(a);
     return trouble(b).map((value, at) => value - (first[at] ?? 0)).find(Boolean) ?? 0;
@@ -63,8 +78,17 @@ export function consumersOf(clients: ClientRow[]): Consumer[] {
 }
 
 function nameOf(consumer: Consumer): string {
-  const { app, conn = 0, client } = consumer;
-  return `${queueName(consumer)}${app === undefined ? "" : ` (${app})`} on connection ${conn}${client && `, ${client}`}`;
+  const { app, conn = 0, client, shortQueue } = consumer;
+  return `${shortQueue}${app === undefined ? "" : ` (${app})`} on connection ${conn}${client && `, ${client}`}`;
+}
+
+function describeStuck({ stuck = 0, handedBack = 0, oldestUnconfirmed }: Consumer): string {
+  const held = stuck - handedBack;
+  const age = oldestUnconfirmed ? `, for up to ${duration(oldestUnconfirmed)}` : "";
+  if (held === 0 && age === "") return `${count(handedBack, "message", "messages")} handed back without a confirmation`;
+  if (held === 0) return `${count(handedBack, "message", "messages")} not confirmed${age}, and then handed back`;
+  const others = handedBack > 0 ? `, and ${handedBack.toLocaleString("en")} handed back` : "";
+  return `${count(held, "message", "messages")} delivered but not confirmed${age}${others}`;
 }
 
 /** Returns a filter for the messages that a consumer got. */
@@ -76,7 +100,7 @@ export function deliveredTo({ conn, queue, queueId, app }: Consumer): string {
   return tests.join(" and ");
 }
 
-export function problemsOf({ overview: { fates }, clients, malformed, losses }: Summary, actions: Actions): Problem[] {
+export function problemsOf({ overview: { fates }, clients, malformed, losses, warnings }: Summary, actions: Actions): Problem[] {
   const all: Problem[] = [];
   const add = (text: string, place: keyof Actions, filter = "", onlyErrors = false) => {
     all.push({ text, place, show: () => actions[place](filter, onlyErrors) });
@@ -86,12 +110,20 @@ export function problemsOf({ overview: { fates }, clients, malformed, losses }: 
     if (number) add(`${count(number, "message", "messages")} ${text}`, "messages", `fate = ${fate}`);
   };
   const consumers = consumersOf(clients);
+  const addStuck = (consumer: Consumer) => {
+    add(`${describeStuck(consumer)}: ${nameOf(consumer)}`, "messages", `${deliveredTo(consumer)} and outcome = unconfirmed`);
+  };
+  const addWarning = ({ shown }: Note) => add(shown.charAt(0).toUpperCase() + shown.slice(1), "notes");
   // Every busy consumer has unconfirmed messages, so only the stuck ones count.
-  for (const consumer of consumers.filter(({ stuck }) => stuck).slice(0, CONSUMERS)) {
-    const { stuck = 0, oldestUnconfirmed } = consumer;
-    const age = oldestUnconfirmed ? `, for up to ${duration(oldestUnconfirmed)}` : "";
-    const text = `${count(stuck, "message", "messages")} delivered but not confirmed${age}: ${nameOf(consumer)}`;
-    add(text, "messages", `${deliveredTo(consumer)} and outcome = unconfirmed`);
+  const listed = consumers.filter(({ stuck }) => stuck).slice(0, CONSUMERS);
+  listed.filter(({ stuck, handedBack }) => stuck !== handedBack).forEach(addStuck);
+  // A note about one connection may name a consumer that hangs, which matters more than one that has left.
+  warnings.filter(({ conn }) => conn !== undefined).forEach(addWarning);
+  listed.filter(({ stuck, handedBack }) => stuck === handedBack).forEach(addStuck);
+  warnings.filter(({ conn }) => conn === undefined).forEach(addWarning);
+  for (const consumer of consumers.filter(({ rejected }) => rejected).slice(0, CONSUMERS)) {
+    const text = `${count(consumer.rejected, "delivery", "deliveries")} rejected: ${nameOf(consumer)}`;
+    add(text, "messages", `${deliveredTo(consumer)} and outcome = rejected`);
   }
   addFate("refused", "refused by the broker");
   const refusing = clients.filter((client) => client.refusedRequests > 0);

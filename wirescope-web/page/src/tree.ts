@@ -97,6 +97,14 @@ export class FieldTree {
     return best[1];
   }
 
+  /** Opens and selects the field with this JSON pointer. */
+  reveal(at: string): void {
+    this.#open(`${at}/`);
+    // The row of its last member is shown first, so that the rows between the two are in view if they fit.
+    this.#list.reveal(this.#nodes.findLastIndex((node) => `${node.pointer}/`.startsWith(`${at}/`)));
+    this.#select(at, false);
+  }
+
   /** Starts to edit the selected value. */
   edit(): void {
     const index = this.#indexOf(this.#selected);

@@ -38,9 +38,16 @@ self.onmessage = async ({ data }: MessageEvent<Request>) => {
   try {
     scope.postMessage({ id, result: await handle(data) });
   } catch (error) {
-    scope.postMessage({ id, failure: messageOf(error) });
+    // A new worker would fail to start in the same way.
+    if (isTrap(error) && data.name !== "start") scope.postMessage({ event: "outOfMemory" });
+    else scope.postMessage({ id, failure: messageOf(error) });
   }
 };
+
+/** Returns true if the module has stopped, as it does if an allocation fails. It must not be called again. */
+function isTrap(error: unknown): boolean {
+  return error instanceof WebAssembly.RuntimeError;
+}
 
 function handle(request: Request): unknown {
   switch (request.name) {
@@ -146,6 +153,7 @@ async function open(files: Blob[], options: CaptureOptions, number: number): Pro
     mine.finish();
     tell(true);
   } catch (error) {
+    if (isTrap(error)) throw error;
     tell(true, messageOf(error));
   }
 }

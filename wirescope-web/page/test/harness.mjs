@@ -40,11 +40,12 @@ export async function openPage({
   viewport = { width: 1360, height: 860 },
   folder = process.env.PAGE,
   path = "#frames",
+  args = [],
 } = {}) {
   const server = await serve(folder);
   const origin = `http://127.0.0.1:${server.address().port}`;
   const executablePath = execFileSync("which", [process.env.BROWSER ?? "chromium"], { encoding: "utf8" }).trim();
-  const browser = await chromium.launch({ executablePath, args: ["--no-sandbox"] });
+  const browser = await chromium.launch({ executablePath, args: ["--no-sandbox", ...args] });
   const context = await browser.newContext({ colorScheme, viewport, permissions: ["clipboard-read", "clipboard-write"] });
   const page = await context.newPage();
   /** Requests to other servers, and errors. This must stay empty. */

@@ -4,7 +4,7 @@ import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import { execFileSync } from "node:child_process";
 import { after, before, test } from "node:test";
-import { gzipSync } from "node:zlib";
+import { gunzipSync, gzipSync } from "node:zlib";
 import { load, stringify } from "broker-codecs";
 import { linesOf, openPage, pick, read } from "./harness.mjs";
 
@@ -49,10 +49,10 @@ test("the first sample opens with its problems, which set the filter", async () 
   await read(page, () => page.click("#sample-list .sample"));
   await shows("#overview-summary", "12 messages: 8 confirmed 4 unconfirmed");
   await shows("#problems", "Full window for 3.05 s: fl on connection 0");
-  await shows(".problem", /^4 messages delivered but not confirmed.*: fl on connection 0, 127\.0\.0\.1:36730/);
+  await shows(".problem", /^4 messages not confirmed, for up to 1\.51 s, and then handed back: fl on connection 0, 127\.0\.0\.1:36730/);
   await shows("#clients", "closed by client");
   await shows("#consumers", "127.0.0.1:36730");
-  await shows("#consumers", "mean 1.60 s, max 2.55 s");
+  await shows("#consumers", /1\.60 s\s*2\.55 s/);
   await shows("#graph-unconfirmed-text", "up to 5");
   assert.equal(await page.locator("#consumers td", { hasText: "1.51 s" }).evaluate((cell) => getComputedStyle(cell).whiteSpace), "nowrap");
   await browser.shot("overview");
@@ -86,11 +86,71 @@ test("the consumer that does not confirm comes first, and messages in flight are
   await pick(page, "late.pcap", data("partial/late-two-consumers.pcap"));
   await shows("#problems li:first-child", /not confirmed.*127\.0\.0\.1:51658/);
   await pick(page, "restart.pcap", data("bmq/broker/restart.pcap"));
-  await shows("#problems", "1 message delivered but not confirmed");
+  await shows("#problems", "1 message handed back without a confirmation");
   // This capture ends inside a packet, while a message is in flight.
   await pick(page, "busy.pcap", data("partial/broker-host.pcap").subarray(0, 20200));
   await shows("#overview-summary", "1 unconfirmed");
   assert.doesNotMatch(await page.textContent("#problems"), /not confirmed/);
+});
+
+test("consumers have the order of the program's table, and rejections are a problem", async () => {
+  for (const name of ["restart", "busy", "fila"]) {
+    const input = gunzipSync(data(`truth/runs/${name}.pcap.gz`));
+    await pick(page, `${name}.pcap`, input);
+    const table = execFileSync(process.env.WIRESCOPE, ["clients", "--quiet", "-"], { input, encoding: "utf8" });
+    const order = table.split("\n\n")[0].split("\n").slice(1).map((row) => row.split(" ")[0]);
+    assert.deepEqual(await page.locator("#consumers tbody td:first-child").allTextContents(), order, name);
+    await shows("#problems li:first-child", new RegExp(`delivered but not confirmed.* on connection ${order[0]},`));
+    const heights = await page.locator("#consumers tbody tr").evaluateAll((rows) => rows.map((row) => row.offsetHeight));
+    assert.ok(Math.max(...heights) < 55, `rows of ${heights} pixels`);
+    await browser.shot(`overview-${name}`);
+  }
+  await shows("#consumers th", "Rejected");
+  await shows("#problems", "1 delivery rejected: orders on connection 3");
+});
+
+test("ignored settlements and what a capture cannot show are problems", async () => {
+  const cases = [
+    ["truth/confirm-sub-queue.pcap", "the broker ignores the CONFIRM"],
+    ["truth/forwarder-bmq.pcap", "TCP forwarder"],
+    ["truth/replica-a.pcap", "proxy or replica"],
+  ];
+  for (const [name, text] of cases) {
+    await pick(page, name, data(name));
+    await page.click(`.problem:has-text("${text}")`);
+    await shows("#note-list .loss", text);
+    await page.keyboard.press("Escape");
+  }
+});
+
+test("the frames of a message open at that message of their batch", async () => {
+  const guid = (number) => `40${"0".repeat(29)}${number}`;
+  const messages = [0, 1, 2].map((number) => ({ queueId: 0, guid: guid(number), payload: hex(`m${number}`) }));
+  const { bmq } = await load();
+  await pick(page, "batch.bin", Buffer.from(bmq.encode({ type: "PUT", message: { messages } })));
+  await page.click("#view-messages");
+  for (const at of [2, 1]) {
+    await page.click(`#message-${at}`);
+    await shows("#payload", `m${at}`);
+    await page.click("#message-frames");
+    await page.waitForSelector(`#tree .row.selected[data-pointer="/message/messages/${at}"]`);
+    await browser.shot("frames-of-a-message");
+    await page.click("#view-messages");
+  }
+});
+
+test("the buttons of a message fit a narrow screen", async () => {
+  const wide = page.viewportSize();
+  await page.setViewportSize({ width: 390, height: 780 });
+  await pick(page, "batch.pcap", data("operators/batch.pcap"));
+  await page.click("#view-messages");
+  await shows("#payload", "orderId");
+  await browser.shot("messages-narrow");
+  for (const id of ["#save-payload", "#message-frames"]) {
+    const { x, width } = await page.locator(id).boundingBox();
+    assert.ok(x >= 0 && x + width <= 390, id);
+  }
+  await page.setViewportSize(wide);
 });
 
 test("each problem shows as many messages or frames as it counts", async () => {
