@@ -1,8 +1,10 @@
 // The exports and the stored lines of all releases keep working.
 
 import assert from "node:assert/strict";
-import { readFileSync } from "node:fs";
+import { execFileSync } from "node:child_process";
+import { existsSync, readFileSync } from "node:fs";
 import { test } from "node:test";
+import { fileURLToPath } from "node:url";
 import * as api from "broker-codecs";
 
 const FUNCTIONS = "detect fromHex load locate parse pointer stringify toHex";
@@ -91,3 +93,30 @@ for (const [protocol, { frame, decoding, encoding }] of Object.entries(ENTRIES))
     assert.equal(decoder.isBroken, false);
   });
 }
+
+test("a malformed BlazingMQ message keeps its ids", async () => {
+  const bmq = await (await import("broker-codecs/bmq")).load();
+  const bytes = bmq.encode({ type: "PUT", messages: [{ queueId: 3, correlationId: 7, payload: Uint8Array.of(1) }] });
+  // The payload no longer has its checksum.
+  bytes[bytes.length - 4] = 2;
+  const malformed = { type: "malformed", item: 0, queueId: 3, guid: "00000007".padEnd(32, "0"), correlationId: 7 };
+  assertContains(bmq.decoder().feed(bytes).at(-1), malformed, "PUT");
+});
+
+test("load still takes a file URL or a path", () => {
+  // A process loads each module only once.
+  for (const form of [(url) => url, fileURLToPath]) {
+    const loads = Object.entries({ "": "broker_codecs", "/bmq": "bmq", "/fila": "fila", "/mx": "mx" }).map(([entry, file]) => {
+      const source = form(import.meta.resolve(`broker-codecs/${file}.wasm`));
+      return `await (await import("${import.meta.resolve(`broker-codecs${entry}`)}")).load(${JSON.stringify(source)});`;
+    });
+    const printed = execFileSync(process.execPath, ["--input-type=module", "--eval", `${loads.join("")} console.log("loaded");`]);
+    assert.equal(printed.toString().trim(), "loaded");
+  }
+});
+
+test("the package keeps its entries for tools that do not read `exports`", () => {
+  const { main, types, typesVersions } = JSON.parse(readFileSync(new URL("../package.json", import.meta.url), "utf8"));
+  const files = [main, types, ...Object.keys(ENTRIES).map((entry) => typesVersions["*"][entry][0])];
+  for (const file of files) assert.ok(existsSync(new URL(`../${file}`, import.meta.url)), file);
+});

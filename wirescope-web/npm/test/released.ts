@@ -19,6 +19,7 @@ export type Members = [Malformed<"bmq", string, never>["partial"], BmqStorage["r
 // The members that released.test.mjs does not find in its captures.
 export type LedgerMembers = [
   CaptureOptions["messages"], MessageRow["queueId"], ConsumerRow["queueId"], Overview["fates" | "omitted"],
+  ConsumerRow["stuck" | "oldestUnconfirmed" | "heldBack"],
   NonNullable<Overview["timeline"]>["start" | "seconds" | "messages" | "unconfirmed"],
 ];
 
@@ -29,7 +30,7 @@ export type BmqEntry = [
   bmq.Schema.ControlMessage, bmq.Schema.NegotiationMessage, bmq.Schema.AuthenticationMessage,
   bmq.NewSchema.ControlMessage, bmq.NewSchema.NegotiationMessage, bmq.NewSchema.AuthenticationMessage,
   bmq.DecodeError["reason" | "message" | "field" | "offset" | "fatal" | "text"],
-  bmq.Malformed["type" | "offset" | "item" | "error"],
+  bmq.Malformed["type" | "offset" | "item" | "error" | "queueId" | "guid" | "correlationId"],
   bmq.Message<bmq.PushFlag>[MessageMember], bmq.Push[MessageMember], bmq.Put[MessageMember | "correlationId"],
   bmq.NewMessage<bmq.PutFlag>[MessageMember | "correlationId"],
   bmq.Property["name" | "type" | "value"], bmq.Subscription["id" | "rda"],
