@@ -204,11 +204,18 @@ function recordsIn(shape) {
   return shape.of === undefined ? [] : recordsIn(shape.of);
 }
 
-/** Returns statements that refuse the members which a record has only in another layout. */
+/**
+ * The records that tell a server what to do with messages. Without one of their members, it would do something else.
+ * Handshakes and replies only inform the peer, and a server without `credit` needs none to deliver.
+ */
+const ORDERS = ["EnqueueMessage", "Consume", "NackItem", "CreateQueue", "Redrive"];
+
+/** Returns statements that refuse the members which an order has only in another layout. */
 function refuseMembers(record, known, out) {
+  if (!ORDERS.includes(record)) return [];
   return fila.layouts.flatMap(({ name: layout, messages }) => {
     const other = messages.flatMap(({ shape }) => recordsIn(shape)).find(({ name }) => name === record);
-    return (other?.members ?? []).filter(({ name }) => !known.includes(name)).map(({ name, shape }) => {
+    return (other?.members ?? []).filter(({ name }) => !known.includes(name) && name !== "credit").map(({ name, shape }) => {
       // The name of 0 is the empty value of an enum.
       const value = shape.kind === "enum" ? `${enumOf(shape, out)}.numberOf(value.${name} ?? 0, "${name}")` : `value.${name}`;
       return `field.onlyIn("${layout}", ${value}, "${name}");`;

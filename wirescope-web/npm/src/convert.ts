@@ -2,7 +2,7 @@
 
 import { bytesIn, isBytes, kindOf, textOf } from "./bytes.js";
 import { jsonOf, stringify, toHex } from "./json.js";
-import { enter, MemberError, Names, rounded, within, wrongType, type Parent, type Step } from "./members.js";
+import { enter, isRecord, MemberError, Names, within, wrongType, type Parent, type Step } from "./members.js";
 
 /**
  * The type of a member. `anyText` need not be UTF-8, and `scalar` is an integer, a boolean or a name. `payload` is
@@ -75,14 +75,14 @@ export function messageText(value: unknown, shape: Members, at: Step, complete?:
 
 function convert(value: unknown, shape: Shape, at: Step, walk: Walk, parent: Parent | undefined): unknown {
   try {
-    return converted(value, typeof shape === "function" ? shape(value) : shape, walk, parent);
+    return converted(value, typeof shape === "function" ? shape(value) : shape, at, walk, parent);
   } catch (error) {
     throw within(at, error);
   }
 }
 
-function converted(given: unknown, shape: Shape, walk: Walk, parent: Parent | undefined): unknown {
-  const value = jsonOf(given);
+function converted(given: unknown, shape: Shape, at: Step, walk: Walk, parent: Parent | undefined): unknown {
+  const value = jsonOf(given, at);
   if (value === undefined || value === null) return value;
   const isUsual = typeof value === "object" && (Array.isArray(value) || Object.getPrototypeOf(value) === Object.prototype);
   if (typeof value === "object" && !isUsual && isBytes(value)) return fromBytes(bytesIn(value), shape, walk.isLine);
@@ -90,9 +90,10 @@ function converted(given: unknown, shape: Shape, walk: Walk, parent: Parent | un
   if (typeof value !== "object") return fromPrimitive(value, shape, walk);
   const self = enter(given, parent);
   if (Array.isArray(value)) return fromArray(value, Array.isArray(shape) ? shape[0] : "json", walk, self);
-  // JSON would have `{}` for a Map, a Set, a Blob or a Promise.
-  if (!isUsual && kindOf(value) !== "Object") throw wrongType(value, Array.isArray(shape) ? "an array" : "JSON", "");
   const members = shape === "anyText" ? HEX_TEXT : shape;
+  // JSON would have `{}` for a Map, a Set, a Blob, a Promise or an Error.
+  const hasMembers = isUsual || (members instanceof Members ? isRecord(value) : kindOf(value) === "Object");
+  if (!hasMembers) throw wrongType(value, Array.isArray(shape) ? "an array" : "JSON", "");
   if (members instanceof Members) return fromRecord(value, members, walk, self);
   return fromObject(shape === "payload" && !isUsual ? payloadOf(value) : { ...value }, walk, self);
 }
@@ -114,7 +115,8 @@ function fromPrimitive(value: unknown, shape: Shape, walk: Walk): unknown {
   if (typeof value === "function" || typeof value === "symbol") throw wrongType(value, "JSON", "");
   if (typeof value === "number" && !Number.isSafeInteger(value)) {
     if (!Number.isFinite(value)) throw new MemberError("", `${value} is not JSON`);
-    if (shape === "scalar" && Number.isInteger(value)) throw rounded(value, "");
+    // As text, such a number would end in zeros, which is another integer.
+    if (shape === "scalar" && Number.isInteger(value)) return fromPrimitive(BigInt(value), shape, walk);
   }
   if (typeof value === "bigint" || Object.is(value, -0)) walk.isPlain = false;
   return value;
@@ -148,9 +150,12 @@ function fromRecord(value: object, { shapes, names, selections }: Members, walk:
   for (const name in copy) {
     const shape = shapes.get(name);
     const part = copy[name];
-    // An unknown member is not checked here, so it may be any value.
-    if (shape === undefined) walk.isPlain = false;
-    else if (typeof part !== "string" || shape === "bytes") copy[name] = convert(part, shape, name, walk, self);
+    if (shape === undefined) {
+      // An unknown member may be any value. The data of a line stays, because the inspector refuses it for Fila.
+      if (!walk.isLine || typeof part === "function") copy[name] = undefined;
+    } else if (typeof part !== "string" || shape === "bytes") {
+      copy[name] = convert(part, shape, name, walk, self);
+    }
   }
   // The copy lacks the getters of a class, and inherited members.
   for (const name of shapes.keys()) {

@@ -1,7 +1,7 @@
 /** JSON without rounded integers: integers that a number cannot represent exactly are bigints. */
 
 import { bytesIn, isBytes, type Bytes, type OwnBytes } from "./bytes.js";
-import { enter, type Parent } from "./members.js";
+import { enter, type Parent, type Step } from "./members.js";
 
 /** An integer: a number if that is exact, or else a bigint. `JSON.stringify` writes a decoded bigint as a string. */
 export type Integer = number | bigint;
@@ -97,10 +97,10 @@ function endOfString(text: string, start: number): number {
 }
 
 /** Returns the result of a value's `toJSON` method, or the value. Bytes and decoded bigints stay as they are. */
-export function jsonOf(value: unknown): unknown {
+export function jsonOf(value: unknown, key: Step): unknown {
   if (typeof value !== "object" || value === null) return value;
   const { toJSON } = value as { toJSON?: unknown };
-  return typeof toJSON === "function" && toJSON !== withDigits && !isBytes(value) ? toJSON.call(value, "") : value;
+  return typeof toJSON === "function" && toJSON !== withDigits && !isBytes(value) ? toJSON.call(value, String(key)) : value;
 }
 
 /**
@@ -108,11 +108,11 @@ export function jsonOf(value: unknown): unknown {
  * out, and `toJSON` methods are used.
  */
 export function stringify(given: unknown): string {
-  return written(given, undefined);
+  return written(given, "", undefined);
 }
 
-function written(given: unknown, parent: Parent | undefined): string {
-  const value = jsonOf(given);
+function written(given: unknown, key: Step, parent: Parent | undefined): string {
+  const value = jsonOf(given, key);
   switch (typeof value) {
     case "bigint":
       return value.toString();
@@ -131,9 +131,9 @@ function written(given: unknown, parent: Parent | undefined): string {
 
 function composite(value: object, self: Parent): string {
   if (isBytes(value)) return `"${toHex(value)}"`;
-  if (Array.isArray(value)) return `[${value.map((item) => written(item, self)).join(",")}]`;
+  if (Array.isArray(value)) return `[${value.map((item, index) => written(item, index, self)).join(",")}]`;
   const members = Object.entries(value).filter(([, member]) => member !== undefined);
-  return `{${members.map(([name, member]) => `${JSON.stringify(name)}:${written(member, self)}`).join(",")}}`;
+  return `{${members.map(([name, member]) => `${JSON.stringify(name)}:${written(member, name, self)}`).join(",")}}`;
 }
 
 const DIGITS = Array.from({ length: 256 }, (_, byte) => byte.toString(16).padStart(2, "0"));

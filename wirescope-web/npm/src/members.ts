@@ -40,9 +40,10 @@ export function wrongType(value: unknown, expected: string, at: Step): MemberErr
   return new MemberError(at, value === undefined ? "is missing" : `must be ${expected}, not ${kindOf(value)}`);
 }
 
-/** Returns the error for a number beyond 2^53 in an integer member. */
-export function rounded(value: number, at: Step): MemberError {
-  return new MemberError(at, `${value} may have been rounded; use a bigint`);
+/** Returns true if the members of a protocol can be read from an object. An `Error` has a `message`, and often a `code`. */
+export function isRecord(object: object): boolean {
+  const kind = kindOf(object);
+  return kind === "Object" || kind === "Error";
 }
 
 /** Returns a copy of an object with its own members, the getters of its class, and the values that it inherits. */
@@ -97,7 +98,7 @@ export class Names {
   }
 
   #search(object: Record<string, unknown>): Record<string, unknown> {
-    if (kindOf(object) !== "Object") throw wrongType(object, "an object", "");
+    if (!isRecord(object)) throw wrongType(object, "an object", "");
     const given = [];
     for (const name in object) {
       given.push(name);

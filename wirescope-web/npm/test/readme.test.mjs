@@ -41,8 +41,13 @@ examples.forEach((code, at) => {
     const isClient = code.includes("BMQ_PORT");
     if (isClient) await startBroker(t);
     await run(assert, (entry) => import(entry));
-    // The second client would also get the first message, if that was not confirmed.
-    if (isClient) await run(assert, (entry) => import(entry));
+    if (isClient) {
+      // The second client would also get the first message, if that was not confirmed.
+      await run(assert, (entry) => import(entry));
+      [, process.env.BMQ_URI, process.env.BMQ_APP_ID] = /BMQ_URI=(\S+) BMQ_APP_ID=(\S+)/.exec(text);
+      await run(assert, (entry) => import(entry));
+      await run(assert, (entry) => import(entry));
+    }
     assert.ok(checks > 0);
   });
 });

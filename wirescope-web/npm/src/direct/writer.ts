@@ -1,7 +1,7 @@
 /** Checks values, and writes them into the input of a module. Numbers are big-endian. */
 
 import { bytesIn, isBytes, type OwnBytes } from "../bytes.js";
-import { MemberError, rounded, within, wrongType, type Step } from "../members.js";
+import { MemberError, within, wrongType, type Step } from "../members.js";
 import type { Instance } from "./instance.js";
 import type { Module } from "./module.js";
 import { FAULT, NOTHING, Tape } from "./tape.js";
@@ -68,7 +68,9 @@ export class Writer {
     if (value < least || value > most || (typeof value === "number" && !Number.isInteger(value))) {
       throw new MemberError(at, `must be an integer from ${least} to ${most}, not ${value}`);
     }
-    if (typeof value === "number" && !Number.isSafeInteger(value)) throw rounded(value, at);
+    if (typeof value === "number" && !Number.isSafeInteger(value)) {
+      throw new MemberError(at, `${value} may have been rounded; use a bigint`);
+    }
     if (size === 8) this.put(Number(BigInt(value) >> 32n), 4);
     this.put(Number(BigInt.asUintN(32, BigInt(value))), Math.min(size, 4));
   }

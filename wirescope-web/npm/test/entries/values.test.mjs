@@ -5,7 +5,7 @@ import { readFileSync } from "node:fs";
 import { test } from "node:test";
 import { runInNewContext } from "node:vm";
 import { inflateSync } from "node:zlib";
-import { load as loadInspector } from "broker-codecs";
+import { load as loadInspector, stringify } from "broker-codecs";
 import { load as loadBmq } from "broker-codecs/bmq";
 import { load as loadFila } from "broker-codecs/fila";
 import { load as loadMx } from "broker-codecs/mx";
@@ -99,8 +99,6 @@ test("a circular value is refused, but one that appears twice is not", () => {
   const wrapper = { toJSON: () => ({ wrapper }) };
   const others = [
     () => publish(wrapper),
-    () => mx.encode({ type: "EVENT", event: "MESSAGE", unknown: order }),
-    () => control({ rId: 1, disconnect: { unknown: order } }),
     () => inspector.mx.encode({ message: { version: 1, type: "EVENT", event: "MESSAGE", payload: order } }),
   ];
   for (const encode of others) assert.throws(encode, { name: "TypeError", message: /circular reference/ });
@@ -169,10 +167,43 @@ test("a getter cannot change a value after it was checked", () => {
   assert.throws(() => bmq.encode({ type: "CONFIRM", messages }), /messages\[1\]: is missing/);
 });
 
-test("an integer member refuses a number that may have been rounded, and other numbers stay", () => {
-  const clientIdentity = { guidInfo: { nanoSecondsFromEpoch: 2 ** 60 } };
-  assert.throws(() => control({ clientIdentity }), /^TypeError: control.clientIdentity.guidInfo.nanoSecondsFromEpoch: .* use a bigint/);
-  assert.throws(() => inspector.bmq.encode({ type: "CONTROL", message: { encoding: "BER", control: { clientIdentity } } }), /use a bigint/);
+test("unknown members are ignored, whatever their value", () => {
+  const circular = {};
+  circular.self = circular;
+  const encoders = [
+    put,
+    (more) => control({ rId: 1, ...more, disconnect: { ...more } }),
+    (more) => mx.encode({ type: "RESPONSE", requestId: "1", success: false, error: { code: "X", message: "no", ...more }, ...more }),
+  ];
+  for (const encode of encoders) assert.deepEqual(encode({ resolve() {}, circular, tag: Symbol(), ratio: NaN, note: 1 }), encode({}));
+  const line = (more) => inspector.bmq.encode({ type: "CONTROL", message: { encoding: "BER", control: { rId: 1, disconnect: {}, ...more } } });
+  assert.deepEqual(line({ resolve() {} }), line({}));
+});
+
+test("the error of a MessageX response may be an Error", () => {
+  const failure = (error) => mx.encode({ type: "RESPONSE", requestId: "1", success: false, error });
+  assert.deepEqual(failure(Object.assign(new Error("no"), { code: "X", errno: -2 })), failure({ code: "X", message: "no" }));
+  assert.throws(() => publish(new Error("no")), /payload.message: must be JSON, not Error/);
+});
+
+test("toJSON gets the name of its member", () => {
+  const named = { toJSON: (key) => key };
+  const value = { a: named, list: [named] };
+  assert.deepEqual(publish(value), publish(JSON.parse(JSON.stringify(value))));
+  assert.equal(stringify(value), JSON.stringify(value));
+});
+
+test("a number beyond 2^53 in a control message keeps its exact value, and other numbers stay", () => {
+  const handshake = (nanoSecondsFromEpoch) => ({ clientIdentity: { guidInfo: { nanoSecondsFromEpoch } } });
+  const encoders = [
+    control,
+    (control) => bmq.encode({ type: "CONTROL", encoding: "JSON", control }),
+    (control) => inspector.bmq.encode({ type: "CONTROL", message: { encoding: "BER", control } }),
+  ];
+  for (const encode of encoders) {
+    for (const time of [1_766_770_000_123 * 1e6, -(2 ** 60)]) assert.deepEqual(encode(handshake(time)), encode(handshake(BigInt(time))));
+    for (const time of [2 ** 63, 1e300]) assert.throws(() => encode(handshake(time)), /nanoSecondsFromEpoch/);
+  }
   assert.match(Buffer.from(publish([2 ** 60, 1e300, 0.5])).toString(), /\[1152921504606847000,1e\+300,0.5\]/);
   assert.match(Buffer.from(publish({ a: -0 })).toString(), /{"a":-0.0}/);
   const per_throttle_stats = [{ key: "k", tokens: 1e300, rate_per_second: 1, burst: 1 }];
@@ -189,8 +220,24 @@ test("a Fila member of the other layout must be empty", () => {
   const create = (more) => fila.encode({ type: "CreateQueue", layout: "deployed", request_id: 1, name: "q", visibility_timeout_ms: 1, ...more });
   assert.deepEqual(create({ ordering: "None", dedup_key: [] }), create());
   for (const more of [{ ordering: 1 }, { dedup_key: [{}] }, { max_attempts: 3n }]) assert.throws(() => create(more), /only the specified layout/);
-  const delivery = { type: "Delivery", request_id: 1, messages: [{ throttle_keys: ["a"] }] };
-  assert.throws(() => fila.encode(delivery), /throttle_keys: only the deployed layout/);
+  const orders = [
+    { type: "Consume", queue: "q", throttles: [{}] },
+    { type: "Nack", items: [{ queue: "q", message_id: "m", error: "", retry_after_ms: 5 }] },
+    { type: "Redrive", dlq_queue: "q", count: 1, reclassify: 1 },
+  ];
+  for (const order of orders) assert.throws(() => fila.encode({ ...order, layout: "deployed", request_id: 1 }), /only the specified layout/);
+});
+
+test("the deployed layout leaves out credit, capabilities and members of replies", () => {
+  const cases = [
+    [{ type: "Consume", request_id: 1, queue: "q" }, { credit: 100 }],
+    [{ type: "Handshake", request_id: 0, protocol_version: 1 }, { client_capabilities: 1 }],
+    [{ type: "HandshakeOk", request_id: 0, negotiated_version: 1, node_id: 1, max_frame_size: 0 }, { server_capabilities: 1 }],
+    [{ type: "RedriveResult", request_id: 1, error_code: 0, redriven: 1 }, { left_unclassified: 2 }],
+  ];
+  for (const [frame, more] of cases) {
+    assert.deepEqual(fila.encode({ ...frame, ...more, layout: "deployed" }), fila.encode({ ...frame, layout: "deployed" }));
+  }
 });
 
 test("a getter that uses the codec cannot damage a frame", () => {
