@@ -45,6 +45,8 @@
 //! - **Values that RabbitMQ refuses** are left out, and an expiry is at most ten years away: see [`envelope_to_amqp091`].
 //! - **A message at its expiry** lives for 1 millisecond on AMQP 0.9.1 and Service Bus, and not forever.
 //! - **An AMQP `absolute-expiry-time` of 0** means no expiry, as in Qpid Proton.
+//! - **The largest AMQP `ttl`, and a delivered RabbitMQ `expiration` of 0,** give no expiry.
+//! - **An application property of Service Bus** does not replace the header of a field, such as `asb.session-id`.
 //! - **Lists and maps** are not sent as application properties of AMQP 1.0 and Service Bus, which do not allow them.
 //! - **Bytes** are not sent as application properties of Service Bus, which would refuse the message.
 //! - **A received `CC` or `BCC`** of RabbitMQ is left out. It would route the copy too, possibly back to its source.

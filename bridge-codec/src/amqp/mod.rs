@@ -25,7 +25,7 @@ pub(crate) use header::{nested, set_header, simple};
 #[cfg(feature = "alloc")]
 pub use message::{AmqpBody, AmqpHeader, AmqpMessage, AmqpProperties};
 #[cfg(feature = "alloc")]
-pub(crate) use original::Original;
+pub(crate) use original::{LARGEST_TTL, Original};
 pub use outcome::{AmqpOutcome, RejectedRule};
 #[cfg(feature = "alloc")]
 pub(crate) use print::{hex, uuid};

@@ -13,13 +13,21 @@ pub(crate) struct Original {
     ttl: Option<Ttl>,
 }
 
+/// The largest `ttl`, of 49.7 days. Azure's SDKs write it for every longer lifetime, so it limits nothing.
+pub(crate) const LARGEST_TTL: u32 = u32::MAX;
+
 /// A `ttl` that arrived.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Ttl {
     pub(super) millis: u32,
     pub(super) received_at: Timestamp,
     /// The expiry that the envelope got. An `absolute-expiry-time` can make it later than the end of the `ttl`.
-    pub(super) expiry: Timestamp,
+    pub(super) expiry: Option<Timestamp>,
+}
+
+/// Returns the time at which a `ttl` ends, unless it limits nothing.
+pub(super) fn end_of(ttl: u32, start: Timestamp) -> Option<Timestamp> {
+    (ttl != LARGEST_TTL).then(|| start.plus_millis(ttl.into()))
 }
 
 impl PartialEq for Original {
@@ -56,12 +64,16 @@ impl Envelope {
 
     /// Returns the `ttl` that arrived, if the expiry is unchanged.
     pub(super) fn received_ttl(&self) -> Option<u32> {
-        self.original.ttl.filter(|ttl| self.expires_at == Some(ttl.expiry)).map(|ttl| ttl.millis)
+        self.original.ttl.filter(|ttl| self.expires_at == ttl.expiry).map(|ttl| ttl.millis)
     }
 
-    /// Returns the milliseconds that are left of that `ttl`.
+    /// Returns the time at which that `ttl` ends.
+    pub(crate) fn ttl_end(&self) -> Option<Timestamp> {
+        end_of(self.received_ttl()?, self.original.ttl?.received_at)
+    }
+
+    /// Returns the milliseconds that are left of that `ttl`. A clock that steps back does not add any.
     pub(crate) fn ttl_left(&self, now: Timestamp) -> Option<u64> {
-        let passed = now.millis_since(self.original.ttl?.received_at);
-        Some(u64::from(self.received_ttl()?).saturating_sub(passed))
+        Some(self.ttl_end()?.millis_since(now.max(self.original.ttl?.received_at)))
     }
 }

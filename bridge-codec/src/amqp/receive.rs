@@ -2,7 +2,7 @@
 
 use alloc::{string::String, vec::Vec};
 
-use super::original::Ttl;
+use super::original::{Ttl, end_of};
 use super::{
     AmqpBody, AmqpId, AmqpMessage, AmqpProperties, AmqpValue, Original, PREFIX, header::printed, print,
     set_header,
@@ -32,7 +32,7 @@ pub struct AmqpReceiver {
 /// | `subject` | subject, and header `amqp10.subject` |
 /// | other properties except `user-id` | headers `amqp10.<name>`. Ids are text; only [`envelope_to_amqp`](crate::envelope_to_amqp) restores their type |
 /// | `creation-time` | creation time |
-/// | `absolute-expiry-time`, else the receive time plus `ttl` | expiry. For both, 0 counts as missing. If `ttl` ends first, it limits the lifetime that senders set, unless the expiry is changed |
+/// | `absolute-expiry-time`, else the receive time plus `ttl` | expiry. For both, 0 counts as missing. If `ttl` ends first, the message expires then, unless the expiry is changed. The largest `ttl`, 2^32 - 1, limits nothing |
 /// | `user-id`, a `priority` other than the default, an empty `message-id` or `correlation-id` | left out |
 /// | `delivery-count` | header `amqp10.delivery-count`, if there is a header section |
 /// | application properties | headers of the same name. Binary becomes hexadecimal text; UUIDs, symbols, lists and maps become text. Names that start with `x-bridge.` or `amqp10.` are left out |
@@ -62,8 +62,8 @@ pub fn amqp_to_envelope(
     envelope.set_subject(properties.subject.as_deref().unwrap_or_default());
     envelope.expires_at = properties.absolute_expiry_time;
     let ttl = message.header.and_then(|header| header.ttl).filter(|ttl| *ttl > 0);
-    envelope.expires_at = envelope.expires_at.or(ttl.map(|ttl| now.plus_millis(ttl.into())));
-    let ttl = ttl.zip(envelope.expires_at).map(|(millis, expiry)| Ttl { millis, received_at: now, expiry });
+    envelope.expires_at = envelope.expires_at.or(ttl.and_then(|ttl| end_of(ttl, now)));
+    let ttl = ttl.map(|millis| Ttl { millis, received_at: now, expiry: envelope.expires_at });
     envelope.original = Original::new(&properties, ttl);
     if let Some(header) = message.header {
         headers.insert(AMQP_DELIVERY_COUNT, u64::from(header.delivery_count.unwrap_or(0)));

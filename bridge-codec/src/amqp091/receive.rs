@@ -16,7 +16,7 @@ use crate::{AmqpValue, Envelope, HeaderValue, Headers, Identity, Mapped, Report,
 /// | body | payload |
 /// | entry `gobridge.subject` of the table `headers` | subject, if it is text; no header. The routing key is never the subject |
 /// | `timestamp`, else the receive time | creation time |
-/// | receive time plus `expiration` | expiry |
+/// | receive time plus `expiration`, unless that is 0 | expiry |
 /// | properties except `user-id` and `headers`; `exchange`, `routing-key`, `consumer-tag` | headers `amqp091.<name>`, unless they are empty or 0 |
 /// | `delivery-tag`, `redelivered` | headers `amqp091.delivery-tag`, `amqp091.redelivered` |
 /// | entries `CC` and `BCC` | left out: RabbitMQ would route the copy by them |
@@ -94,7 +94,8 @@ pub fn amqp091_to_envelope(
 }
 
 /// Reads an expiration. Invalid text and times of over 292 years count as no expiration.
+/// So does 0, which means "deliver at once or never": a message that arrives was delivered in time.
 fn milliseconds(text: &str) -> Option<i64> {
     const MAX: i64 = i64::MAX / 1_000_000;
-    text.trim().parse().ok().filter(|millis| (0..=MAX).contains(millis))
+    text.trim().parse().ok().filter(|millis| (1..=MAX).contains(millis))
 }

@@ -1,9 +1,9 @@
 //! Converts Azure Service Bus messages to envelopes.
 
-use alloc::{format, string::String};
+use alloc::{format, string::String, vec};
 
 use super::{AsbMessage, PREFIX};
-use crate::amqp::{nested, set_header};
+use crate::amqp::{LARGEST_TTL, nested, set_header};
 use crate::amqp091::ROUTING_HEADERS;
 use crate::names::{ASB_DELIVERY_COUNT, GENERATED_ID, is_reserved};
 use crate::{AmqpValue, Envelope, HeaderValue, Headers, Identity, Mapped, Report, Timestamp, Why};
@@ -32,11 +32,11 @@ pub struct AsbReceiver {
 /// | body | payload |
 /// | `Subject` | subject, and header `asb.subject`. The queue or topic is never the subject |
 /// | receive time | creation time |
-/// | `ExpiresAt`, else `TimeToLive` after `EnqueuedTime` or the receive time, unless it is 0 or means "never" | expiry |
+/// | `ExpiresAt`, else `TimeToLive` after `EnqueuedTime` or the receive time, unless it is 0, the largest `ttl` of AMQP (2^32 - 1), or means "never" | expiry |
 /// | `MessageId`, `CorrelationId`, `SessionId`, `PartitionKey`, `ContentType`, `To`, `ReplyTo` | headers `asb.message-id`, `.correlation-id`, `.session-id`, `.partition-key`, `.content-type`, `.to`, `.reply-to` |
 /// | `TimeToLive`, `EnqueuedTime`, `SequenceNumber` | headers `asb.ttl` (nanoseconds), `asb.enqueued-time`, `asb.sequence-number` |
 /// | `DeliveryCount` plus application property `x-bridge.retry-attempt` | header `asb.delivery-count`, used to count retries |
-/// | other application properties | headers of the same name and type, also lists and maps. UUIDs become text. Names that start with `x-bridge.` are left out, as are `asb.delivery-count` and lists named `CC` or `BCC`, by which RabbitMQ would route |
+/// | other application properties | headers of the same name and type, also lists and maps. UUIDs become text. Names that start with `x-bridge.` are left out, as are the names of headers that the message's own fields have set, and lists named `CC` or `BCC`, by which RabbitMQ would route |
 ///
 /// gobridge sets `x-bridge.retry-attempt` when it schedules a message again. Any other publisher can set it too, and so raise the count.
 #[must_use]
@@ -54,7 +54,7 @@ pub fn asb_to_envelope(
     });
     let earlier = earlier_deliveries(&message);
     let deliveries = i64::from(message.delivery_count).saturating_add(earlier.unwrap_or(0));
-    headers.insert(ASB_DELIVERY_COUNT, deliveries);
+    let mut fields = vec![(String::from(ASB_DELIVERY_COUNT), HeaderValue::from(deliveries))];
     let subject = message.subject.clone().unwrap_or_default();
     for (name, text) in [
         ("message-id", Some(message.message_id.unwrap_or_default())),
@@ -67,7 +67,7 @@ pub fn asb_to_envelope(
         ("reply-to", message.reply_to),
     ] {
         if let Some(text) = text {
-            headers.insert(format!("{PREFIX}{name}"), text);
+            fields.push((format!("{PREFIX}{name}"), text.into()));
         }
     }
     let ttl = message.time_to_live.map(|millis| HeaderValue::Uint(millis.saturating_mul(1_000_000)));
@@ -77,7 +77,7 @@ pub fn asb_to_envelope(
         ("asb.sequence-number", message.sequence_number.map(HeaderValue::Int)),
     ] {
         if let Some(value) = value {
-            headers.insert(name, value);
+            fields.push((name.into(), value));
         }
     }
     for (name, value) in message.application_properties {
@@ -85,8 +85,8 @@ pub fn asb_to_envelope(
             // These two have become the identity and a part of the count.
             (ORIGINAL_ID, AmqpValue::String(text)) if id == *text => {}
             (EARLIER_DELIVERIES, _) if earlier.is_some() => {}
-            // A publisher must not replace the broker's count.
-            (ASB_DELIVERY_COUNT, _) => report.leave_out(name, Why::Superseded),
+            // A publisher must not replace the broker's count, or move the copy to another session.
+            _ if fields.iter().any(|(field, _)| *field == name) => report.leave_out(name, Why::Superseded),
             _ if is_reserved(&name) => report.leave_out(name, Why::Reserved),
             (key, AmqpValue::List(_)) if ROUTING_HEADERS.contains(&key) => {
                 report.leave_out(name, Why::TransportName)
@@ -94,12 +94,15 @@ pub fn asb_to_envelope(
             (_, value) => set_header(&mut headers, name, value, nested, &mut report),
         }
     }
+    for (name, value) in fields {
+        headers.insert(name, value);
+    }
     let mut envelope = Envelope::new(id, message.body, now);
     envelope.set_subject(subject);
     envelope.headers = headers;
     envelope.expires_at = message.expires_at.or_else(|| {
         let millis = i64::try_from(message.time_to_live?).ok()?;
-        if millis == 0 || millis >= NEVER_MILLIS {
+        if millis == 0 || millis == i64::from(LARGEST_TTL) || millis >= NEVER_MILLIS {
             return None;
         }
         Some(message.enqueued_time.unwrap_or(now).plus_millis(millis))

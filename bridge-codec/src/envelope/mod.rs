@@ -80,9 +80,11 @@ impl Envelope {
     }
 
     /// Returns true if the message has expired. At the exact time of its expiry it has not.
+    ///
+    /// A message from AMQP 1.0 also expires at the end of its `ttl`, unless [`expires_at`](Self::expires_at) was changed.
     #[must_use]
     pub fn is_expired(&self, now: Timestamp) -> bool {
-        self.expires_at.is_some_and(|expires_at| now > expires_at)
+        [self.expires_at, self.ttl_end()].into_iter().flatten().any(|end| now > end)
     }
 
     /// Returns the milliseconds until the expiry. An expired message gets 1, as it would live forever without any.

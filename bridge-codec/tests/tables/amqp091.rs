@@ -111,7 +111,7 @@ fn expiration_counts_from_the_receive_time() {
         got.expires_at
     };
     assert_eq!(expiry("60000"), Some(NOW.plus_seconds(60)));
-    assert_eq!(expiry("0"), Some(NOW));
+    assert_eq!(expiry("1"), Some(NOW.plus_millis(1)));
     for none in ["", "soon", "-1", "1.5", "9223372036855"] {
         assert_eq!(expiry(none), None, "{none}");
     }
@@ -243,6 +243,14 @@ fn properties_come_from_headers_of_any_suitable_type() {
     let transient = Amqp091Sender { durable: false, ..sender() };
     let sent = envelope_to_amqp091(&envelope(&[]), &transient, NOW).unwrap().value;
     assert_eq!(sent.delivery_mode, Some(1));
+}
+
+#[test]
+fn a_delivered_expiration_of_zero_is_forwarded() {
+    let got = receive(Amqp091Message { expiration: Some("0".into()), ..message(&[]) }).value;
+    assert_eq!(got.expires_at, None);
+    let sent = envelope_to_amqp091(&got, &sender(), NOW.plus_millis(2)).unwrap().value;
+    assert_eq!(sent.expiration.as_deref(), Some("0"));
 }
 
 #[test]

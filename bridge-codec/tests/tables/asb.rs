@@ -116,6 +116,20 @@ fn application_properties_are_headers() {
 }
 
 #[test]
+fn an_application_property_does_not_replace_a_field_of_the_message() {
+    let forged = message(&[("asb.session-id", string("other")), ("asb.reply-to", string("other"))]);
+    let real = Some(String::from("real"));
+    let send = |got: &Envelope| envelope_to_asb(got, &AsbSender::default(), NOW).unwrap().value;
+
+    let got = receive(AsbMessage { session_id: real.clone(), reply_to: real.clone(), ..forged.clone() });
+    assert_eq!(lost(&got), ["asb.session-id: superseded", "asb.reply-to: superseded"]);
+    let sent = send(&got.value);
+    assert_eq!((sent.session_id, sent.reply_to), (real.clone(), real));
+
+    assert_eq!(send(&receive(forged).value).session_id.as_deref(), Some("other"));
+}
+
+#[test]
 fn an_envelope_becomes_properties() {
     let mut made = envelope(&[
         ("a", HeaderValue::Int(1)),

@@ -123,6 +123,45 @@ fn a_ttl_does_not_grow_to_a_later_expiry() {
     }
 }
 
+/// Receives an AMQP 1.0 message with a `ttl`, and an expiry after some seconds.
+fn with_ttl(ttl: u32, expiry: Option<u32>) -> Envelope {
+    let header = Some(AmqpHeader { ttl: Some(ttl), ..AmqpHeader::default() });
+    let absolute_expiry_time = expiry.map(|seconds| NOW.plus_seconds(seconds));
+    let properties = Some(AmqpProperties { absolute_expiry_time, ..AmqpProperties::default() });
+    from_amqp(AmqpMessage { header, properties, ..AmqpMessage::default() })
+}
+
+fn departure(made: Envelope, now: Timestamp) -> Result<(), Code> {
+    let departed = Route::default().depart(made, now, &mut Report::default());
+    departed.map(drop).map_err(|error| error.code())
+}
+
+#[test]
+fn the_largest_ttl_limits_nothing() {
+    const YEAR: u32 = 365 * 86_400;
+    let year = Some(u64::from(YEAR) * 1000);
+    assert_eq!(lifetimes(&with_ttl(u32::MAX, Some(YEAR)), NOW), [None, year, year, year]);
+    assert_eq!(lifetimes(&with_ttl(u32::MAX, None), NOW), [None; 4]);
+    for expiry in [Some(YEAR), None] {
+        let got = with_ttl(u32::MAX, expiry);
+        let passed_on = envelope_to_amqp(&got, &AmqpSender::default()).unwrap().value;
+        assert_eq!(passed_on.header.unwrap().ttl, Some(u32::MAX));
+        assert_eq!(departure(got, NOW.plus_seconds(YEAR / 2)), Ok(()));
+    }
+    assert!(with_ttl(u32::MAX, Some(YEAR)).is_expired(NOW.plus_seconds(YEAR + 1)));
+}
+
+#[test]
+fn an_ended_ttl_expires_a_message_with_a_later_expiry() {
+    let mut got = with_ttl(3000, Some(86_400));
+    assert_eq!(departure(got.clone(), NOW.plus_millis(3000)), Ok(()));
+    for made in [got.clone(), got.clone().stored().unwrap()] {
+        assert_eq!(departure(made, NOW.plus_millis(3001)), Err(Code::MessageExpired));
+    }
+    got.expires_at = Some(NOW.plus_seconds(9));
+    assert_eq!(departure(got, NOW.plus_seconds(5)), Ok(()), "the application has chosen another expiry");
+}
+
 #[test]
 fn a_time_to_live_of_service_bus_applies_without_an_expiry() {
     for (enqueued_time, left) in [(None, 3000), (Some(NOW.plus_millis(-1000)), 2000)] {
@@ -134,7 +173,7 @@ fn a_time_to_live_of_service_bus_applies_without_an_expiry() {
 
 #[test]
 fn a_time_to_live_of_zero_or_never_gives_no_expiry() {
-    for millis in [0, 922_337_203_685_477, u64::MAX] {
+    for millis in [0, u32::MAX.into(), 922_337_203_685_477, u64::MAX] {
         let message = AsbMessage { time_to_live: Some(millis), ..AsbMessage::default() };
         let got = asb_to_envelope(message, &AsbReceiver::default(), NOW, new_id).value;
         assert_eq!(got.expires_at, None, "{millis}");
