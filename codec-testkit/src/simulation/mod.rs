@@ -42,8 +42,9 @@ pub mod mx {
     use crate::alloc_count::{at_most, owned_by};
 
     /// Runs a simulation of `len` bytes, which returns its session. Checks the memory at every moment, and at the end.
-    fn within_memory<S>(len: usize, run: impl FnOnce() -> S) {
-        let session = at_most("a session and its peer", (256 << 10) + 512 * len, run);
+    /// `base` is the memory that does not depend on `len`.
+    fn within_memory<S>(base: usize, len: usize, run: impl FnOnce() -> S) {
+        let session = at_most("a session and its peer", base + 512 * len, run);
         assert!(owned_by(session) < 1 << 20, "an idle session keeps its memory");
     }
 }

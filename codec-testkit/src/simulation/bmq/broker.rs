@@ -18,8 +18,8 @@ use bmq_codec::session::broker::{
 };
 use bmq_codec::session::{Error, Handle, SessionLimits};
 use bmq_codec::{
-    AckStatus, Body, ConfirmBuilder, ConfirmMessage, EncodingType, FrameDecoder, MessageGuid, MessageOption,
-    NewPut, PutBuilder, PutFlags, PutMessage, limits,
+    AckStatus, Body, ConfirmBuilder, ConfirmMessage, CorrelationId, EncodingType, FrameDecoder, MessageGuid,
+    MessageOption, NewPut, PutBuilder, PutFlags, PutMessage, limits,
 };
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::time::Duration;
@@ -48,6 +48,29 @@ pub fn run(bytes: &[u8]) {
             (world.input, world.output)
         });
         assert!(alloc_count::owned_by(session) < IDLE as u64, "an idle session keeps its memory");
+    }
+}
+
+/// Runs one connection on which a client with correlation ids sends `count` messages, and gets their acknowledgements.
+///
+/// No script is long enough to make a counter of the session overflow.
+pub fn run_long(count: i32) {
+    let script = |bytes: &'static [u8]| Script(bytes.iter());
+    // Correlation ids from 1 on.
+    let mut world = World::new(&mut script(&[3]));
+    world.introduce(&mut script(&[]));
+    world.answer(&mut script(&[]));
+    world.handle_events();
+    // A writer opens queue 0.
+    world.request(0, &mut script(&[0, 0, 1]));
+    world.answer(&mut script(&[]));
+    world.handle_events();
+    while (world.client.guids.len() as i32) < count {
+        // Three messages for that queue, in one read.
+        let before = world.client.guids.len();
+        world.put(&mut script(&[2, 0, 0, 0, 0, 0, 0, 255]));
+        assert!(world.client.guids.len() > before, "the session accepts no more messages");
+        world.finish(&mut script(&[]));
     }
 }
 
@@ -97,7 +120,8 @@ struct Queue {
     unacknowledged: BTreeSet<[u8; 16]>,
 }
 
-/// The passage of a message through the session.
+/// The passage of a message through the session. A PUT and its ACK have the id from the PUT's header: a GUID, or a
+/// correlation id in its place.
 #[derive(Debug, PartialEq)]
 enum Effect {
     Put(Handle, MessageGuid),
@@ -112,6 +136,10 @@ struct Client {
     is_accepted: bool,
     /// The last request id or number of a message.
     last: i32,
+    /// The correlation id before the first one, if the client makes no GUIDs.
+    correlation_start: Option<u32>,
+    /// The id of each PUT that the application got, by the GUID that the session gave it.
+    guids: BTreeMap<[u8; 16], MessageGuid>,
     requests: BTreeMap<i32, Request>,
     queues: BTreeMap<Handle, Queue>,
     expires: Option<Duration>,
@@ -146,7 +174,11 @@ struct World {
 
 impl World {
     fn new(script: &mut Script<'_>) -> Self {
-        let max_missed = u32::from(script.below(3)) * 2;
+        let setup = script.byte();
+        let max_missed = u32::from(setup % 3) * 2;
+        // Some clients start shortly before an id needs a third byte, or starts again.
+        let starts = [None, Some(0), None, Some(0xFFF0), None, Some(CorrelationId::MAX.get() - 16)];
+        let correlation_start = starts[usize::from(setup / 3) % starts.len()];
         let settings = Settings {
             heartbeat: HEARTBEAT,
             max_missed_heartbeats: max_missed,
@@ -161,7 +193,7 @@ impl World {
         Self {
             input,
             output,
-            client: Client::default(),
+            client: Client { correlation_start, ..Client::default() },
             application: Application::default(),
             encoding: if script.below(2) == 0 { EncodingType::BER } else { EncodingType::JSON },
             max_missed,
@@ -249,10 +281,11 @@ impl World {
 
     fn introduce(&mut self, script: &mut Script<'_>) {
         let features = format!("PROTOCOL_ENCODING:{:?}", self.encoding);
+        let client_id = if self.client.correlation_start.is_some() { "" } else { "010203040506" };
         let identity = ClientIdentity {
             client_type: ClientType::E_TCPCLIENT,
             features: features.as_str().into(),
-            guid_info: GuidInfo { client_id: "010203040506".into(), nano_seconds_from_epoch: 0 },
+            guid_info: GuidInfo { client_id: client_id.into(), nano_seconds_from_epoch: 0 },
             ..ClientIdentity::default()
         };
         let mut event = Vec::new();
@@ -309,10 +342,17 @@ impl World {
         MessageGuid((1 << 126 | i128::from(self.client.last)).to_be_bytes())
     }
 
+    /// Returns the id for the header of the next PUT.
+    fn put_id(&mut self) -> MessageGuid {
+        let guid = self.guid();
+        let Some(start) = self.client.correlation_start else { return guid };
+        in_place_of_guid((start + self.client.last.cast_unsigned()) % CorrelationId::MAX.get() + 1)
+    }
+
     fn put(&mut self, script: &mut Script<'_>) {
         let mut event = PutBuilder::new(Vec::new());
         for _ in 0..=script.below(3) {
-            let (queue_id, guid) = (script.handle().queue_id, self.guid());
+            let (queue_id, guid) = (script.handle().queue_id, self.put_id());
             let flags = PutFlags::ACK_REQUESTED;
             let payload = &[b'x'; MAX_MESSAGE + 1][..=self.client.last as usize % (MAX_MESSAGE + 1)];
             event.push(&NewPut { queue_id, guid, flags, payload, ..NewPut::default() }).unwrap();
@@ -365,8 +405,9 @@ impl World {
         let Some(put) = script.take(&mut self.application.puts) else { return };
         let status = AckStatus(script.below(3));
         let queue = self.client.queues.get_mut(&put.handle());
-        if queue.is_some_and(|queue| queue.unacknowledged.remove(&put.guid().0)) {
-            self.expected_bytes.push_back(Effect::Ack(put.handle().queue_id, put.guid(), status));
+        let id = self.client.guids[&put.guid().0];
+        if queue.is_some_and(|queue| queue.unacknowledged.remove(&id.0)) {
+            self.expected_bytes.push_back(Effect::Ack(put.handle().queue_id, id, status));
         }
         call!(self.output.ack(put, status));
     }
@@ -438,8 +479,19 @@ impl World {
                         call!(self.output.accept(request));
                     }
                 }
-                BrokerEvent::Put(put, _) => {
-                    assert_eq!(self.expected_events.pop_front(), Some(Effect::Put(put.handle(), put.guid())));
+                BrokerEvent::Put(put, message) => {
+                    let id = message.guid();
+                    assert_eq!(self.expected_events.pop_front(), Some(Effect::Put(put.handle(), id)));
+                    assert_eq!(
+                        put.guid() == id,
+                        self.client.correlation_start.is_none(),
+                        "who makes the GUID"
+                    );
+                    assert_eq!(
+                        self.client.guids.insert(put.guid().0, id),
+                        None,
+                        "two messages have one GUID"
+                    );
                     application.puts.push(put);
                 }
                 BrokerEvent::Confirm(handle, guid) => {
@@ -504,7 +556,16 @@ impl World {
                 Body::Control(event) => self.response(event.control(&mut space).unwrap()),
                 Body::Ack(acks) => {
                     for ack in acks {
-                        let effect = Effect::Ack(ack.queue_id, ack.guid, ack.status);
+                        let id = ack.correlation_id.map_or(ack.guid, |id| in_place_of_guid(id.get()));
+                        // The session itself refuses messages with this status.
+                        if ack.status != AckStatus::UNKNOWN {
+                            assert_eq!(
+                                self.client.guids.get(&ack.guid.0),
+                                Some(&id),
+                                "an ACK names two messages"
+                            );
+                        }
+                        let effect = Effect::Ack(ack.queue_id, id, ack.status);
                         assert_eq!(self.expected_bytes.pop_front(), Some(effect));
                     }
                 }
@@ -614,6 +675,11 @@ impl World {
         }
         assert!(self.has_ended || self.client.requests.is_empty(), "unanswered: {:?}", self.client.requests);
     }
+}
+
+/// Returns a correlation id as the header of a PUT has it.
+fn in_place_of_guid(correlation_id: u32) -> MessageGuid {
+    MessageGuid((u128::from(correlation_id) << 96).to_be_bytes())
 }
 
 impl Queue {

@@ -6,13 +6,16 @@ use fila_codec::message::*;
 use fila_codec::session::server::{Input, Output, ServerEvent, Settings, Unanswered, accept};
 use fila_codec::session::{Error, SessionLimits};
 use fila_codec::{
-    Capabilities, ErrorCode, FrameEncoder, LIMITS, Layout, RequestId, Split, deployed, split_frame,
+    Capabilities, ErrorCode, FrameEncoder, LIMITS, Layout, MaxFrame, RequestId, Split, deployed, split_frame,
 };
 use std::collections::{BTreeMap, VecDeque};
 use std::time::Duration;
 
 const TIMEOUT: Duration = Duration::from_secs(30);
 const MAX_REQUESTS: usize = 5;
+const MAX_FRAME: u32 = 1000;
+/// From this length on, a session takes its input for a burst, and uses the buffers again.
+const BURST_BYTES: usize = 8 << 10;
 
 /// Each pair of bytes is a step and its argument.
 pub fn run(bytes: &[u8]) {
@@ -81,6 +84,8 @@ struct Model {
     unread: VecDeque<(u32, Sent)>,
     /// Whether each subscription is accepted, and its credit.
     subscriptions: BTreeMap<u32, (bool, u32)>,
+    /// The length of the payload of each `Enqueue`.
+    lengths: BTreeMap<u32, usize>,
     events: Vec<(u32, &'static str)>,
     frames: Vec<(u32, &'static str)>,
 }
@@ -182,7 +187,9 @@ impl World {
     fn new(is_deployed: bool) -> Self {
         trace::report(Step::Connection("fila"));
         let (input, mut output) = accept(Settings::default(), Duration::ZERO);
-        output.set_limits(SessionLimits::new().with_max_requests(MAX_REQUESTS).with_max_frame(1000));
+        output.set_limits(
+            SessionLimits::new().with_max_requests(MAX_REQUESTS).with_max_frame(MAX_FRAME as usize),
+        );
         let model = Model { is_deployed, events: vec![(0, "Connect")], unanswered: 1, ..Model::default() };
         let mut world = Self { input, output, open: Vec::new(), model };
         let hello = match is_deployed {
@@ -255,10 +262,7 @@ impl World {
 
     fn send(&mut self, id: u32, sent: Sent, choice: u8) {
         let bytes = match (sent, self.model.is_deployed) {
-            (Sent::Enqueue, false) => frame(id, Enqueue { messages: [Default::default()][..].into() }),
-            (Sent::Enqueue, true) => {
-                frame(id, deployed::Enqueue { messages: [Default::default()][..].into() })
-            }
+            (Sent::Enqueue, _) => self.enqueue(id, choice),
             (Sent::Consume, false) => frame(id, Consume { credit: 2, ..Default::default() }),
             (Sent::Consume, true) => frame(id, deployed::Consume::default()),
             (Sent::Cancel, false) => frame(id, CancelConsume {}),
@@ -285,6 +289,24 @@ impl World {
             "the frame is incomplete"
         );
         self.feed(rest, choice);
+    }
+
+    /// Returns an `Enqueue` with a payload of its own. After the welcome, some need several frames.
+    fn enqueue(&mut self, id: u32, choice: u8) -> Vec<u8> {
+        let len = match choice {
+            160..192 if self.model.phase == Phase::Ready => MAX_FRAME as usize,
+            192.. if self.model.phase == Phase::Ready => BURST_BYTES + usize::from(choice),
+            _ => usize::from(choice % 8),
+        };
+        self.model.lengths.insert(id, len);
+        let contents = contents(id, len);
+        let payload = contents[..].into();
+        if self.model.is_deployed {
+            let messages = [deployed::EnqueueMessage { payload, ..Default::default() }];
+            frame(id, deployed::Enqueue { messages: messages[..].into() })
+        } else {
+            frame(id, Enqueue { messages: [EnqueueMessage { payload, ..Default::default() }][..].into() })
+        }
     }
 
     fn feed(&mut self, bytes: &[u8], choice: u8) {
@@ -344,7 +366,14 @@ impl World {
         for expected in model.events.drain(..) {
             let (id, name, request) = match trace::next(input.next(output)).unwrap().unwrap() {
                 ServerEvent::Connect(request, _) => (request.id(), "Connect", Some(Open::Connect(request))),
-                ServerEvent::Enqueue(request, _) => (request.id(), "Enqueue", Some(Open::Enqueue(request))),
+                ServerEvent::Enqueue(request, enqueue) => {
+                    let id = request.id();
+                    let sent = contents(id.0, model.lengths[&id.0]);
+                    let is_same =
+                        enqueue.messages.iter().map(|message| message.payload).eq([sent[..].into()]);
+                    assert!(is_same, "request {id} has another payload than the client sent");
+                    (id, "Enqueue", Some(Open::Enqueue(request)))
+                }
                 ServerEvent::Consume(request, _) => (request.id(), "Consume", Some(Open::Consume(request))),
                 ServerEvent::Credit(id) => (id, "Credit", None),
                 ServerEvent::Cancel(id) => (id, "Cancel", None),
@@ -387,8 +416,18 @@ impl World {
     }
 }
 
+/// Returns a payload that differs from those of other requests.
+fn contents(id: u32, len: usize) -> Vec<u8> {
+    let mut contents = id.to_le_bytes().repeat(len.div_ceil(4));
+    contents.truncate(len);
+    contents
+}
+
+/// Returns the frames of a message.
 fn frame<'a>(id: u32, message: impl MessageType<'a>) -> Vec<u8> {
     let mut bytes = Vec::new();
-    FrameEncoder::default().encode(&message, RequestId(id), &mut bytes).unwrap();
+    FrameEncoder::new(MaxFrame::advertised(MAX_FRAME).unwrap())
+        .encode(&message, RequestId(id), &mut bytes)
+        .unwrap();
     bytes
 }

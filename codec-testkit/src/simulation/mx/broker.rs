@@ -43,7 +43,7 @@ const VALUES: [&str; 10] =
 /// Runs the steps that the bytes choose. Then the application answers all commands.
 pub fn run(bytes: &[u8]) {
     let Some((first, steps)) = bytes.split_first() else { return };
-    super::within_memory(steps.len(), || run_steps(*first, steps));
+    super::within_memory(256 << 10, steps.len(), || run_steps(*first, steps));
 }
 
 fn run_steps(first: u8, steps: &[u8]) -> (Input, Output) {

@@ -6,6 +6,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::Debug;
 use std::time::Duration;
 
+use crate::simulation::is_deadline;
 use crate::simulation::trace::{self, Step, call};
 use mx_codec::json::{Object, Raw};
 use mx_codec::payload::{Cancel, Consume, Publish, Request};
@@ -17,7 +18,7 @@ use peer::{Meaning, Peer, member};
 /// Runs the steps that the bytes choose. Then the broker behaves well, and the client must recover and end.
 pub fn run(bytes: &[u8]) {
     let Some((first, steps)) = bytes.split_first() else { return };
-    super::within_memory(steps.len(), || {
+    super::within_memory((256 << 10) + 4 * MAX_REQUESTS * LONG_BYTES, steps.len(), || {
         let mut world = World::new(usize::from(*first));
         for step in steps.chunks_exact(2) {
             world.step(step[0], usize::from(step[1]));
@@ -29,9 +30,12 @@ pub fn run(bytes: &[u8]) {
 }
 
 const MAX_REQUESTS: usize = 12;
+/// From this length on, a session uses the buffer of a command again.
+const LONG_BYTES: usize = 8 << 10;
 
 enum Call {
-    Publish,
+    /// With the JSON of the message.
+    Publish(String),
     Consume(String),
     Cancel(String),
     /// With the last command since the message arrived.
@@ -121,9 +125,12 @@ impl World {
             self.reconnect();
             self.calm_down();
         }
-        assert!(
-            self.model.open.is_empty() && self.output.deadline().is_none() == self.idle_interval.is_zero()
-        );
+        assert!(self.model.open.is_empty());
+        if self.idle_interval.is_zero() {
+            assert!(is_deadline(self.output.deadline(), None, self.now), "an idle session has a timer");
+        } else {
+            assert!(self.output.deadline().is_some(), "an idle connection is not checked");
+        }
         assert!(
             self.model.wanted.keys().all(|queue| self.peer.consumers.contains_key(queue)),
             "a consumer is lost"
@@ -166,9 +173,12 @@ impl World {
         match action % 28 {
             0..=2 => {
                 let (exchange_name, routing_key) = ("e".into(), "".into());
+                let len = if choice < 240 { 0 } else { LONG_BYTES };
+                let json = format!(r#""{}{}""#, self.model.last_call, "x".repeat(len));
+                let message = Raw::new(&json).unwrap();
                 self.send(
-                    &Publish { exchange_name, routing_key, message: Raw::NULL, headers: Object::EMPTY },
-                    Call::Publish,
+                    &Publish { exchange_name, routing_key, message, headers: Object::EMPTY },
+                    Call::Publish(json.clone()),
                 );
             }
             3 | 4 if !is_busy => {
@@ -334,6 +344,11 @@ impl World {
                 Some((Call::Settle(after), _)) => assert!(after.is_none_or(|id| model.sent.contains(&id))),
                 Some((call, _)) => {
                     assert!(std::mem::replace(&mut model.last_sent, id) < id, "the order has changed");
+                    if let Call::Publish(json) = call {
+                        let is_same =
+                            command.payload.get("message").is_some_and(|sent| sent.as_str() == json);
+                        assert!(is_same, "command {id} has another message than the application sent");
+                    }
                     if let Call::Cancel(queue) = call
                         && model.wanted.contains_key(queue)
                         && !model.connection.was_paused
@@ -503,7 +518,7 @@ impl Model {
         match call {
             Call::Consume(queue) => _ = self.uncertain.insert(queue),
             Call::Cancel(queue) => _ = self.wanted.remove(&queue),
-            Call::Publish | Call::Settle(_) => {}
+            Call::Publish(_) | Call::Settle(_) => {}
         }
         time
     }

@@ -16,6 +16,12 @@ fn slow_keeps_the_laws_with_a_scripted_client() {
 }
 
 #[test]
+#[ignore = "slow: cargo xtask test --only long"]
+fn slow_keeps_the_laws_for_more_than_65536_messages() {
+    codec_testkit::simulation::bmq::broker::run_long(66_000);
+}
+
+#[test]
 fn refused_credentials_end_the_session_after_the_response_is_transmitted() {
     for mut broker in [Broker::new(), Broker::connected(official())] {
         let request = broker.unanswered(&[credentials(), hello(official())].concat());
