@@ -45,6 +45,11 @@ pub fn of_target(target: &str) -> io::Result<Vec<Seed>> {
         "wirescope_ledger" => captures_to_merge(),
         "wirescope_filter" => filters(),
         "wirescope_stats" => streams()?,
+        "bmq_control_json" => [of_protocol(protocol)?, escapes()].concat(),
+        "mx_inspect" => [of_protocol(protocol)?, deep_values()].concat(),
+        "fila_stream" => {
+            [of_protocol(protocol)?, aborted_operations()].concat().iter().flat_map(cut).collect()
+        }
         _ if target.ends_with("_stream") => of_protocol(protocol)?.iter().flat_map(cut).collect(),
         "fila_roundtrip" => [of_protocol(protocol)?, vectors::recorded(), fila_json()].concat(),
         _ if protocol == "fila" => [of_protocol(protocol)?, vectors::recorded()].concat(),
@@ -100,6 +105,37 @@ fn expressions() -> Vec<Seed> {
 /// Gives inputs their numbers as names.
 fn numbered(inputs: impl IntoIterator<Item = Vec<u8>>) -> Vec<Seed> {
     inputs.into_iter().enumerate().map(|(index, input)| (format!("built-{index}"), input)).collect()
+}
+
+/// Returns the insides of JSON strings with escapes: surrogates in pairs, alone and in the wrong order. Each is also in a message.
+fn escapes() -> Vec<Seed> {
+    let insides = [
+        r"\ud83d\ude00",
+        r"a\uD800\uDC00\uDBFF\uDFFF",
+        r"\ud83d",
+        r"\ude00\ud83d",
+        r"\ud83d\u00",
+        r"\u00e9\b\f\/",
+    ];
+    let texts =
+        insides.map(|inside| [inside.into(), format!(r#"{{"adminCommand":{{"command":"{inside}"}}}}"#)]);
+    numbered(texts.into_iter().flatten().map(String::into_bytes))
+}
+
+/// Returns frames with a very deep value inside other containers, after strings that contain brackets. The last is not JSON.
+fn deep_values() -> Vec<Seed> {
+    let texts = [r#"{"a":{"[\"":[{},"}"],"b":[@,1],"c":2}}"#, r#"[[[],{"{":@}],[0]]"#, r#"{"a":[[@]}]"#];
+    numbered(texts.map(|text| crate::mx::frame(text.replace('@', crate::oracle::mx::DEEP).as_bytes())))
+}
+
+/// Returns continued operations of Fila that an `Error` frame aborts: with their last frame after it, and without.
+fn aborted_operations() -> Vec<Seed> {
+    let first = "00000008 14 01 00000007 0000";
+    let other = "00000008 14 01 00000008 0000";
+    let error = "0000000b fe 00 00000007 ff 0000 0000";
+    let last = "00000008 14 00 00000007 0000";
+    let streams = [[first, error, last, first, last], [first, other, error, error, first]];
+    numbered(streams.map(|frames| crate::fixtures::hex(&frames.concat())))
 }
 
 /// Returns zlib streams with each kind of block.

@@ -16,6 +16,13 @@ use mx_codec::{
 use serde::de::IgnoredAny;
 use tokio_util::codec::Encoder;
 
+/// Stands for a value so deep that the scanner forgets the containers around it, and reads their text again. Inputs of that
+/// length would make fuzzing slow.
+pub const DEEP: &str = "<deep>";
+
+/// The number of objects in that value, and of arrays. The scanner remembers 32,768 levels.
+const DEEP_PAIRS: usize = 16_400;
+
 /// Checks that decoding does not panic or allocate, and that errors point at the invalid bytes.
 ///
 /// # Panics
@@ -29,7 +36,7 @@ pub fn mx_decode(data: &[u8]) {
 }
 
 /// Checks that decoding any bytes does not panic or allocate, gives consistent results, and agrees with
-/// serde_json.
+/// serde_json. The first [`DEEP`] in a text is also read as a very deep value.
 ///
 /// # Panics
 /// Panics if a check fails.
@@ -37,6 +44,9 @@ pub fn mx_inspect(data: &[u8]) {
     each_text(data, |text| {
         if let Ok(text) = std::str::from_utf8(text) {
             json(text);
+            if let Some((before, after)) = text.split_once(DEEP) {
+                json(&[before, &r#"{"":["#.repeat(DEEP_PAIRS), &"]}".repeat(DEEP_PAIRS), after].concat());
+            }
         }
         text_decodes(text);
     });

@@ -7,7 +7,8 @@ use crate::generate::control;
 use bmq_codec::build::{RecoveryBuilder, StorageBuilder, cluster_state_event, replication_receipt_event};
 use bmq_codec::interbroker::NewClusterStateRecord;
 use bmq_codec::schema::{
-    AuthenticationMessage, ClusterMessage, ControlMessage, ElectorMessage, NegotiationMessage, Schema, Style,
+    AdminCommand, AuthenticationMessage, ClusterMessage, ControlMessage, ElectorMessage, NegotiationMessage,
+    Schema, Style,
 };
 use bmq_codec::{Body, EncodingType, Event, EventHeader, EventType, Features, SchemaMessage};
 
@@ -86,13 +87,14 @@ pub fn bmq_ber(data: &[u8]) {
     bodies(data, &mut |body| each_type!(body, ber));
 }
 
-/// Checks decoding any bytes as JSON, and as the text of features.
+/// Checks decoding any bytes as JSON, as the inside of a JSON string, and as the text of features.
 ///
 /// # Panics
 /// Panics if a check fails.
 pub fn bmq_control_json(data: &[u8]) {
     bodies(data, &mut |body| each_type!(body, json));
     if let Ok(text) = std::str::from_utf8(data) {
+        escapes(text);
         alloc_count::none("features", || {
             let features = Features::new(text);
             show(&features.encoding());
@@ -107,6 +109,19 @@ pub fn bmq_control_json(data: &[u8]) {
             }
         });
     }
+}
+
+/// Checks that each string which serde_json reads gives the same text in a control message.
+fn escapes(inside: &str) {
+    let string = format!(r#""{inside}""#);
+    let Ok(text) = serde_json::from_str::<String>(&string) else { return };
+    let json = format!(r#"{{"rId":1,"adminCommand":{{"command":{string}}}}}"#);
+    let expected = ControlMessage::new(1, AdminCommand { command: text.as_str().into() });
+    assert_eq!(
+        ControlMessage::from_json(json.as_bytes(), &mut Vec::new()),
+        Ok(expected),
+        "the text of {string}"
+    );
 }
 
 /// Generates control messages, and checks them in events of both encodings.

@@ -263,6 +263,7 @@ fn items<T: Item>(event: &Event<'_>, items: &Items<'_, T>) {
 
 fn messages<K: Kind>(event: &Event<'_>, all: &Messages<'_, K>, more: impl Fn(&Message<'_, K>)) {
     show(all);
+    skipping(event, all.clone());
     let mut end = event.body_offset();
     for message in all.clone() {
         match message {
@@ -276,6 +277,41 @@ fn messages<K: Kind>(event: &Event<'_>, all: &Messages<'_, K>, more: impl Fn(&Me
         }
     }
     assert_eq!(end, event.bytes().len(), "messages fill the event");
+}
+
+/// Checks `skip_malformed` at each message: against the decoder if that accepts the message, and always against the
+/// diagram of the header.
+fn skipping<K: Kind>(event: &Event<'_>, mut messages: Messages<'_, K>) {
+    while !messages.rest().is_empty() {
+        let bytes = messages.rest();
+        let mut decoder = messages.clone();
+        let ids = messages.skip_malformed();
+        if let Some(Ok(message)) = decoder.next() {
+            assert_eq!(
+                message.offset() + bytes.len(),
+                event.bytes().len(),
+                "the offset after a skipped message"
+            );
+            assert_eq!(messages.rest(), decoder.rest(), "skipping and decoding end at different bytes");
+            assert!(
+                ids.is_none_or(|ids| ids == (message.queue_id(), message.guid())),
+                "the ids of another message"
+            );
+        }
+        let word =
+            |at: usize| bytes.get(at..at + 4).map_or(0, |word| u32::from_be_bytes(word.try_into().unwrap()));
+        let len = 4 * (word(0) & 0x0FFF_FFFF) as usize;
+        let header_len = 4 * (word(4) & 0x1F) as usize;
+        let has_ids = (28..=bytes.len()).contains(&header_len);
+        let expected = has_ids.then(|| (word(8), MessageGuid(bytes[12..28].try_into().unwrap())));
+        assert_eq!(ids, expected, "the ids of a skipped message");
+        let has_end = 8 <= header_len && header_len <= len && len <= bytes.len();
+        assert_eq!(
+            messages.rest(),
+            if has_end { &bytes[len..] } else { &[] },
+            "the bytes after a skipped message"
+        );
+    }
 }
 
 fn walk_message<K: Kind>(event: &Event<'_>, message: &Message<'_, K>) {
