@@ -6,9 +6,11 @@ use super::replace::replace;
 use super::{Failure, Outcome};
 use crate::generate::{GenerateError, Generator, Wanted, types_in};
 use crate::protocol::Protocol;
+use crate::text::plain::Plain;
 use crate::{Layout, Options, Stream};
 use bmq_codec::{Dialect, EncodingType};
 use clap::{Args, ValueEnum};
+use std::fs;
 use std::io::Write;
 use std::path::PathBuf;
 
@@ -32,9 +34,15 @@ pub(super) struct GenerateArgs {
     /// The output file [default: standard output, unless it is a terminal]
     #[arg(short, long, value_name = "FILE")]
     output: Option<PathBuf>,
+    /// Write one file for each frame into this folder, as fuzzers want them. The frames of a continued Fila operation share a file
+    #[arg(long, value_name = "FOLDER", conflicts_with = "output")]
+    split: Option<PathBuf>,
     /// List the types of the protocol, or of all protocols
-    #[arg(long, conflicts_with_all = ["json", "output", "count"])]
+    #[arg(long, conflicts_with_all = ["json", "output", "count", "split"])]
     list: bool,
+    /// Use values as real peers send them, instead of extreme ones: valid URIs, small ids, names in UTF-8, and the payload of each MessageX command
+    #[arg(long)]
+    realistic: bool,
     /// The length of each payload. For MessageX, the length of its JSON, at least 11
     #[arg(long, value_name = "BYTES", value_parser = clap::value_parser!(u32).range(1..=16 << 20))]
     payload_size: Option<u32>,
@@ -117,6 +125,7 @@ impl GenerateArgs {
                 GenerateLayout::Specified => Layout::SPECIFIED,
                 GenerateLayout::Deployed => Layout::DEPLOYED,
             },
+            realistic: self.realistic,
         }
     }
 }
@@ -134,14 +143,23 @@ pub(super) fn run(args: &GenerateArgs) -> Result<Outcome, Failure> {
     }
     let protocol = named.ok_or_else(|| Failure::Usage("gen needs a protocol: bmq, fila or mx".into()))?;
     let mut generator = Generator::new(protocol, &args.name, args.seed, &args.wanted())?;
-    match &args.output {
-        Some(path) => replace(path, |out| write(args, protocol, &mut generator, out))?,
-        None => {
-            if !args.json {
-                refuse_terminal()?;
-            }
-            write(args, protocol, &mut generator, &mut plain())?;
+    let count = args.count.unwrap_or_else(|| generator.turn());
+    if let Some(folder) = &args.split {
+        let cannot = |error| Failure::Usage(format!("cannot write {}: {error}", Plain(folder.display())));
+        fs::create_dir_all(folder).map_err(cannot)?;
+        let extension = if args.json { "jsonl" } else { "bin" };
+        for number in 1..=count {
+            // With the protocol and the seed in their names, the files of several runs can share a folder.
+            let path = folder.join(format!("{protocol}-{}-{number:06}.{extension}", args.seed));
+            replace(&path, |out| write(args, protocol, &mut generator, 1, out))?;
         }
+    } else if let Some(path) = &args.output {
+        replace(path, |out| write(args, protocol, &mut generator, count, out))?;
+    } else {
+        if !args.json {
+            refuse_terminal()?;
+        }
+        write(args, protocol, &mut generator, count, &mut plain())?;
     }
     Ok(Outcome::Clean)
 }
@@ -150,11 +168,12 @@ fn write(
     args: &GenerateArgs,
     protocol: Protocol,
     generator: &mut Generator,
+    count: usize,
     mut out: &mut dyn Write,
 ) -> Result<(), Failure> {
     let options = Options { show_secrets: true, layout: Some(args.wanted().layout), ..Options::default() };
     let mut stream = Stream::new(protocol, &options);
-    for _ in 0..args.count.unwrap_or_else(|| generator.turn()) {
+    for _ in 0..count {
         let frame = generator.frame()?;
         if !args.json {
             out.write_all(&frame)?;

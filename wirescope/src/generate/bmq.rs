@@ -7,7 +7,7 @@ use bmq_codec::schema::{
     AuthenticationMessage, ClusterMessage, ControlMessage, ElectorMessage, Member, NegotiationMessage,
     Part as _, Shape,
 };
-use bmq_codec::{Body, EncodingType, Event, EventType, SchemaEvent};
+use bmq_codec::{Body, Dialect, EncodingType, Event, EventType, SchemaEvent};
 
 /// Returns the event types. Those with a schema message have one entry for each, such as `CONTROL.openQueue`.
 pub(super) fn types() -> Vec<String> {
@@ -77,7 +77,8 @@ pub(super) fn frame(
         drawn(AnyEvent::schema(event_type, shape, &path, source))?
     };
     if let AnyEvent::Put(dialect, _) | AnyEvent::Push(dialect, _) = &mut event {
-        *dialect = wanted.dialect;
+        // Realistic messages replace these, which are read back strictly first.
+        *dialect = if wanted.realistic { Dialect::Official } else { wanted.dialect };
     }
     let bytes = event.bytes().map_err(|error| GenerateError::new(error.to_string()))?;
     // Election messages are always in BER.

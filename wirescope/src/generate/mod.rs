@@ -2,7 +2,7 @@
 //!
 //! The same seed, types and options give the same bytes on every platform. The frames come from the feature
 //! `arbitrary` of the codecs. They decode without errors or findings, even in strict mode, except for those
-//! in the dialect of the Node.js SDK.
+//! in the dialect of the Node.js SDK. Their values are extreme, unless you set [`Wanted::realistic`].
 //!
 //! ```
 //! use wirescope::generate::{Generator, Wanted};
@@ -18,6 +18,7 @@
 mod bmq;
 mod fila;
 mod mx;
+mod realistic;
 mod seed;
 mod valid;
 mod wanted;

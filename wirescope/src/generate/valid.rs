@@ -8,6 +8,23 @@ use serde_json::{Map, Value, json};
 /// The maximum length of a message that is corrected. Longer ones consist of payloads, which have no rules.
 const LONGEST: usize = 1 << 20;
 
+/// The members of Fila that have rules, all of which allow 0.
+pub(super) const ZERO_IS_VALID: [&str; 13] = [
+    "ordering",
+    "when_ordering_key_missing",
+    "script_failure",
+    "backoff",
+    "backoff_max_ms",
+    "delivery_durability",
+    "reclaim_grace_ms",
+    "reclassify",
+    "on_enqueue_change",
+    "on_failure_change",
+    "bucket_kind",
+    "mode",
+    "pause_ms",
+];
+
 /// Returns the frame if it has no findings, or a similar one without them; `None` if there is no such frame.
 pub(super) fn valid(
     protocol: Protocol,
@@ -43,22 +60,7 @@ fn correct(fields: &mut Map<String, Value>) {
             ("ordering_key" | "dedup_key" | "values", _) => *value = json!([]),
             ("on_enqueue_script" | "on_failure_script", _) => *value = "".into(),
             ("protocol_version", _) => *value = 1.into(),
-            (
-                "ordering"
-                | "when_ordering_key_missing"
-                | "script_failure"
-                | "backoff"
-                | "backoff_max_ms"
-                | "delivery_durability"
-                | "reclaim_grace_ms"
-                | "reclassify"
-                | "on_enqueue_change"
-                | "on_failure_change"
-                | "bucket_kind"
-                | "mode"
-                | "pause_ms",
-                _,
-            ) => *value = 0.into(),
+            _ if ZERO_IS_VALID.contains(&name.as_str()) => *value = 0.into(),
             // BlazingMQ: the flags READ and WRITE belong to these counts.
             ("handleParameters", Value::Object(parameters)) => {
                 for (name, number) in [("flags", 6), ("readCount", 1), ("writeCount", 1), ("adminCount", 0)] {

@@ -1,7 +1,7 @@
 //! Requirements for a frame, apart from its type.
 
-use super::GenerateError;
 use super::seed::Seed;
+use super::{GenerateError, realistic};
 use crate::protocol::Protocol;
 use crate::{Encoder, Layout, Options, Stream, hex};
 use bmq_codec::{Dialect, EncodingType, Strictness};
@@ -27,6 +27,9 @@ pub struct Wanted {
     pub max_frame: Option<u32>,
     /// Fila: the layout of the messages.
     pub layout: &'static Layout,
+    /// True for values as real peers send them: valid URIs, small ids, names in UTF-8, and the payload of each MessageX
+    /// command. For MessageX, [`payload`](Self::payload) then applies to the published or delivered message.
+    pub realistic: bool,
 }
 
 impl Default for Wanted {
@@ -40,6 +43,7 @@ impl Default for Wanted {
             encoding: EncodingType::BER,
             max_frame: None,
             layout: Layout::SPECIFIED,
+            realistic: false,
         }
     }
 }
@@ -88,7 +92,7 @@ impl Wanted {
     }
 
     /// Returns a frame that meets the requirements, by editing and encoding its line. `None` if a list without items needs some,
-    /// so that another frame must be generated.
+    /// or if the frame cannot become realistic, so that another frame must be generated.
     pub(super) fn apply(
         &self,
         protocol: Protocol,
@@ -99,20 +103,29 @@ impl Wanted {
             && self.items.is_none()
             && self.properties.is_none()
             && self.compressed.is_none()
+            && !self.realistic
         {
             return Ok(Some(frame.to_vec()));
         }
         let mut line = line(protocol, self.layout, frame)?;
+        // The line of a malformed frame encodes to its old bytes.
+        if self.realistic && line.contains_key("error") {
+            return Ok(None);
+        }
+        let kind = line.get("type").and_then(Value::as_str).unwrap_or_default().to_owned();
         let Some(message) = line.get_mut("message").and_then(Value::as_object_mut) else {
             return Ok(Some(frame.to_vec()));
         };
         if !self.set_items(message) {
             return Ok(None);
         }
-        if protocol == Protocol::Mx {
-            self.set_json_payload(message);
-        } else {
+        if self.realistic && !realistic::rewrite(protocol, &kind, message, self, seed) {
+            return Ok(None);
+        }
+        if protocol != Protocol::Mx {
             self.set_payloads(message, seed);
+        } else if !self.realistic {
+            self.set_json_payload(message);
         }
         line.remove("raw");
         Encoder::new().encode(&line).map(Some).map_err(|error| GenerateError::new(error.to_string()))
@@ -135,8 +148,7 @@ impl Wanted {
         let had = message.contains_key("payload") || message.contains_key("payloadText");
         if let Some(len) = self.payload.filter(|_| had) {
             message.remove("payloadText");
-            let text = "x".repeat(len.saturating_sub(r#"{"data":""}"#.len()));
-            message.insert("payload".into(), json!({ "data": text }));
+            message.insert("payload".into(), json_of_length(len));
         }
     }
 
@@ -161,6 +173,11 @@ impl Wanted {
             message.remove("crc32c");
         }
     }
+}
+
+/// Returns an object whose JSON has `len` bytes, or at least 11.
+pub(super) fn json_of_length(len: usize) -> Value {
+    json!({ "data": "x".repeat(len.saturating_sub(r#"{"data":""}"#.len())) })
 }
 
 /// Sets properties with each type in turn.

@@ -12,7 +12,7 @@ fn wirescope(args: &[&str]) -> std::process::Output {
 }
 
 /// Returns the lines of a stream. With strict reading, none may have an error or a finding.
-fn lines(protocol: Protocol, bytes: &[u8], context: &str) -> Vec<Line> {
+pub(crate) fn lines(protocol: Protocol, bytes: &[u8], context: &str) -> Vec<Line> {
     let mut options = Options::default();
     options.show_secrets = true;
     // The other dialect is always a finding.
@@ -30,7 +30,7 @@ fn lines(protocol: Protocol, bytes: &[u8], context: &str) -> Vec<Line> {
     lines
 }
 
-fn stream(protocol: Protocol, name: &str, seed: u64, count: usize, wanted: &Wanted) -> Vec<u8> {
+pub(crate) fn stream(protocol: Protocol, name: &str, seed: u64, count: usize, wanted: &Wanted) -> Vec<u8> {
     let mut generator = Generator::new(protocol, name, seed, wanted).unwrap();
     (0..count).flat_map(|_| generator.frame().unwrap()).collect()
 }
@@ -225,6 +225,26 @@ fn slow_detects_the_protocol_of_every_single_type() {
 }
 
 #[test]
+fn writes_one_file_for_each_frame() {
+    let folder = tempfile::tempdir().unwrap();
+    let folder = folder.path().join("new/corpus");
+    let args = ["gen", "--protocol", "bmq", "--realistic", "--type", "PUSH", "--count", "12", "--seed", "7"];
+    for form in [&[][..], &["--json"]] {
+        let output = wirescope(&[&args[..], form, &["--split", folder.to_str().unwrap()]].concat());
+        assert_eq!((output.status.code(), output.stdout.len()), (Some(0), 0));
+    }
+    assert_eq!(std::fs::read_dir(&folder).unwrap().count(), 24);
+    let mut all = Vec::new();
+    for number in 1..=12 {
+        let read = |extension| std::fs::read(folder.join(format!("bmq-7-{number:06}.{extension}"))).unwrap();
+        let [line] = &lines(Protocol::Bmq, &read("bin"), "split")[..] else { panic!("not one frame") };
+        assert_eq!(serde_json::from_slice::<Value>(&read("jsonl")).unwrap()["message"], line.json["message"]);
+        all.extend(read("bin"));
+    }
+    assert_eq!(all, wirescope(&args).stdout);
+}
+
+#[test]
 fn writes_files_and_rejects_wrong_usage() {
     let folder = tempfile::tempdir().unwrap();
     let file = folder.path().join("frames");
@@ -239,6 +259,8 @@ fn writes_files_and_rejects_wrong_usage() {
         (&["gen", "--protocol", "bmq", "--max-frame", "100"], "bmq has no frames that are continued"),
         (&["gen", "--protocol", "fila", "--max-frame", "6"], "leaves no room for a body"),
         (&["gen", "--protocol", "mx", "-o", "/no/such/folder/file"], "cannot write"),
+        (&["gen", "--protocol", "mx", "--split", name], "cannot write"),
+        (&["gen", "--protocol", "mx", "--split", name, "-o", name], "cannot be used with"),
         (&["gen"], "--protocol"),
     ] {
         let output = wirescope(args);

@@ -22,6 +22,7 @@ mod partial;
 mod pcap;
 mod program;
 mod proxy;
+mod realistic;
 mod reassembly;
 mod released;
 mod resync;
