@@ -53,7 +53,7 @@
 //! - **RabbitMQ's `x-delivery-count`** is a [retry count](RetryCount), which routes read and remove. It is left out of a first delivery.
 //! - **A publisher's `sqs.ApproximateReceiveCount` or `asb.delivery-count`** is left out, so that it cannot pass for the broker's.
 //! - **An AMQP 1.0 expiry** is also sent as `ttl`, because RabbitMQ ignores `absolute-expiry-time`.
-//! - **A received `ttl`** limits the lifetime that senders set, also if `absolute-expiry-time` is later.
+//! - **A received `ttl`** ends the life of a message, also if `absolute-expiry-time` is later.
 //! - **A `TimeToLive` of Service Bus** gives the expiry if `ExpiresAt` is missing, unless it is 0 or means "never".
 //! - **AMQP 1.0 ids** keep their type on the way to AMQP 1.0, so that a reply still matches its request.
 //! - **Attributes of SNS notifications** become headers.
