@@ -139,6 +139,26 @@ fn the_messagex_broker_passes_each_command_to_its_application() {
 }
 
 #[test]
+fn a_messagex_broker_without_queues_can_declare_each_queue() {
+    let commands = lines(Protocol::Mx, &stream(Protocol::Mx, "COMMAND", 1, 400, &realistic()), "mx");
+    let messages = commands.iter().map(|line| &line.json["message"]);
+    let mut alone = BTreeSet::new();
+    let mut dead_letter_queues = BTreeSet::new();
+    for message in messages.filter(|message| message["command"] == names::QUEUE_DECLARE) {
+        let name = message["payload"]["name"].as_str().unwrap();
+        if let Some(other) = message["payload"].get("deadLetterQueue") {
+            assert_ne!(other, name);
+            dead_letter_queues.insert(other.as_str().unwrap());
+        } else {
+            alone.insert(name);
+        }
+    }
+    // The broker refuses a dead-letter queue that does not exist.
+    assert!(!dead_letter_queues.is_empty());
+    assert!(dead_letter_queues.is_subset(&alone), "{dead_letter_queues:?} are not among {alone:?}");
+}
+
+#[test]
 fn each_messagex_response_and_event_has_a_typed_payload() {
     let mut found = BTreeSet::new();
     for frame in [("RESPONSE", 200), ("EVENT", 8)]

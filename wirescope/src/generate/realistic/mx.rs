@@ -6,6 +6,7 @@ use mx_codec::names;
 use serde_json::{Map, Value, json};
 
 const EXCHANGE: &str = "shop";
+const DEAD_LETTER_QUEUE: &str = QUEUES[3];
 const ROUTING_KEY: &str = "order.created";
 
 /// Returns the message of a line. `body_len` is the length of the JSON that is published or delivered.
@@ -54,15 +55,22 @@ fn payloads(command: &str, body: &Value, seed: &mut Seed) -> (Value, Value) {
             json!({ "authenticated": true, "username": "guest", "connectionId": id, "message": "authenticated" }),
         ),
         names::QUEUE_DECLARE => {
-            let declared = json!({
+            let mut declared = json!({
                 "name": queue,
                 "durable": flag,
                 "exclusive": false,
                 "autoDelete": false,
                 "maxDeliveryCount": 1 + seed.below(10),
-                "deadLetterQueue": format!("{queue}.dead"),
             });
-            (declared.clone(), json!({ "queue": with_id(&declared) }))
+            // A dead-letter queue must exist, so it is a queue that other commands declare.
+            let dead_letter_queue = (queue != DEAD_LETTER_QUEUE && flag).then_some(DEAD_LETTER_QUEUE);
+            let mut created = with_id(&declared);
+            created["deadLetterQueue"] = dead_letter_queue.into();
+            // The broker refuses `null` in a command.
+            if let Some(name) = dead_letter_queue {
+                declared["deadLetterQueue"] = name.into();
+            }
+            (declared, json!({ "queue": created }))
         }
         names::QUEUE_DELETE => {
             (json!({ "queueName": queue }), json!({ "queueName": queue, "deleted": true }))
