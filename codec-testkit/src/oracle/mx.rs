@@ -16,7 +16,7 @@ use mx_codec::{
 use serde::de::IgnoredAny;
 use tokio_util::codec::Encoder;
 
-/// Stands for a value so deep that the scanner forgets the containers around it, and reads their text again. Inputs of that
+/// A placeholder for a value so deep that the scanner forgets the containers around it, and reads their text again. Inputs of that
 /// length would make fuzzing slow.
 pub const DEEP: &str = "<deep>";
 

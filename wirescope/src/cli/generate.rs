@@ -34,7 +34,8 @@ pub(super) struct GenerateArgs {
     /// The output file [default: standard output, unless it is a terminal]
     #[arg(short, long, value_name = "FILE")]
     output: Option<PathBuf>,
-    /// Write one file for each frame into this folder, as fuzzers want them. The frames of a continued Fila operation share a file
+    /// Write one file for each frame into this folder, such as bmq-7-000001.bin for the seed 7. Files with the same names are
+    /// replaced. The frames of a continued Fila operation share a file
     #[arg(long, value_name = "FOLDER", conflicts_with = "output")]
     split: Option<PathBuf>,
     /// List the types of the protocol, or of all protocols
@@ -43,7 +44,8 @@ pub(super) struct GenerateArgs {
     /// Use values as real peers send them, instead of extreme ones: valid URIs, small ids, names in UTF-8, and the payload of each MessageX command
     #[arg(long)]
     realistic: bool,
-    /// The length of each payload. For MessageX, the length of its JSON, at least 11
+    /// The length of each payload. For MessageX, the length of its JSON, at least 11; with --realistic, the length of the
+    /// published or delivered message
     #[arg(long, value_name = "BYTES", value_parser = clap::value_parser!(u32).range(1..=16 << 20))]
     payload_size: Option<u32>,
     /// The number of items in each list of a Fila message, or of messages in a BlazingMQ event
@@ -149,7 +151,7 @@ pub(super) fn run(args: &GenerateArgs) -> Result<Outcome, Failure> {
         fs::create_dir_all(folder).map_err(cannot)?;
         let extension = if args.json { "jsonl" } else { "bin" };
         for number in 1..=count {
-            // With the protocol and the seed in their names, the files of several runs can share a folder.
+            // Runs with different protocols or seeds can share a folder.
             let path = folder.join(format!("{protocol}-{}-{number:06}.{extension}", args.seed));
             replace(&path, |out| write(args, protocol, &mut generator, 1, out))?;
         }

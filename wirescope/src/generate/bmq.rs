@@ -77,7 +77,7 @@ pub(super) fn frame(
         drawn(AnyEvent::schema(event_type, shape, &path, source))?
     };
     if let AnyEvent::Put(dialect, _) | AnyEvent::Push(dialect, _) = &mut event {
-        // Realistic messages replace these, which are read back strictly first.
+        // The realistic generator first decodes this event in the official dialect, and then sets the wanted one.
         *dialect = if wanted.realistic { Dialect::Official } else { wanted.dialect };
     }
     let bytes = event.bytes().map_err(|error| GenerateError::new(error.to_string()))?;

@@ -8,7 +8,7 @@ use serde_json::{Map, Value, json};
 /// The maximum length of a message that is corrected. Longer ones consist of payloads, which have no rules.
 const LONGEST: usize = 1 << 20;
 
-/// The members of Fila that have rules, all of which allow 0.
+/// The members of Fila that allow only some values. Each allows 0.
 pub(super) const ZERO_IS_VALID: [&str; 13] = [
     "ordering",
     "when_ordering_key_missing",
