@@ -94,20 +94,16 @@ impl Unseen {
 impl Clients {
     /// Returns true if the input seems to be that of BlazingMQ replicas or of a proxy, without their primary.
     pub(super) fn lacks_primary(&self) -> bool {
-        let mut files = 0;
-        for link in self.all.iter().filter(|link| link.replicates) {
-            // A dump is one file.
-            let own = link.coverage.files.max(1);
-            // Only a capture of the primary has several connections with STORAGE events.
-            if files & own != 0 {
-                return false;
-            }
-            files |= own;
+        let links = || self.all.iter().filter(|link| link.storage.is_some()).take(NEAR);
+        if links().next().is_some() {
+            // Only a primary has STORAGE events on several connections at once. A replica has them on one after
+            // another if its primary changes.
+            return !links().all(|link| links().any(|other| link.replicates_with(other)));
         }
         // A proxy passes the messages of its clients to a server at which the input shows no client.
         let has_clients =
             |link: &Client| self.all.iter().any(|one| !one.is_broker && one.server() == link.server());
-        files != 0 || !self.all.iter().filter(|link| link.relays).take(NEAR).all(has_clients)
+        !self.all.iter().filter(|link| link.relays).take(NEAR).all(has_clients)
     }
 }
 

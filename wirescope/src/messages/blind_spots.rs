@@ -78,8 +78,8 @@ impl Ledger {
         if let Some(legs) = self.forwarder.legs {
             let [one, other] = legs.map(|leg| &clients.all[leg]);
             let text = format!(
-                "has the same frames as connection {}, probably through a TCP forwarder, so messages and \
-                 deliveries count twice; capture only one of the two ports",
+                "has the same frames as connection {}, probably through a TCP forwarder, so deliveries \
+                 and messages may count twice; capture only one of the two ports",
                 one.conn.unwrap_or(0),
             );
             add(other.conn, text);

@@ -32,7 +32,7 @@ impl Ledger {
                         message.is_deleted = true;
                     }
                 }
-                self.clients.all[client].replicates = true;
+                self.clients.all[client].add_storage(at.time);
                 return self.clients.all[client].is_broker = true;
             }
             "ELECTOR" | "CLUSTER_STATE" | "RECOVERY" | "PARTITION_SYNC" | "REPLICATION_RECEIPT" => {

@@ -11,6 +11,9 @@ use std::net::SocketAddr;
 /// A length that every BlazingMQ event has that opens a queue. The CONFIRM of one message is shorter.
 const OPEN_QUEUE_BYTES: u64 = 44;
 
+/// The time in which a primary sends an event to all its replicas. An election takes longer.
+const REPLICATION_NANOS: u64 = 100_000_000;
+
 const END: Time = Time(u64::MAX);
 
 #[derive(Default)]
@@ -31,8 +34,8 @@ pub(super) struct Client {
     pub(super) pid: Option<u64>,
     pub(super) host: Option<Box<str>>,
     pub(super) is_broker: bool,
-    /// BlazingMQ: true if a primary sends its storage to a replica on it.
-    pub(super) replicates: bool,
+    /// BlazingMQ: the nanoseconds of the first and the last STORAGE event, which a primary sends to a replica.
+    pub(super) storage: Option<[u64; 2]>,
     /// BlazingMQ: true if it joins two brokers, and has carried a message of a client in the input.
     pub(super) relays: bool,
     /// BlazingMQ: true if it has closed a queue.
@@ -138,6 +141,22 @@ impl Client {
     /// Returns the start of its captures, if it is older.
     pub(super) fn late_start(&self) -> Option<Time> {
         if self.is_late { self.coverage.from } else { None }
+    }
+
+    pub(super) fn add_storage(&mut self, time: Option<Time>) {
+        let nanos = time.map_or(0, |time| time.0);
+        self.storage.get_or_insert([nanos; 2])[1] = nanos;
+    }
+
+    /// Returns true if one file has STORAGE events of this connection and of another one at the same time.
+    pub(super) fn replicates_with(&self, other: &Self) -> bool {
+        let (Some([first, last]), Some([other_first, other_last])) = (self.storage, other.storage) else {
+            return false;
+        };
+        // A dump is one file.
+        let shares_file = self.coverage.files.max(1) & other.coverage.files.max(1) != 0;
+        let pause = first.max(other_first).saturating_sub(last.min(other_last));
+        self.conn != other.conn && shares_file && pause <= REPLICATION_NANOS
     }
 
     pub(super) fn server(&self) -> Option<SocketAddr> {

@@ -155,6 +155,30 @@ fn a_proxy_does_not_show_the_applications_elsewhere() {
 }
 
 #[test]
+fn a_replica_whose_primary_changes_is_no_primary() {
+    let real = run(&["decode", "--json", "--type", "storage", "cluster/cluster-legacy.pcap"], b"").lines();
+    let storage = ("s2c", json!({"protocol": "bmq", "type": "STORAGE", "message": real[0]["message"]}));
+    // Each of these connections has one STORAGE event, in the given second.
+    let result = |seconds: &[u64]| {
+        let mut frames = put(1).to_vec();
+        frames.extend((1..).zip(seconds).map(|(conn, _)| on(conn, storage.clone())));
+        let mut all = packets(&capture(&frames));
+        for packet in &mut all {
+            let is_of = |conn: u8| packet.flow()[..8].chunks(4).any(|address| address == [10, 0, 0, conn]);
+            let second = (1..).zip(seconds).find(|(conn, _)| is_of(*conn)).map_or(1, |(_, second)| *second);
+            packet.time = second * 1_000_000_000;
+        }
+        all.sort_by_key(|packet| packet.time);
+        messages(&file(&all))
+    };
+    assert_result(&result(&[2, 2]), "1 accepted/0", "");
+    // It gets a new primary, or it becomes the primary of two replicas.
+    for seconds in [&[2, 4][..], &[2, 4, 4]] {
+        assert_result(&result(seconds), "1 unknown/0", "proxy or replica");
+    }
+}
+
+#[test]
 fn names_a_lone_consumer_that_settles_nothing() {
     let done = messages(&late(&[push(1), push(2), heartbeat(), on(1, push(3)), on(1, confirm(3))]));
     assert_result(

@@ -59,8 +59,8 @@ fn one_replica_does_not_show_that_all_applications_have_confirmed() {
     let mut frames = bmq_client("bmq://d/q", "a", 1);
     frames.extend([on(1, storage.clone()), on(1, push(1)), push(1), confirm.clone(), on(1, confirm)]);
     assert_eq!(fates(&record(&capture(&frames)).0), "1 unknown/1");
-    // Only a capture of the primary shows a second replica.
-    frames.push(on(2, storage));
+    // Only a capture of the primary shows a second replica at the same time.
+    frames.extend([on(2, storage.clone()), on(1, storage)]);
     assert_eq!(fates(&record(&capture(&frames)).0), "1 confirmed/1");
 }
 
