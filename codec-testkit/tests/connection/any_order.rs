@@ -53,6 +53,24 @@ pub fn offers_no_byte_of_a_socket_that_is_gone<P: Protocol>() {
     }
 }
 
+#[test]
+fn a_length_beyond_the_offer_counts_as_the_whole_offer() {
+    let mut world = World::<Bmq>::ready();
+    assert!(world.produce(10));
+    let mut wait = world.client.wait(world.now).unwrap().unwrap();
+    world.network.up.bytes.extend(wait.write);
+    wait.report(Progress::Wrote(usize::MAX), world.now);
+    assert!(wait.write.is_empty());
+    world.run(MOMENT);
+    assert!(world.has_stored_all() && world.stored.len() == 1);
+
+    let mut wait = world.client.wait(world.now).unwrap().unwrap();
+    let offered = wait.read.len();
+    wait.report(Progress::Read(usize::MAX), world.now);
+    world.client.wait(world.now).unwrap();
+    assert_eq!(world.client.session().fill().buffered_bytes, offered);
+}
+
 fn limit_unsent<P: Protocol>(world: &mut World<P>, max: usize) {
     let session = world.server.session_mut();
     session.set_limits(session.limits().with_max_unsent(max));

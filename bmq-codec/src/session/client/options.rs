@@ -56,6 +56,9 @@ impl PutOptions {
     ///
     /// The result is then [`NeverSent`](super::PutError::NeverSent), and the message is never sent later, or
     /// [`Unknown`](super::PutError::Unknown).
+    ///
+    /// A session has no clock, so the limit starts with the next time that you pass. Without a connection, call
+    /// [`lost`](crate::session::Connection::lost) before an attempt to connect. Otherwise that attempt does not count.
     pub const fn timeout(self, timeout: Duration) -> Self {
         Self { timeout, ..self }
     }

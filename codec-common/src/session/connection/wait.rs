@@ -134,15 +134,13 @@ impl<'c> Wait<'c> {
 
     /// Tells the connection what the socket did. The fields then show what remains: one read, and any number of writes.
     ///
-    /// A kind of report that was not offered is ignored. A length beyond the offer is a bug of the loop: it panics in debug
-    /// builds, and otherwise counts as the whole offer.
+    /// A kind of report that was not offered is ignored. A length beyond the offer counts as the whole offer.
     #[inline]
     pub fn report(&mut self, progress: Progress, now: Duration) {
         let socket = &mut *self.socket;
         socket.has_news = true;
         match progress {
             Progress::Read(len) if self.space_len > 0 => {
-                debug_assert!(len <= self.space_len, "the read is longer than `Wait::read`");
                 socket.received = len.min(self.space_len);
                 socket.read_at = now;
                 socket.is_at_end = len == 0;
@@ -151,10 +149,6 @@ impl<'c> Wait<'c> {
                 self.read = &mut [];
             }
             Progress::Wrote(len @ 1..) if socket.written < self.transmission.len() => {
-                debug_assert!(
-                    socket.written.saturating_add(len) <= self.transmission.len(),
-                    "the write is longer than `Wait::write`"
-                );
                 socket.written = socket.written.saturating_add(len).min(self.transmission.len());
                 socket.has_written = true;
                 socket.wrote_at = socket.wrote_at.max(now);
