@@ -160,9 +160,9 @@ impl Options {
 
     /// Closes the client after this many failed attempts to reconnect in a row. By default, it never gives up.
     ///
-    /// A round of all addresses counts as one attempt, and the first round after a lost connection is free. So with
-    /// three addresses and a limit of 3, the client connects up to 12 times, each with the
-    /// [`connect_timeout`](Self::connect_timeout). [Leaving a node](Self::stall_timeout) does not count.
+    /// A round of all addresses counts as one attempt. With several addresses and a limit above 0, the first round does
+    /// not count. So with three addresses and a limit of 3, the client connects up to 12 times, each with the
+    /// [`connect_timeout`](Self::connect_timeout). [Leaving a node](Self::stall_timeout) does not count either.
     pub fn max_reconnects(self, attempts: u32) -> Self {
         Self { max_reconnects: Some(attempts), ..self }
     }
@@ -210,9 +210,10 @@ impl Options {
     /// Connects to one of the nodes of a cluster. Each attempt takes the next address. By default, the first connection
     /// tries each of them once.
     ///
-    /// If a connection breaks after it has worked for a second, the client first tries the same address again. The
-    /// next one may be a leader without a quorum, which acknowledges messages and then loses them. That risk remains
-    /// if the client's own node is down at the same time. With a single address, the client waits for its node instead.
+    /// **Any change of node can reach a leader without a quorum**, which acknowledges messages and then loses them: the
+    /// repeated ones, and with eventual consistency all. So if a connection breaks after it has worked for a second,
+    /// the client first tries the same address once. After silence, it takes the next one at once. Pass only one address
+    /// if that risk is worse for you than waiting for a node.
     ///
     /// The client keeps your order. Shuffle the list, or restarts of the nodes gather all your clients on one of them.
     /// It stays on a node that is cut off from the others, unless you set a [`stall_timeout`](Self::stall_timeout).
