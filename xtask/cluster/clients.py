@@ -18,7 +18,7 @@ from configuration import DOMAINS
 from network import HOST
 from verdict import Kind, Record
 
-OFFICIAL = (sys.executable, str(Path(__file__).with_name("official.py")))
+OFFICIAL = (sys.executable, str(Path(__file__).with_name("baseline.py")))
 OFFICIAL_SECONDS = 180
 
 

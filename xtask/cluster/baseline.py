@@ -1,8 +1,8 @@
 """The official Python client: as the baseline, and to count what a cluster has stored.
 
-official.py run ADDRESS NUMBERS_URI JOBS_URI    takes the commands that clients.py describes
-official.py fill ADDRESS COUNT URI...           sends COUNT jobs to each queue
-official.py count ADDRESS URI...                prints the payloads of each queue as JSON
+baseline.py run ADDRESS NUMBERS_URI JOBS_URI    takes the commands that clients.py describes
+baseline.py fill ADDRESS COUNT URI...           sends COUNT jobs to each queue
+baseline.py count ADDRESS URI...                prints the payloads of each queue as JSON
 """
 
 import contextlib
@@ -13,7 +13,7 @@ import queue
 import sys
 import threading
 
-import blazingmq
+import blazingmq  # type: ignore[import-not-found]
 
 MARKER = b"end"
 PATIENCE_SECONDS = 60
