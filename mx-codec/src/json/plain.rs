@@ -125,9 +125,17 @@ const fn special(word: u64) -> u64 {
 #[inline]
 fn has_special<const N: usize>(block: &[u8; N]) -> bool {
     const TURNED: u8 = b'"' ^ 0x20;
-    let lowest = block.iter().fold(u8::MAX, |lowest, byte| lowest.min(byte ^ TURNED));
-    let backslash = block.iter().fold(0, |any, byte| any | u8::from(*byte == b'\\'));
-    lowest <= 0x20 || backslash != 0
+    let mut lowest = u8::MAX;
+    let mut has_backslash = false;
+    // No iterator and no `min`: in debug builds, their calls for each byte would take most of the time of long messages.
+    let mut rest = block.as_slice();
+    while let [byte, tail @ ..] = rest {
+        let turned = *byte ^ TURNED;
+        lowest = if turned < lowest { turned } else { lowest };
+        has_backslash |= *byte == b'\\';
+        rest = tail;
+    }
+    lowest <= 0x20 || has_backslash
 }
 
 #[cfg(test)]
