@@ -98,7 +98,8 @@ fn posting_without_waiting_needs_little_more_than_the_limit() {
 }
 
 #[test]
-fn an_idle_client_gives_back_the_memory_of_a_burst() {
+#[ignore = "slow: cargo xtask test --only long"]
+fn slow_an_idle_client_gives_back_the_memory_of_a_burst() {
     let (_broker, runtime, client) = connect(Options::new());
     let window = Subscription { max_unconfirmed_messages: 50_000, ..Subscription::default() };
     let (producer, mut consumer) = runtime.block_on(client.open_with(QUEUE, &[window])).unwrap();

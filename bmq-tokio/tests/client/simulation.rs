@@ -1,7 +1,7 @@
 //! Random calls, dropped futures, handles and receipts, outages, refused and ignored reopens, a node that is cut off, a
 //! leader without a quorum, and slow links, with a paused clock.
 //!
-//! A seed fixes the steps, but not the client's own random waits. `SEEDS=100000` runs more of them.
+//! A seed fixes the steps, but not the client's own random waits. `SEEDS=100000` makes the slow test run more of them.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Arc, Mutex};
@@ -51,8 +51,17 @@ struct World {
 
 #[test]
 fn every_send_and_confirmation_is_written_or_reported() {
-    let seeds = std::env::var("SEEDS").map_or(200, |seeds| seeds.parse().unwrap());
-    for seed in 0..seeds {
+    simulate(0..40);
+}
+
+#[test]
+#[ignore = "slow: cargo xtask test --only long"]
+fn slow_every_send_and_confirmation_is_written_or_reported() {
+    simulate(40..std::env::var("SEEDS").map_or(200, |seeds| seeds.parse().unwrap()));
+}
+
+fn simulate(seeds: std::ops::Range<u64>) {
+    for seed in seeds {
         println!("seed {seed}");
         let runtime = tokio::runtime::Builder::new_current_thread().enable_time().start_paused(true).build();
         runtime.unwrap().block_on(async {

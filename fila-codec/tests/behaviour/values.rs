@@ -224,7 +224,8 @@ fn validate_finds_repeated_throttles() {
 
 // If each comparison of names decoded the earlier throttles again, this would take a quarter of an hour.
 #[test]
-fn validate_reads_long_throttles_once() {
+#[ignore = "slow: cargo xtask test --only long"]
+fn slow_validate_reads_long_throttles_once() {
     let long = [&b"\0\x01a\0\0\xFF\xFF"[..], &[0; 3 * 65_535 + 1]].concat();
     let short = b"\0\x01b\0\0\0\0\0";
     let body = [&b"\0\x01q\0\0\0\0\xFF\xFF"[..], &long.repeat(64), &short.repeat(65_535 - 64)].concat();

@@ -23,6 +23,8 @@ use fila_codec::{
 };
 use serde_json::Value;
 use sha2::{Digest, Sha256};
+use std::collections::BTreeSet;
+use std::ops::Range;
 
 const NEVER: usize = usize::MAX;
 
@@ -60,8 +62,24 @@ fn frame_of(vector: &Value, body: &[u8]) -> Vec<u8> {
 
 #[test]
 fn good_frames_decode_to_their_fields_and_encode_to_their_bytes() {
-    let mut opcodes = std::collections::BTreeSet::new();
+    let opcodes = check_good_frames(0..100_000);
+    assert_eq!(opcodes.len(), 61);
+    assert!(Opcode::ALL.iter().all(|row| opcodes.contains(&row.opcode)));
+}
+
+#[test]
+#[ignore = "slow: cargo xtask test --only long"]
+fn slow_long_good_frames_decode_to_their_fields_and_encode_to_their_bytes() {
+    assert!(!check_good_frames(100_000..u64::MAX).is_empty());
+}
+
+/// Checks the frames of these lengths, and returns their opcodes. Only a long frame states its length.
+fn check_good_frames(lengths: Range<u64>) -> BTreeSet<Opcode> {
+    let mut opcodes = BTreeSet::new();
     for vector in lines("good.jsonl") {
+        if !lengths.contains(&vector["frame_len"].as_u64().unwrap_or(0)) {
+            continue;
+        }
         let name = vector["name"].as_str().unwrap();
         let code = opcode(&vector["opcode"]);
         opcodes.insert(code);
@@ -98,8 +116,7 @@ fn good_frames_decode_to_their_fields_and_encode_to_their_bytes() {
             assert!(problems.iter().any(|problem| violated == problem), "{name}: {problems:?}");
         }
     }
-    assert_eq!(opcodes.len(), 61);
-    assert!(Opcode::ALL.iter().all(|row| opcodes.contains(&row.opcode)));
+    opcodes
 }
 
 #[test]

@@ -89,7 +89,8 @@ mod tests {
     }
 
     #[test]
-    fn knows_every_member_of_every_line() {
+    #[ignore = "slow: cargo xtask test --only long"]
+    fn slow_knows_every_member_of_every_line() {
         let mut seen = 0;
         for folder in ["pcap", "cluster", "bmq/cpp", "bmq/node", "bmq/tolerance"] {
             for entry in fs::read_dir(testdata().join(folder)).unwrap() {

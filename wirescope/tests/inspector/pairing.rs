@@ -168,7 +168,8 @@ fn pairs_heartbeats_in_their_order() {
 
 /// If there are too many open requests, the oldest ones count as unanswered.
 #[test]
-fn limits_the_number_of_open_requests() {
+#[ignore = "slow: cargo xtask test --only long"]
+fn slow_limits_the_number_of_open_requests() {
     let mut pairing = Pairing::new();
     let frames = [0, 0, 0, 8, 0x4B, 2, 0, 0].repeat(70_000);
     let mut asks = direction(Direction::ServerToClient, frames);

@@ -223,7 +223,8 @@ fn check_views(name: &str, all: &[Packet], rounds: u64) -> Vec<Value> {
 }
 
 #[test]
-fn views_of_real_captures_claim_only_what_is_true() {
+#[ignore = "slow: cargo xtask test --only long"]
+fn slow_views_of_real_captures_claim_only_what_is_true() {
     let broker = ["flow", "poison", "two-apps", "broadcast", "full", "restart", "noguid", "priority"];
     let others = [
         "cluster/cluster-legacy.pcap",

@@ -91,7 +91,8 @@ fn configure(encoding: EncodingType, subscriptions: &[u8]) -> Vec<u8> {
 }
 
 #[test]
-fn subscriptions_take_memory_in_proportion_to_their_length() {
+#[ignore = "slow: cargo xtask test --only long"]
+fn slow_subscriptions_take_memory_in_proportion_to_their_length() {
     let mut events = vec![configure(EncodingType::BER, &[0x30, 0].repeat(1_000_000))];
     for count in [4000, 12_000, 45_000] {
         let empty = vec!["{}"; count].join(",");
