@@ -2,7 +2,7 @@
 
 use std::fs;
 
-use anyhow::{Context, Result};
+use anyhow::{Context, Result, bail};
 
 use crate::workspace::Workspace;
 
@@ -35,12 +35,20 @@ fn update(document: &str, table: &str, machine: &str) -> Result<String> {
     let update = |line: &str| match cells(line) {
         Some(old) => {
             let new = table.lines().filter_map(cells).find(|new| new[0] == old[0]);
-            Ok(format!("| {} |\n", new.with_context(|| format!("no result for `{}`", old[0]))?.join(" | ")))
+            let new = new.with_context(|| format!("no result for `{}`", old[0]))?;
+            let [name, ours, baseline, rest @ ..] = &new[..] else { bail!("`{}` has no times", old[0]) };
+            Ok(format!("| {name} | {} | {} | {} |\n", rounded(ours)?, rounded(baseline)?, rest.join(" | ")))
         }
         None if line.starts_with(MACHINE) => Ok(format!("{MACHINE}{machine}\n")),
         None => Ok(format!("{line}\n")),
     };
     document.lines().map(update).collect()
+}
+
+/// Rounds a time to two digits, because the others differ in each run.
+fn rounded(time: &str) -> Result<String> {
+    let time: f64 = format!("{:.1e}", time.parse::<f64>()?).parse()?;
+    Ok(time.to_string())
 }
 
 /// Returns an SVG with a bar for each ratio, and a line at 1.
@@ -69,9 +77,9 @@ mod tests {
 
     #[test]
     fn updates_and_plots_only_the_listed_rows() {
-        let table = "| codec a   | 1 | 2 | 0.50 | 0 |\n| codec b | 3 | 1 | 3.00 | 0 |";
+        let table = "| codec a   | 1.04 | 2081.5 | 0.50 | 0 |\n| codec b | 3 | 1 | 3.00 | 0 |";
         let document = update("Text\nMeasured on old.\n| codec a | 9 |\n", table, "new.").unwrap();
-        assert_eq!(document, "Text\nMeasured on new.\n| codec a | 1 | 2 | 0.50 | 0 |\n");
+        assert_eq!(document, "Text\nMeasured on new.\n| codec a | 1 | 2100 | 0.50 | 0 |\n");
         assert!(plot(&document).unwrap().contains("codec a</text><rect y='-12' width='40'"));
         assert!(update("| codec gone |", table, "").is_err());
     }
