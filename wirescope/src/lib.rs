@@ -30,6 +30,7 @@
 //! # Ok::<(), wirescope::EncodeLineError>(())
 //! ```
 #![forbid(unsafe_code)]
+#![cfg_attr(docsrs, feature(doc_cfg))]
 
 #[cfg(feature = "cli")]
 pub mod cli;

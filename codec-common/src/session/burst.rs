@@ -10,8 +10,8 @@ const PATIENCE: Duration = Duration::from_secs(1);
 ///
 /// Fresh memory costs several times as much as filling it, so a stream of long frames must not release the
 /// buffer whenever that is empty.
-#[derive(Debug, Default)]
-pub struct Burst {
+#[derive(Debug)]
+pub(super) struct Burst {
     len: usize,
     end: Option<Duration>,
 }
@@ -21,7 +21,7 @@ impl Burst {
 
     /// Records the number of bytes in the buffer.
     #[inline]
-    pub fn received(&mut self, buffered: usize, now: Duration) {
+    pub(super) fn received(&mut self, buffered: usize, now: Duration) {
         // Short frames do not keep the memory of long ones.
         if buffered >= super::SMALL.max(self.len / 2) {
             self.len = self.len.max(buffered);
@@ -31,7 +31,7 @@ impl Burst {
 
     /// Ends the burst if its time is over.
     #[inline]
-    pub const fn set_time(&mut self, now: Duration) {
+    pub(super) const fn set_time(&mut self, now: Duration) {
         if let Some(end) = self.end
             && is_due(end, now)
         {
@@ -41,15 +41,13 @@ impl Burst {
 
     /// Returns the number of bytes to [expect](crate::frame::FrameDecoder::expect).
     #[inline]
-    #[must_use]
-    pub const fn expected(&self) -> usize {
+    pub(super) const fn expected(&self) -> usize {
         self.len
     }
 
     /// Returns the time at which the burst ends.
     #[inline]
-    #[must_use]
-    pub const fn deadline(&self) -> Option<Duration> {
+    pub(super) const fn deadline(&self) -> Option<Duration> {
         self.end
     }
 }

@@ -1,6 +1,7 @@
 //! The state with which all sessions keep the contract.
 
-use super::{Burst, Fill, Heartbeat, LARGE, SMALL, SessionLimits, earlier, is_due, move_bytes};
+use super::burst::Burst;
+use super::{Fill, Heartbeat, LARGE, SMALL, SessionLimits, earlier, is_due, move_bytes};
 use crate::frame::{FrameDecoder, FrameHeader};
 use alloc::vec::Vec;
 use core::time::Duration;
@@ -9,7 +10,7 @@ use core::time::Duration;
 pub const LOGIN_FRAME: usize = 128 * 1024;
 
 /// The most bytes that wait for a client that is not logged in.
-pub const LOGIN_UNSENT: usize = 1 << 20;
+const LOGIN_UNSENT: usize = 1 << 20;
 
 /// The number of unsent bytes from which a server stops reading.
 const CONGESTED: usize = 1 << 20;
@@ -436,9 +437,9 @@ impl Guard {
     /// # Errors
     /// If too many wait.
     #[inline]
-    pub fn check_unsent(&self, unsent: usize, is_logged_in: bool) -> Result<(), Overrun> {
+    pub fn check_unsent(&self, unsent: usize) -> Result<(), Overrun> {
         let max = self.limits.max_unsent();
-        let max = if is_logged_in { max } else { max.min(LOGIN_UNSENT) };
+        let max = if self.is_logged_in { max } else { max.min(LOGIN_UNSENT) };
         if unsent > max && !self.is_earlier_read { Err(Overrun::Unsent) } else { Ok(()) }
     }
 

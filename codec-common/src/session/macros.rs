@@ -4,7 +4,8 @@
 ///
 /// `Output` has a field `guard`. The trait's other methods call those of `Output` and `Input` with the same names.
 /// A block after the types contains further methods of the trait. Documentation before the types of a client is added
-/// to that of `pause_reading`.
+/// to that of `pause_reading`. A server also gets the methods that are the same in all servers, for which its `Output`
+/// has `unsent_len`.
 ///
 /// This starts the last part of the page of `Output`, so only methods of the layer below `Connection` may follow it.
 #[doc(hidden)]
@@ -14,9 +15,46 @@ macro_rules! impl_session {
         $crate::impl_session!(|_output| false; $(#[$pause_doc])* $output, $($types)+);
     };
     (server $output:ident, $($types:tt)+) => {
+        /// # The fill level
+        impl $output {
+            /// Returns how full the session is.
+            ///
+            /// `pending` counts the requests and messages that you have taken and not answered, and `stored_bytes`
+            /// is their length. If that is too much for you, [pause reading](Self::pause_reading).
+            #[inline]
+            #[must_use]
+            pub const fn fill(&self) -> $crate::session::Fill {
+                self.guard.fill(self.guard.unanswered.count, self.guard.unanswered.bytes, self.unsent_len())
+            }
+
+            /// Returns the number of bytes to send.
+            #[deprecated(since = "0.1.3", note = "use `fill().unsent_bytes`")]
+            #[must_use]
+            pub const fn untransmitted_bytes(&self) -> usize {
+                self.unsent_len()
+            }
+
+            /// Sets [`max_unsent`](codec_common::session::SessionLimits::max_unsent), and makes it the default.
+            #[deprecated(since = "0.1.3", note = "use `set_limits` with `with_max_unsent`")]
+            pub const fn set_max_untransmitted_bytes(&mut self, max: usize) {
+                self.guard.set_defaults(self.guard.defaults().with_max_unsent(max));
+                self.set_limits(self.limits().with_max_unsent(max));
+            }
+        }
+
         $crate::impl_session!(
             |output| output.guard.is_congested(output.fill().unsent_bytes); $output, $($types)+
         );
+
+        impl $output {
+            /// Removes and returns the bytes to send.
+            #[must_use = "the session does not keep the bytes"]
+            pub fn transmit(&mut self) -> alloc::vec::Vec<u8> {
+                let mut bytes = alloc::vec::Vec::new();
+                self.transmit_into(&mut bytes);
+                bytes
+            }
+        }
     };
     (|$this:ident| $is_congested:expr; $(#[$pause_doc:meta])* $output:ident, $input:ident, $event:ident, $error:ident $({ $($more:tt)* })?) => {
         /// # Back pressure and limits
@@ -136,52 +174,4 @@ macro_rules! impl_session {
             Self::$name(self)
         }
     )+};
-}
-
-/// Does the same as `impl_session!(server ..)`, and adds the methods that are the same in all servers.
-///
-/// `Output` has the methods `unsent_len` and `transmit_into`.
-#[doc(hidden)]
-#[macro_export]
-macro_rules! impl_server {
-    ($output:ident, $($types:tt)+) => {
-        /// # The fill level
-        impl $output {
-            /// Returns how full the session is.
-            ///
-            /// `pending` counts the requests and messages that you have taken and not answered, and `stored_bytes`
-            /// is their length. If that is too much for you, [pause reading](Self::pause_reading).
-            #[inline]
-            #[must_use]
-            pub const fn fill(&self) -> $crate::session::Fill {
-                self.guard.fill(self.guard.unanswered.count, self.guard.unanswered.bytes, self.unsent_len())
-            }
-
-            /// Returns the number of bytes to send.
-            #[deprecated(since = "0.1.3", note = "use `fill().unsent_bytes`")]
-            #[must_use]
-            pub const fn untransmitted_bytes(&self) -> usize {
-                self.unsent_len()
-            }
-
-            /// Sets [`max_unsent`](codec_common::session::SessionLimits::max_unsent), and makes it the default.
-            #[deprecated(since = "0.1.3", note = "use `set_limits` with `with_max_unsent`")]
-            pub const fn set_max_untransmitted_bytes(&mut self, max: usize) {
-                self.guard.set_defaults(self.guard.defaults().with_max_unsent(max));
-                self.set_limits(self.limits().with_max_unsent(max));
-            }
-        }
-
-        $crate::impl_session!(server $output, $($types)+);
-
-        impl $output {
-            /// Removes and returns the bytes to send.
-            #[must_use = "the session does not keep the bytes"]
-            pub fn transmit(&mut self) -> alloc::vec::Vec<u8> {
-                let mut bytes = alloc::vec::Vec::new();
-                self.transmit_into(&mut bytes);
-                bytes
-            }
-        }
-    };
 }

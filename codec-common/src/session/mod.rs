@@ -13,15 +13,13 @@ mod limits;
 mod macros;
 mod pending;
 
-// The codecs of all releases must compile with this crate, so the hidden items cannot change either.
-#[doc(hidden)]
-pub use burst::Burst;
+// The hidden items can change in any release, because our crates depend on exactly their own version of this one.
 #[doc(hidden)]
 pub use connection::Role;
 pub use connection::{Connection, ConnectionError, Progress, Wait};
 pub use contract::Session;
 #[doc(hidden)]
-pub use guard::{Guard, LOGIN_FRAME, LOGIN_UNSENT, Load, Overrun};
+pub use guard::{Guard, LOGIN_FRAME, Load, Overrun};
 pub use limits::SessionLimits;
 pub use pending::Pending;
 
@@ -52,20 +50,11 @@ pub struct Fill {
     pub buffered_bytes: usize,
 }
 
-impl Fill {
-    #[doc(hidden)]
-    #[must_use]
-    pub const fn new(pending: usize, stored_bytes: usize, unsent_bytes: usize) -> Self {
-        Self { pending, stored_bytes, unsent_bytes, buffered_bytes: 0 }
-    }
-}
-
 /// The minimum size of a read.
 const SMALL: usize = 8 * 1024;
 
 /// The maximum size of a read, and the memory that an empty send buffer keeps.
-#[doc(hidden)]
-pub const LARGE: usize = 256 * 1024;
+const LARGE: usize = 256 * 1024;
 
 /// Returns the buffer to read into. It grows with the received part of a long frame, and with a burst.
 pub fn space<H: FrameHeader>(frames: &mut FrameDecoder<H>) -> &mut [u8] {

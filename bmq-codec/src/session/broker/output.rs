@@ -69,7 +69,7 @@ pub(super) struct Client {
     pub(super) reads_new_properties: bool,
 }
 
-codec_common::impl_server!(Output, Input, BrokerEvent, Error {
+codec_common::impl_session!(server Output, Input, BrokerEvent, Error {
     #[inline]
     fn connection_role(&self) -> Role {
         Role::Server { can_answer: !self.has_ended() }
@@ -150,7 +150,7 @@ impl Output {
             self.heartbeat.heard(self.guard.now());
         }
         self.owed = self.outgoing.len();
-        self.enforce(self.guard.check_unsent(self.owed, self.client().is_some()));
+        self.enforce(self.guard.check_unsent(self.owed));
     }
 
     /// Ends the session if the client has exceeded a limit.
@@ -162,7 +162,7 @@ impl Output {
 
     /// Runs `work`, in which the session may answer by itself, unless too many bytes wait for the client.
     pub(super) fn answering<T>(&mut self, work: impl FnOnce(&mut Self) -> T) -> Result<T, Error> {
-        let check = self.guard.check_unsent(self.owed, self.client().is_some());
+        let check = self.guard.check_unsent(self.owed);
         check.map_err(|overrun| self.failed(ended(overrun)))?;
         let before = self.outgoing.len();
         let result = work(self);

@@ -8,7 +8,7 @@ use alloc::vec::Vec;
 use codec_common::session::{Role, earlier};
 use core::time::Duration;
 
-codec_common::impl_server!(Output, Input, ServerEvent, Error {
+codec_common::impl_session!(server Output, Input, ServerEvent, Error {
     #[inline]
     fn connection_role(&self) -> Role {
         Role::Server { can_answer: self.state != State::Ended }

@@ -237,7 +237,7 @@ impl Output {
 
     /// Checks that the client reads its answers. Call this before the session answers by itself.
     pub(super) fn check_unsent(&self) -> Result<(), Error> {
-        self.guard.check_unsent(self.outgoing.0.len(), self.state == State::Ready).map_err(Error::overrun)
+        self.guard.check_unsent(self.outgoing.0.len()).map_err(Error::overrun)
     }
 
     const fn answered<R>(&mut self, request: &Unanswered<R>) {

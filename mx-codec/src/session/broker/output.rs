@@ -140,7 +140,7 @@ impl Output {
     }
 
     pub(super) fn check_unsent(&self) -> Result<(), Overrun> {
-        self.guard.check_unsent(self.unsent_len(), self.login == Login::Done)
+        self.guard.check_unsent(self.unsent_len())
     }
 
     /// Returns true if the client may not try another password.
@@ -193,7 +193,7 @@ impl Output {
     }
 }
 
-codec_common::impl_server!(Output, Input, BrokerEvent, Error);
+codec_common::impl_session!(server Output, Input, BrokerEvent, Error);
 
 impl Output {
     /// Moves the bytes to send to the end of `buffer`, whose memory you can use again.
