@@ -7,6 +7,7 @@ mod cluster;
 mod command;
 mod compare;
 mod core_rules;
+mod docs;
 mod fuzz;
 mod guide;
 mod layers;

@@ -8,30 +8,20 @@ use anyhow::{Context, Result, ensure};
 use crate::command::Cmd;
 use crate::workspace::Workspace;
 
-/// The libraries that the small program uses.
-const LIBRARIES: &[&str] = &[
-    "codec-common",
-    "codec-io",
-    "bmq-codec",
-    "fila-codec",
-    "mx-codec",
-    "bridge-codec",
-    "bmq-tokio",
-    "mini-broker",
-];
-
 /// The small program. It prints `hello`.
 const PROGRAM: &str = "bmq-tokio/examples/hello.rs";
 
-/// Packages the default members, and uses the result. The git URL gives the last commit.
+/// Rehearses the upload of all crates, and uses their archives. The git URL gives the last commit.
 pub(crate) fn check(ws: &Workspace) -> Result<()> {
     // Using the archives verifies them.
+    ws.cmd("cargo publish --workspace --dry-run --allow-dirty --no-verify").run()?;
+    // A dry run keeps no archives.
     ws.cmd("cargo package --quiet --allow-dirty --no-verify").run()?;
     let version = ws.manifest["workspace"]["package"]["version"].as_str().context("no workspace version")?;
 
     let folder = tempfile::tempdir()?;
     let mut patches = String::from("[patch.crates-io]\n");
-    for name in LIBRARIES.iter().chain(&["wirescope"]) {
+    for name in ws.published_crates() {
         let archive = ws.target.join(format!("package/{name}-{version}.crate"));
         Cmd::new("tar -xf").arg(archive).dir(folder.path()).run()?;
         let package = folder.path().join(format!("{name}-{version}"));
@@ -39,10 +29,15 @@ pub(crate) fn check(ws: &Workspace) -> Result<()> {
         patches += &format!("{name} = {{ path = {package:?} }}\n");
     }
     write(&folder.path().join(".cargo/config.toml"), &patches)?;
-    use_crates(ws, folder.path(), &format!("{version:?}"), &["--path", &format!("wirescope-{version}")])?;
+    write_program(ws, folder.path(), &format!("{version:?}"))?;
+    let printed = cargo(ws, folder.path(), "cargo run --manifest-path user/Cargo.toml").output()?;
+    ensure!(printed == "hello\n", "the program printed {printed:?}");
+    run_inspector(ws, folder.path(), &format!("wirescope-{version}"))?;
 
     let (folder, url) = (tempfile::tempdir()?, format!("file://{}", ws.root.display()));
-    use_crates(ws, folder.path(), &format!("{{ git = {url:?} }}"), &["--git", &url, "wirescope"])
+    write_program(ws, folder.path(), &format!("{{ git = {url:?} }}"))?;
+    // These sources have just been compiled, so it is enough that Cargo finds them.
+    cargo(ws, folder.path(), "cargo fetch --manifest-path user/Cargo.toml").run()
 }
 
 /// Checks that a package has the licences, and the files that its README links to.
@@ -64,21 +59,25 @@ fn check_files(ws: &Workspace, package: &Path) -> Result<()> {
     Ok(())
 }
 
-/// Runs the small program with dependencies from `source`, then installs and runs the inspector.
-fn use_crates(ws: &Workspace, folder: &Path, source: &str, inspector: &[&str]) -> Result<()> {
-    let cargo = |line| {
-        let cmd = Cmd::new(line).dir(folder).hidden_env("CARGO_TARGET_DIR", ws.target.join("packages"));
-        cmd.hidden_env("CARGO_PROFILE_DEV_DEBUG", "false").hidden_env("CARGO_INCREMENTAL", "0")
-    };
+/// Creates a command of Cargo that runs in a folder outside the repository.
+fn cargo(ws: &Workspace, folder: &Path, line: &str) -> Cmd {
+    let cmd = Cmd::new(line).dir(folder).hidden_env("CARGO_TARGET_DIR", ws.target.join("packages"));
+    cmd.hidden_env("CARGO_PROFILE_DEV_DEBUG", "false").hidden_env("CARGO_INCREMENTAL", "0")
+}
+
+/// Writes the small program, with all libraries from `source`.
+fn write_program(ws: &Workspace, folder: &Path, source: &str) -> Result<()> {
+    let libraries = ws.published_crates().filter(|name| *name != "wirescope");
     let mut manifest = String::from("[package]\nname = 'user'\nedition = '2024'\n[dependencies]\n");
     manifest += "tokio = { version = '1', features = ['macros', 'rt-multi-thread'] }\n";
-    manifest.extend(LIBRARIES.iter().map(|name| format!("{name} = {source}\n")));
+    manifest.extend(libraries.map(|name| format!("{name} = {source}\n")));
     write(&folder.join("user/Cargo.toml"), &manifest)?;
-    write(&folder.join("user/src/main.rs"), &fs::read_to_string(ws.root.join(PROGRAM))?)?;
-    let printed = cargo("cargo run --manifest-path user/Cargo.toml").output()?;
-    ensure!(printed == "hello\n", "the program printed {printed:?}");
+    write(&folder.join("user/src/main.rs"), &fs::read_to_string(ws.root.join(PROGRAM))?)
+}
 
-    cargo("cargo install --debug --root .").args(inspector).run()?;
+/// Installs the inspector from its unpacked archive, and runs it.
+fn run_inspector(ws: &Workspace, folder: &Path, package: &str) -> Result<()> {
+    cargo(ws, folder, "cargo install --debug --root . --path").arg(package).run()?;
     let capture = ws.root.join("testdata/pcap/real-produce-one-any.pcap");
     let printed = Cmd::program(&folder.join("bin/wirescope")).arg(capture).dir(folder).output()?;
     ensure!(printed.contains("hello, world"), "the inspector printed {printed:?}");

@@ -7,7 +7,7 @@ use crate::outcome::Stop;
 use crate::toolchain::{self, BARE_METAL, NIGHTLY, WASM};
 use crate::workspace::{NO_PANIC, Workspace};
 use crate::{
-    core_rules, fuzz, guide, layers, no_panic, packages, peers, readme, scripts, semver, tools, web,
+    core_rules, docs, fuzz, guide, layers, no_panic, packages, peers, readme, scripts, semver, tools, web,
 };
 
 /// A check.
@@ -53,7 +53,7 @@ pub(crate) const STEPS: &[Step] = &[
     Step::new("sessions", "the official BlazingMQ client works with mini-broker and bmq-tokio", sessions),
     Step::new("peers", "Mosquitto, RabbitMQ, Proton and moto accept what bridge-codec sends", bridge_peers),
     Step::new("i686", "tests of the core crates pass on a 32-bit processor", i686),
-    Step::new("docs", "the documentation builds without a warning", docs),
+    Step::new("docs", "the documentation builds as on docs.rs, without a warning", docs::check),
     Step::new("features", "every feature of the core crates compiles on its own", features),
     Step::new("targets", "core crates build for bare metal and WebAssembly", targets),
     Step::new("no-panic", "no panic is linked into the codecs without features", no_panic::check),
@@ -62,14 +62,14 @@ pub(crate) const STEPS: &[Step] = &[
     Step::new("readme", "the commands in the READMEs print the shown output", readme::check),
     Step::new("web", "the npm package and the page build, and the package's tests pass", web::check),
     Step::new("page", "the page works in a browser", web::check_page),
-    Step::new("packages", "the crates work outside the repository", packages::check),
+    Step::new("packages", "the crates can be published, and work outside the repository", packages::check),
     Step::new("guide", "the programs of the guide to embedding print the shown output", guide::check),
     Step::new("benches", "each benchmark runs, within its limits on allocations and growth", benches),
     Step::new("cost", "ten times the bytes of a peer take at most 15 times the instructions", |ws| {
         ws.cmd(&format!("{TESTS} --test cost -- --ignored --nocapture")).run()
     }),
-    Step::new("semver", "the published crates are compatible with the last release", semver::check),
-    Step { is_slow: true, ..Step::new("miri", "no undefined behaviour, in both byte orders", miri) },
+    Step::new("semver", "the APIs of the last release remain, and its tests pass", semver::check),
+    Step { is_slow: true, ..Step::new("miri", "no undefined behaviour, on a big-endian processor", miri) },
     Step { is_slow: true, ..Step::new("fuzz", "fuzz targets find nothing with a new seed", fuzz) },
 ];
 
@@ -202,26 +202,19 @@ fn i686(ws: &Workspace) -> Result<()> {
     ws.core_crates().fold(ws.cmd(tests).arg(toolchain::I686), |cmd, name| cmd.arg("-p").arg(name)).run()
 }
 
-/// Runs every oracle with its smallest seeds in Miri, which detects undefined behaviour, on a little-endian
-/// and a big-endian processor.
+/// Runs every oracle with its smallest seeds in Miri, which detects undefined behaviour. It simulates a big-endian
+/// processor, because all other steps run on little-endian ones.
 fn miri(ws: &Workspace) -> Result<()> {
     toolchain::ensure_miri(ws)?;
-    let test =
-        format!("cargo +{NIGHTLY} miri test -p codec-testkit --features inspector --test smallest_seeds");
+    let test = "miri test -p codec-testkit --features inspector --test smallest_seeds --target";
+    let cmd = ws.cmd(&format!("cargo +{NIGHTLY} {test} {}", toolchain::BIG_ENDIAN));
     // Seeds are read from files.
-    let cmd = |line: &str| ws.cmd(line).env("MIRIFLAGS", "-Zmiri-disable-isolation");
-    cmd(&test).run()?;
-    cmd(&format!("{test} --target {}", toolchain::BIG_ENDIAN)).run()
+    cmd.env("MIRIFLAGS", "-Zmiri-disable-isolation").run()
 }
 
 /// Runs each fuzz target briefly with a new seed.
 fn fuzz(ws: &Workspace) -> Result<()> {
     fuzz::run(ws, &fuzz::Args::brief())
-}
-
-/// Builds the documentation.
-fn docs(ws: &Workspace) -> Result<()> {
-    ws.cmd("cargo doc --workspace --no-deps --all-features").env("RUSTDOCFLAGS", "-D warnings").run()
 }
 
 /// Checks each feature of the core crates alone.

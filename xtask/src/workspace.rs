@@ -12,6 +12,9 @@ use crate::command::Cmd;
 /// The core crates, which are `no_std` and contain neither unsafe code nor panics.
 const CORE_CRATES: [&str; 5] = ["codec-common", "fila-codec", "bmq-codec", "mx-codec", "bridge-codec"];
 
+/// The other crates that are published.
+const OUTER_CRATES: [&str; 4] = ["codec-io", "bmq-tokio", "mini-broker", "wirescope"];
+
 /// Folders with their own workspace, which `--workspace` does not include.
 const OTHER_WORKSPACES: [&str; 2] = [FUZZ, NO_PANIC];
 
@@ -47,6 +50,11 @@ impl Workspace {
     /// Returns the core crates.
     pub(crate) fn core_crates(&self) -> impl Iterator<Item = &'static str> {
         CORE_CRATES.into_iter().filter(|name| self.has_crate(name))
+    }
+
+    /// Returns the crates that are published.
+    pub(crate) fn published_crates(&self) -> impl Iterator<Item = &'static str> {
+        self.core_crates().chain(OUTER_CRATES)
     }
 
     /// Returns the folders with their own workspace.

@@ -18,11 +18,14 @@ use node::Node;
 /// The folder of the crate, the package and the page.
 const FOLDER: &str = "wirescope-web";
 
+/// The folder with the tests of the package.
+const TESTS: &str = "npm/test";
+
 /// The folder with the tests of the single codecs.
 const ENTRY_TESTS: &str = "npm/test/entries";
 
-/// The command that runs test files.
-const TEST: &str = "node --test --test-reporter=spec";
+/// The command that runs test files. It needs the name of a reporter.
+const TEST: &str = "node --test --test-reporter";
 
 /// The names of the browser's program on different systems.
 const BROWSERS: [&str; 3] = ["chromium", "chromium-browser", "google-chrome"];
@@ -65,7 +68,7 @@ fn run_codecs(ws: &Workspace, node: &Node, args: &Args) -> Result<()> {
     if args.bench {
         return node.cmd(ws, "node npm/bench/main.mjs").run();
     }
-    node.cmd(ws, TEST).args(tests(&ws.root.join(FOLDER).join(ENTRY_TESTS))?).run()
+    node.cmd(ws, TEST).arg("spec").args(tests(&ws.root.join(FOLDER).join(ENTRY_TESTS))?).run()
 }
 
 /// Takes a screenshot of the page with a capture.
@@ -94,40 +97,80 @@ pub(crate) fn lint(ws: &Workspace) -> Result<()> {
 
 /// The step `web`: builds the package and the page, and tests the package with Node.js.
 pub(crate) fn check(ws: &Workspace) -> Result<()> {
-    let (test, _) = prepare(ws, "npm/test")?;
+    let package = Package::build(ws)?;
     build::check_size(ws)?;
-    test.args(tests(&ws.root.join(FOLDER).join(ENTRY_TESTS))?).run()
+    package.node.cmd(ws, "npm publish --dry-run --workspace npm").run()?;
+    package.test(ws, "spec").args(package.test_files()?).run()
 }
 
 /// The step `page`: tests the page and the single codecs in a browser.
 pub(crate) fn check_page(ws: &Workspace) -> Result<()> {
     let browser = browser(ws).context("Chromium is needed")?;
-    let (test, page) = prepare(ws, "page/test")?;
+    let package = Package::build(ws)?;
     let shots = ws.target.join("web-screenshots");
     fs::create_dir_all(&shots).with_context(|| format!("cannot make {}", shots.display()))?;
     println!("pictures go to {}", shots.display());
+    let test = package.test(ws, "spec").args(tests(&ws.root.join(FOLDER).join("page/test"))?);
     let test = test.args(tests(&ws.root.join(FOLDER).join("npm/test/browser"))?);
-    test.hidden_env("BROWSER", browser).hidden_env("PAGE", &page).hidden_env("SCREENSHOTS", &shots).run()
+    test.hidden_env("BROWSER", browser)
+        .hidden_env("PAGE", &package.page)
+        .hidden_env("SCREENSHOTS", &shots)
+        .run()
 }
 
-/// Builds everything once. Returns the command for the tests in a folder, and the folder of the page.
-fn prepare(ws: &Workspace, folder: &str) -> Result<(Cmd, PathBuf)> {
-    /// The page, once it is built.
-    static PAGE: OnceLock<PathBuf> = OnceLock::new();
-    let node = Node::ensure(ws)?;
-    let page = match PAGE.get() {
-        Some(page) => page,
-        None => {
-            build::package(ws, &node, Some(&build::module(ws)?))?;
-            steps::build_programs(ws)?;
-            let page = build::page(ws, &node)?;
-            PAGE.get_or_init(|| page)
-        }
-    };
-    let cmd = node.cmd(ws, TEST);
-    let cmd = cmd.hidden_env("WIRESCOPE", ws.target.join("debug/wirescope"));
-    let cmd = cmd.hidden_env("MINI_BROKER", ws.target.join("debug/mini-broker"));
-    Ok((cmd.args(tests(&ws.root.join(FOLDER).join(folder))?), page.clone()))
+/// The built package and page, and the programs that their tests start.
+pub(crate) struct Package {
+    /// Node.js.
+    node: Node,
+    /// The folder of the built page.
+    page: PathBuf,
+    /// The folder `wirescope-web` that contains the package and its tests.
+    folder: PathBuf,
+}
+
+impl Package {
+    /// Builds everything, once for all steps.
+    fn build(ws: &Workspace) -> Result<Self> {
+        /// The page, once it is built.
+        static PAGE: OnceLock<PathBuf> = OnceLock::new();
+        let node = Node::ensure(ws)?;
+        let page = match PAGE.get() {
+            Some(page) => page,
+            None => {
+                build::package(ws, &node, Some(&build::module(ws)?))?;
+                steps::build_programs(ws)?;
+                let page = build::page(ws, &node)?;
+                PAGE.get_or_init(|| page)
+            }
+        };
+        Ok(Self { node, page: page.clone(), folder: ws.root.join(FOLDER) })
+    }
+
+    /// Builds the package, and copies it to the tests in another copy of the repository.
+    pub(crate) fn install_in(ws: &Workspace, tree: &Path) -> Result<Self> {
+        let current = Self::build(ws)?;
+        let folder = tree.join(FOLDER);
+        let parts = ["package.json", "dist", "wasm"];
+        ws.cmd("rm -rf").args(parts.map(|part| folder.join("npm").join(part))).run()?;
+        ws.cmd("cp -R")
+            .args(parts.map(|part| current.folder.join("npm").join(part)))
+            .arg(folder.join("npm"))
+            .run()?;
+        ws.cmd("ln -sf").arg(current.folder.join("node_modules")).arg(&folder).run()?;
+        Ok(Self { folder, ..current })
+    }
+
+    /// Returns the command that runs test files, with a reporter of Node.js.
+    pub(crate) fn test(&self, ws: &Workspace, reporter: &str) -> Cmd {
+        let cmd = self.node.cmd(ws, TEST).arg(reporter).dir(&self.folder);
+        let cmd = cmd.hidden_env("WIRESCOPE", ws.target.join("debug/wirescope"));
+        cmd.hidden_env("MINI_BROKER", ws.target.join("debug/mini-broker"))
+    }
+
+    /// Returns the package's test files that need no browser.
+    pub(crate) fn test_files(&self) -> Result<Vec<PathBuf>> {
+        Ok([tests(&self.folder.join(TESTS))?, tests(&self.folder.join(ENTRY_TESTS))?].concat())
+    }
 }
 
 /// Returns the test files in a folder.

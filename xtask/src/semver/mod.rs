@@ -1,0 +1,64 @@
+//! The step `semver`: programs that use the last release still compile, and its tests still pass.
+
+mod suites;
+mod tree;
+
+use anyhow::{Result, ensure};
+
+use crate::tools;
+use crate::workspace::Workspace;
+
+/// The commit of the last release.
+const RELEASE: &str = "e576aca442126daec0acb421d796ebe52d0a78a3";
+
+/// The crates that the release published.
+const PUBLISHED: [&str; 8] = [
+    "codec-common",
+    "bmq-codec",
+    "fila-codec",
+    "mx-codec",
+    "bridge-codec",
+    "wirescope",
+    "bmq-tokio",
+    "mini-broker",
+];
+
+/// Compares the published crates with the release.
+pub(crate) fn check(ws: &Workspace) -> Result<()> {
+    ensure_commit(ws, RELEASE)?;
+    let tree = tree::create(ws)?;
+    suites::run_rust(ws, &tree)?;
+    suites::run_npm(ws, &tree)?;
+    compare_apis(ws)
+}
+
+/// Returns an error if the history lacks a commit.
+fn ensure_commit(ws: &Workspace, commit: &str) -> Result<()> {
+    ensure!(
+        ws.cmd("git cat-file -e").arg(commit).succeeds(),
+        "cannot find the released commit {commit}; this step needs a git clone with its history \
+         (in a shallow clone, run `git fetch --unshallow`)"
+    );
+    Ok(())
+}
+
+/// Finds removed items, traits and features, and new fields and variants of exhaustive types.
+fn compare_apis(ws: &Workspace) -> Result<()> {
+    tools::ensure_tool(ws, &tools::SEMVER_CHECKS)?;
+    // A minor release may add and deprecate. Without this option, the version numbers would decide.
+    let cmd = ws.cmd("cargo semver-checks --release-type minor --all-features --baseline-rev").arg(RELEASE);
+    // By default, the dependencies are compiled again for both versions of each crate.
+    let cmd = cmd.hidden_env("CARGO_BUILD_BUILD_DIR", ws.target.join("semver/build"));
+    PUBLISHED.iter().fold(cmd, |cmd, name| cmd.arg("-p").arg(name)).run()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_missing_release_is_an_error_with_advice() {
+        let error = ensure_commit(&Workspace::open().unwrap(), &"1".repeat(40)).unwrap_err();
+        assert!(error.to_string().contains("git fetch --unshallow"), "{error}");
+    }
+}
