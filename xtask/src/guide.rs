@@ -104,6 +104,7 @@ fn write_crate(ws: &Workspace, blocks: &[Block], folder: &Path) -> Result<()> {
     let mut dependencies = dependencies.text.clone();
     for name in ["bmq-codec", "codec-io"] {
         let git = format!(r#"{name} = {{ git = "file:///path/to/broker-codecs""#);
+        ensure!(dependencies.contains(&git), "the guide's manifest lacks `{git}`");
         dependencies = dependencies.replace(&git, &format!("{name} = {{ path = {:?}", ws.root.join(name)));
     }
     let package = "[package]\nname = 'echo'\nedition = '2024'\n[lints.rust]\nwarnings = 'deny'\n";

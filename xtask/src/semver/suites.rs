@@ -38,6 +38,12 @@ pub(super) fn run_rust(ws: &Workspace, tree: &Path) -> Result<()> {
 
     let others = cargo("cargo test").args(["--quiet", "--no-fail-fast", "--test", "*", "--", "--exact"]);
     others.args(failing.iter().flat_map(|test| ["--skip", &test.name])).run().with_context(advice)?;
+    // Otherwise an error of Cargo would count as the failure of the test.
+    for Failing { suite, name } in &failing {
+        let tests = cargo("cargo test --quiet").args(["--test", suite, "--", "--list"]).output()?;
+        let count = tests.lines().filter(|line| line.strip_suffix(": test") == Some(name)).count();
+        ensure!(count == 1, "{LIST} contains `{name}`, but `{suite}` has {count} tests with that name");
+    }
     // A test can wait for ever for its wrong result, so each runs alone, with a time limit.
     let fails = |test: &&Failing| {
         !cargo("timeout 10 cargo test").args(["--test", &test.suite, "--", "--exact", &test.name]).succeeds()

@@ -17,19 +17,31 @@ pub(super) fn create(ws: &Workspace) -> Result<PathBuf> {
     ws.extract(RELEASE, &tree)?;
 
     let released = read_manifest(&tree)?;
+    ensure_all_are_listed(&tree, &released)?;
     let path = tree.join("Cargo.toml");
     let mut manifest = fs::read_to_string(&path)?;
     for name in PUBLISHED {
         let old = folder(&released, name)?;
         let current = ws.root.join(folder(&ws.manifest, name)?);
         manifest = replace(&manifest, &format!("path = {old:?}"), &format!("path = {current:?}"))?;
-        turn_into_user(&tree.join(old), name)?;
+        turn_into_user(ws, &tree.join(old), name)?;
     }
     manifest = with_profiles_of(&manifest, &fs::read_to_string(ws.root.join("Cargo.toml"))?)?;
     // An exact requirement would refuse the current version.
     fs::write(&path, manifest.replace("version = \"=", "version = \""))?;
     fs::copy(ws.root.join("Cargo.lock"), tree.join("Cargo.lock"))?;
     Ok(tree)
+}
+
+/// Returns an error if `PUBLISHED` lacks a crate of the release, whose tests would then run with its own old code.
+fn ensure_all_are_listed(tree: &Path, released: &Table) -> Result<()> {
+    let members =
+        released["workspace"]["default-members"].as_array().context("the release has no members")?;
+    for member in members.iter().filter_map(|member| member.as_str()) {
+        let is_private = read_manifest(&tree.join(member))?["package"].get("publish").is_some();
+        ensure!(is_private || PUBLISHED.contains(&member), "`PUBLISHED` lacks the released crate {member}");
+    }
+    Ok(())
 }
 
 /// Replaces the profiles at the end of a manifest, so that both trees can share their compiled dependencies.
@@ -45,7 +57,7 @@ fn folder<'m>(manifest: &'m Table, name: &str) -> Result<&'m str> {
 }
 
 /// Empties and renames a released library, so that its old name means the current crate in its tests, examples and program.
-fn turn_into_user(folder: &Path, name: &str) -> Result<()> {
+fn turn_into_user(ws: &Workspace, folder: &Path, name: &str) -> Result<()> {
     let mut library = File::create(folder.join("src/lib.rs"))?;
     writeln!(library, "//! Empty, because the released code may use hidden items that have changed.")?;
     // With a new time, each run would compile the tests again.
@@ -63,6 +75,8 @@ fn turn_into_user(folder: &Path, name: &str) -> Result<()> {
     let text = replace(&text, &format!("name = {name:?}"), &format!("name = \"released-{name}\""))?;
     let dependency = format!("[dependencies]\n{name} = {{ workspace = true, features = {features:?} }}");
     let text = replace(&text, "[dependencies]", &dependency)?;
+    // A dependency with a path of its own must also lead to the current crate.
+    let text = text.replace("path = \"../", &format!("path = \"{}/", ws.root.display()));
     // Cargo finds `main.rs` only for a program with the name of its package.
     Ok(fs::write(&path, text.replace("[[bin]]", "[[bin]]\npath = \"src/main.rs\""))?)
 }
