@@ -29,6 +29,9 @@ const MAX_GROWTH: u64 = 15;
 /// The receive buffer that a session has before a case begins.
 const BUFFER: u64 = 8 << 10;
 
+/// The environment variable that tells a test that callgrind runs it.
+const IN_CALLGRIND: &str = "COST_IN_CALLGRIND";
+
 /// A session that is ready for the frames of a case. It takes them, and returns the number of events.
 type Receiver = Box<dyn FnMut(&[u8]) -> usize>;
 
@@ -69,15 +72,16 @@ struct Case {
     has_event: bool,
 }
 
-fn run(subjects: Vec<Subject>) -> Vec<Case> {
+/// Runs all cases. `write` has the meaning of [`sizes::write`].
+fn run(subjects: Vec<Subject>, mut write: impl FnMut(&Writer, &Growth, usize) -> Vec<u8>) -> Vec<Case> {
     let mut cases = Vec::new();
     for Subject { name, receiver, writer } in subjects {
         // Tables and CPU features are set up on first use.
-        receiver()(&sizes::write(&writer, &Growth::default(), 1));
+        receiver()(&write(&writer, &Growth::default(), 1));
         for growth in sizes::growths(&writer) {
             let mut events = 0;
             let peaks = ITEMS.map(|items| {
-                let bytes = sizes::write(&writer, &growth, items);
+                let bytes = write(&writer, &growth, items);
                 let mut receiver = receiver();
                 let (_, allocations) =
                     alloc_count::count(|| cost_counted(&mut || events += receiver(&bytes)));
@@ -103,24 +107,35 @@ fn cost_done() {
 }
 
 fn check_memory(subjects: Vec<Subject>) {
-    let cases = run(subjects);
+    let cases = run(subjects, sizes::write);
     let accepted = cases.iter().filter(|case| case.has_event).count();
     // Messages that are refused at once would prove little.
     assert!(accepted * 3 > cases.len(), "only {accepted} of {} cases reach the application", cases.len());
     for Case { name, peaks: [short, long], .. } in cases {
-        println!("case {name}");
         assert!(long <= MAX_GROWTH * (short + BUFFER), "{name}: {short} bytes become {long}");
     }
 }
 
-/// Runs a test of the memory again, with callgrind.
-fn check_instructions(test: &str) {
+/// Runs the cases again with callgrind, in a process that runs only this test.
+fn check_instructions(test: &str, subjects: Vec<Subject>) {
+    // Writing the frames takes longer than receiving them, so that process gets them in files.
+    let mut files = (0..).map(|number| format!("frames.{number}"));
+    if env::var_os(IN_CALLGRIND).is_some() {
+        run(subjects, |_, _, _| fs::read(files.next().unwrap()).unwrap());
+        return;
+    }
     let folder = tempfile::tempdir().unwrap();
+    let cases = run(subjects, |writer, growth, items| {
+        let bytes = sizes::write(writer, growth, items);
+        fs::write(folder.path().join(files.next().unwrap()), &bytes).unwrap();
+        bytes
+    });
     let output = Command::new("valgrind")
         .args(["--tool=callgrind", "--callgrind-out-file=part"])
         .args(["--toggle-collect=cost::cost_counted", "--dump-before=cost::cost_done"])
         .arg(env::current_exe().unwrap())
-        .args(["--exact", test, "--nocapture", "--quiet"])
+        .args(["--exact", test, "--ignored", "--nocapture"])
+        .env(IN_CALLGRIND, "1")
         .current_dir(&folder)
         .output()
         .expect("cannot run valgrind");
@@ -129,10 +144,8 @@ fn check_instructions(test: &str) {
         let part = fs::read_to_string(folder.path().join(format!("part.{number}"))).unwrap();
         part.lines().find_map(|line| line.strip_prefix("totals: ")).unwrap().parse().unwrap()
     };
-    let output = String::from_utf8(output.stdout).unwrap();
-    let names = output.lines().filter_map(|line| line.strip_prefix("case "));
     let mut growths = Vec::new();
-    for (index, name) in names.enumerate() {
+    for (index, Case { name, .. }) in cases.iter().enumerate() {
         let short = instructions(2 * index + 1);
         assert!(short > 0, "{name}: callgrind counted nothing");
         growths.push((instructions(2 * index + 2) as f64 / short as f64, name));
@@ -159,7 +172,8 @@ macro_rules! tests {
                 #[test]
                 #[ignore = "needs valgrind: cargo xtask test --only cost"]
                 fn $protocol() {
-                    crate::check_instructions(concat!("memory::", stringify!($protocol)));
+                    let test = concat!("instructions::", stringify!($protocol));
+                    crate::check_instructions(test, crate::$protocol::subjects());
                 }
             )*
         }
