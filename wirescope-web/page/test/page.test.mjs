@@ -88,7 +88,8 @@ async function choose(frame) {
 async function treeRows() {
   await page.focus("#tree");
   await page.keyboard.press("*");
-  await page.setViewportSize({ width: 1360, height: 9000 });
+  const height = await page.$eval("#tree .sizer", (sizer) => sizer.clientHeight);
+  await page.setViewportSize({ width: 1360, height: 860 + 2 * height });
   await page.waitForFunction(() => {
     const rows = document.querySelectorAll("#tree .row:not([hidden])").length;
     return rows * 24 === document.querySelector("#tree .sizer").clientHeight;
@@ -332,13 +333,18 @@ test("every field can be used as a filter", async () => {
       await choose(frame);
       const count = Math.min(40, (await treeRows()).length);
       await page.keyboard.press("Home");
+      const filters = new Set();
       for (let row = 0; row < count; row++, await page.focus("#tree"), await page.keyboard.press("ArrowDown")) {
-        await page.click("#tree .selected:not([hidden]) .funnel");
+        // A click waits for the browser to draw, which takes much longer than the key.
+        if (row === 0) await page.click("#tree .selected:not([hidden]) .funnel");
+        else await page.keyboard.press("f");
         const filter = await page.inputValue("#filter");
         await page.waitForFunction(() => / of |column/.test(document.querySelector("#shown").textContent + document.querySelector("#filter-error").textContent));
         assert.equal(await page.textContent("#filter-error"), "", filter);
         assert.ok(await page.locator(`#list .selected`).count(), `${file}: ${filter}`);
+        filters.add(filter);
       }
+      assert.ok(filters.size > count / 2, `${file}: ${count} rows set only ${filters.size} filters`);
       await page.fill("#filter", "");
       await page.keyboard.press("Enter");
       await page.waitForFunction(() => document.querySelector("#shown").textContent === "");
