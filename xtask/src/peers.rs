@@ -22,7 +22,10 @@ pub(crate) const BRIDGE: Environment = Environment {
     folder: "peers",
     packages: &[
         "boto3==1.44.8",
-        "moto[server]==5.2.5",
+        // moto's server needs these two. Its extra `server` would add the large dependencies of all other services.
+        "flask==3.1.3",
+        "flask-cors==6.0.5",
+        "moto[sqs]==5.2.5",
         "paho-mqtt==2.2.0",
         "pika==1.5.2",
         "python-qpid-proton==0.40.0",
