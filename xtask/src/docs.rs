@@ -12,12 +12,13 @@ const SETTINGS: &str = "all-features = true\nrustdoc-args = ['--cfg', 'docsrs']"
 /// The start of rustdoc's mark on an item that needs a feature.
 const MARK: &str = "Available on <strong>crate feature";
 
-/// Builds the documentation of the workspace, and checks that each published crate marks its features.
+/// Builds the documentation of the published crates, and checks that each marks its features.
 pub(crate) fn check(ws: &Workspace) -> Result<()> {
     toolchain::ensure_toolchain(ws, NIGHTLY)?;
     let target = ws.target.join("docs");
-    let cmd = ws.cmd(&format!("cargo +{NIGHTLY} doc --workspace --no-deps --all-features --target-dir"));
-    cmd.arg(&target).env("RUSTDOCFLAGS", "--cfg docsrs -D warnings").run()?;
+    let cmd = ws.cmd(&format!("cargo +{NIGHTLY} doc --no-deps --all-features --target-dir"));
+    let packages = ws.published_crates().flat_map(|name| ["-p", name]);
+    cmd.arg(&target).args(packages).env("RUSTDOCFLAGS", "--cfg docsrs -D warnings").run()?;
 
     let settings = SETTINGS.parse::<Table>()?.into();
     for name in ws.published_crates() {
