@@ -68,7 +68,8 @@ pub(crate) const STEPS: &[Step] = &[
     Step::new("cost", "ten times the bytes of a peer take at most 15 times the instructions", |ws| {
         ws.cmd(&format!("{TESTS} --test cost -- --ignored --nocapture")).run()
     }),
-    Step::new("semver", "the APIs of the last release remain, and its tests pass", semver::check),
+    Step::new("semver", "the programs of the last release compile, and its tests pass", semver::check),
+    Step::new("api", "the Rust APIs and features of the last release remain", semver::compare_apis),
     Step { is_slow: true, ..Step::new("miri", "no undefined behaviour, on a big-endian processor", miri) },
     Step { is_slow: true, ..Step::new("fuzz", "fuzz targets find nothing with a new seed", fuzz) },
 ];
@@ -221,7 +222,9 @@ fn fuzz(ws: &Workspace) -> Result<()> {
 fn features(ws: &Workspace) -> Result<()> {
     tools::ensure_tool(ws, &tools::HACK)?;
     for name in ws.core_crates() {
-        ws.cmd(&format!("cargo hack clippy -p {name} --lib --each-feature -- -D warnings")).run()?;
+        // The default is `std`, and the step `clippy` has all features.
+        let each = "--each-feature --exclude-features default --exclude-all-features";
+        ws.cmd(&format!("cargo hack clippy -p {name} --lib {each} -- -D warnings")).run()?;
     }
     Ok(())
 }
@@ -230,10 +233,10 @@ fn features(ws: &Workspace) -> Result<()> {
 fn targets(ws: &Workspace) -> Result<()> {
     toolchain::ensure_target(ws, BARE_METAL)?;
     toolchain::ensure_target(ws, WASM)?;
+    // The step `web` builds them for WebAssembly with `alloc`.
     let builds = [
         (BARE_METAL, "--no-default-features"),
         (BARE_METAL, "--no-default-features --features alloc"),
-        (WASM, "--no-default-features --features alloc"),
         (WASM, ""),
     ];
     for (target, features) in builds {

@@ -73,6 +73,7 @@ fn compile(ws: &Workspace, package: &str) -> Result<()> {
         .arg(package)
         .env("CARGO_PROFILE_RELEASE_OPT_LEVEL", "0")
         .env("CARGO_PROFILE_RELEASE_LTO", "off")
+        .env("CARGO_PROFILE_RELEASE_PANIC", "abort")
         .env("CARGO_PROFILE_RELEASE_CODEGEN_UNITS", "16")
         .install(package)
 }

@@ -1,4 +1,4 @@
-//! The step `semver`: programs that use the last release still compile, and its tests still pass.
+//! The steps `semver` and `api`: programs that use the last release still compile, and its tests still pass.
 
 mod suites;
 mod tree;
@@ -23,13 +23,12 @@ const PUBLISHED: [&str; 8] = [
     "mini-broker",
 ];
 
-/// Compares the published crates with the release.
+/// Runs the tests of the release with the current code.
 pub(crate) fn check(ws: &Workspace) -> Result<()> {
     ensure_commit(ws, RELEASE)?;
     let tree = tree::create(ws)?;
     suites::run_rust(ws, &tree)?;
-    suites::run_npm(ws, &tree)?;
-    compare_apis(ws)
+    suites::run_npm(ws, &tree)
 }
 
 /// Returns an error if the history lacks a commit.
@@ -43,7 +42,8 @@ fn ensure_commit(ws: &Workspace, commit: &str) -> Result<()> {
 }
 
 /// Finds removed items, traits and features, and new fields and variants of exhaustive types.
-fn compare_apis(ws: &Workspace) -> Result<()> {
+pub(crate) fn compare_apis(ws: &Workspace) -> Result<()> {
+    ensure_commit(ws, RELEASE)?;
     tools::ensure_tool(ws, &tools::SEMVER_CHECKS)?;
     // A minor release may add and deprecate. Without this option, the version numbers would decide.
     let cmd = ws.cmd("cargo semver-checks --release-type minor --all-features --baseline-rev").arg(RELEASE);
