@@ -46,7 +46,8 @@ fn every_fuzz_target_has_a_tested_oracle() {
 }
 
 #[test]
-fn blazingmq_fixtures_of_any_length_pass() {
+#[ignore = "slow: cargo xtask test --only long"]
+fn slow_blazingmq_fixtures_of_any_length_pass() {
     for path in seeds::fixtures("bmq") {
         let bytes = fs::read(&path).unwrap();
         for (name, oracle) in oracle::ALL.iter().filter(|(name, _)| name.starts_with("bmq_")) {

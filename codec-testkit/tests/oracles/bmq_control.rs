@@ -301,7 +301,8 @@ fn rejects_truncated_messages() {
 }
 
 #[test]
-fn messages_with_a_changed_byte_pass() {
+#[ignore = "slow: cargo xtask test --only long"]
+fn slow_messages_with_a_changed_byte_pass() {
     for (encoding, body) in recorded().into_iter().step_by(5) {
         let oracle = if encoding == EncodingType::BER { oracle::bmq_ber } else { oracle::bmq_control_json };
         for place in 0..body.len() {

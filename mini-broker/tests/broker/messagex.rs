@@ -81,7 +81,8 @@ fn a_message_returns_to_its_queue_until_it_is_delivered_too_often() {
 }
 
 #[test]
-fn only_active_consumers_count_towards_the_limit() {
+#[ignore = "slow: cargo xtask test --only long"]
+fn slow_only_active_consumers_count_towards_the_limit() {
     let broker = Broker::start();
     for end in [Some("CANCEL"), Some("QUEUE_DELETE"), None] {
         let mut client = Client::logged_in(&broker);

@@ -111,7 +111,8 @@ fn shows_generated_frames_of_every_type_like_their_lines() {
 }
 
 #[test]
-fn shows_damaged_frames_like_their_lines() {
+#[ignore = "slow: cargo xtask test --only long"]
+fn slow_shows_damaged_frames_like_their_lines() {
     for protocol in Protocol::ALL {
         let mut generator = Generator::new(*protocol, "all", 5, &Wanted::default()).unwrap();
         let frames: Vec<_> = (0..generator.turn().max(60)).map(|_| generator.frame().unwrap()).collect();

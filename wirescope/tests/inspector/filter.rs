@@ -224,7 +224,8 @@ fn errors_contain_the_column_and_the_expected_input() {
 }
 
 #[test]
-fn limits_nesting_but_not_length() {
+#[ignore = "slow: cargo xtask test --only long"]
+fn slow_limits_nesting_but_not_length() {
     for open in ["(", "not "] {
         let nested = |depth: usize| {
             let close = if open == "(" { ")".repeat(depth) } else { String::new() };

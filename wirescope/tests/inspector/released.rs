@@ -63,7 +63,8 @@ fn the_comparison_allows_only_new_members() {
 }
 
 #[test]
-fn every_flag_and_choice_is_accepted() {
+#[ignore = "slow: cargo xtask test --only long"]
+fn slow_every_flag_and_choice_is_accepted() {
     // With `--help` at the end, the program checks the arguments before it, and does nothing else.
     output("list --unknown --help", 2);
     output("list --format unknown --help", 2);

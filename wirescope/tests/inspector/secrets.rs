@@ -408,7 +408,8 @@ proptest! {
     /// Overwrites any two bytes, except the types of frames: a frame whose fields are all valid for another
     /// type cannot be recognised.
     #[test]
-    fn hides_credentials_in_damaged_streams(
+    #[ignore = "slow: cargo xtask test --only long"]
+    fn slow_hides_credentials_in_damaged_streams(
         stream in any::<Index>(),
         damage in proptest::collection::vec((any::<Index>(), any::<u8>()), 1..3),
         way in 0..4_usize,

@@ -419,7 +419,8 @@ fn generate(kind: Kind, random: &mut Random) -> (Vec<Frame>, Vec<&'static str>) 
 }
 
 #[test]
-fn views_of_generated_captures_claim_only_what_is_true() {
+#[ignore = "slow: cargo xtask test --only long"]
+fn slow_views_of_generated_captures_claim_only_what_is_true() {
     for kind in [Kind::Priority, Kind::FanOut, Kind::Fila, Kind::Mx] {
         for seed in 0..3 {
             let (frames, fates) = generate(kind, &mut Random(seed));
