@@ -19,7 +19,7 @@ export type Members = [Malformed<"bmq", string, never>["partial"], BmqStorage["r
 // The members that released.test.mjs does not find in its captures.
 export type LedgerMembers = [
   CaptureOptions["messages"], MessageRow["queueId"], ConsumerRow["queueId"], Overview["fates" | "omitted"],
-  ConsumerRow["stuck" | "oldestUnconfirmed" | "heldBack"],
+  ConsumerRow["stuck" | "handedBack" | "oldestUnconfirmed" | "heldBack"],
   NonNullable<Overview["timeline"]>["start" | "seconds" | "messages" | "unconfirmed"],
 ];
 
