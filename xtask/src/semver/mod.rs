@@ -1,5 +1,7 @@
 //! The steps `semver` and `api`: programs that use the last release still compile, and its tests still pass.
 
+mod corrections;
+mod examples;
 mod suites;
 mod tree;
 
@@ -9,11 +11,12 @@ use crate::tools;
 use crate::workspace::Workspace;
 
 /// The commit of the last release.
-const RELEASE: &str = "e576aca442126daec0acb421d796ebe52d0a78a3";
+const RELEASE: &str = "4f3a9ceb864d6c78fae6923f375bb387b995f9a2";
 
 /// The crates that the release published.
-const PUBLISHED: [&str; 8] = [
+const PUBLISHED: [&str; 9] = [
     "codec-common",
+    "codec-io",
     "bmq-codec",
     "fila-codec",
     "mx-codec",
@@ -45,11 +48,21 @@ fn ensure_commit(ws: &Workspace, commit: &str) -> Result<()> {
 pub(crate) fn compare_apis(ws: &Workspace) -> Result<()> {
     ensure_commit(ws, RELEASE)?;
     tools::ensure_tool(ws, &tools::SEMVER_CHECKS)?;
+    compare(ws, "--all-features", PUBLISHED)?;
+    // An item that moves into `std` or into a new feature is still there with all features, but a `no_std` program loses it.
+    let core_crates = || ws.core_crates().filter(|name| PUBLISHED.contains(name));
+    compare(ws, "--only-explicit-features", core_crates())?;
+    compare(ws, "--only-explicit-features --features alloc", core_crates())
+}
+
+/// Compares the APIs of some crates with one selection of features.
+fn compare(ws: &Workspace, features: &str, crates: impl IntoIterator<Item = &'static str>) -> Result<()> {
     // A minor release may add and deprecate. Without this option, the version numbers would decide.
-    let cmd = ws.cmd("cargo semver-checks --release-type minor --all-features --baseline-rev").arg(RELEASE);
+    let cmd =
+        ws.cmd(&format!("cargo semver-checks --release-type minor {features} --baseline-rev")).arg(RELEASE);
     // By default, the dependencies are compiled again for both versions of each crate.
     let cmd = cmd.hidden_env("CARGO_BUILD_BUILD_DIR", ws.target.join("semver/build"));
-    PUBLISHED.iter().fold(cmd, |cmd, name| cmd.arg("-p").arg(name)).run()
+    crates.into_iter().fold(cmd, |cmd, name| cmd.arg("-p").arg(name)).run()
 }
 
 #[cfg(test)]

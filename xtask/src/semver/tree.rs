@@ -8,13 +8,14 @@ use std::time::SystemTime;
 use anyhow::{Context, Result, ensure};
 use toml::Table;
 
-use super::{PUBLISHED, RELEASE};
+use super::{PUBLISHED, RELEASE, corrections, examples};
 use crate::workspace::{Workspace, read_manifest};
 
 /// Writes the copy, and returns its folder.
 pub(super) fn create(ws: &Workspace) -> Result<PathBuf> {
     let tree = ws.target.join("semver").join(RELEASE);
     ws.extract(RELEASE, &tree)?;
+    corrections::apply(ws, &tree)?;
 
     let released = read_manifest(&tree)?;
     ensure_all_are_listed(&tree, &released)?;
@@ -56,10 +57,11 @@ fn folder<'m>(manifest: &'m Table, name: &str) -> Result<&'m str> {
     path.with_context(|| format!("`workspace.dependencies` has no path for {name}"))
 }
 
-/// Empties and renames a released library, so that its old name means the current crate in its tests, examples and program.
+/// Empties and renames a released library, so that its old name means the current crate in its tests, examples, documents and program.
 fn turn_into_user(ws: &Workspace, folder: &Path, name: &str) -> Result<()> {
+    let examples = examples::library(&folder.join("src"))?;
     let mut library = File::create(folder.join("src/lib.rs"))?;
-    writeln!(library, "//! Empty, because the released code may use hidden items that have changed.")?;
+    library.write_all(examples.as_bytes())?;
     // With a new time, each run would compile the tests again.
     library.set_modified(SystemTime::UNIX_EPOCH)?;
 

@@ -24,8 +24,8 @@ const TESTS: &str = "npm/test";
 /// The folder with the tests of the single codecs.
 const ENTRY_TESTS: &str = "npm/test/entries";
 
-/// The command that runs test files. It needs the name of a reporter.
-const TEST: &str = "node --test --test-reporter";
+/// The command that runs test files.
+const TEST: &str = "node --test --test-reporter spec";
 
 /// The names of the browser's program on different systems.
 const BROWSERS: [&str; 3] = ["chromium", "chromium-browser", "google-chrome"];
@@ -68,7 +68,7 @@ fn run_codecs(ws: &Workspace, node: &Node, args: &Args) -> Result<()> {
     if args.bench {
         return node.cmd(ws, "node npm/bench/main.mjs").run();
     }
-    node.cmd(ws, TEST).arg("spec").args(tests(&ws.root.join(FOLDER).join(ENTRY_TESTS))?).run()
+    node.cmd(ws, TEST).args(tests(&ws.root.join(FOLDER).join(ENTRY_TESTS))?).run()
 }
 
 /// Takes a screenshot of the page with a capture.
@@ -100,7 +100,7 @@ pub(crate) fn check(ws: &Workspace) -> Result<()> {
     let package = Package::build(ws)?;
     build::check_size(ws)?;
     package.node.cmd(ws, "npm publish --dry-run --workspace npm").run()?;
-    package.test(ws, "spec").args(package.test_files()?).run()
+    package.test(ws).args(package.test_files()?).run()
 }
 
 /// The step `page`: tests the page and the single codecs in a browser.
@@ -110,7 +110,7 @@ pub(crate) fn check_page(ws: &Workspace) -> Result<()> {
     let shots = ws.target.join("web-screenshots");
     fs::create_dir_all(&shots).with_context(|| format!("cannot make {}", shots.display()))?;
     println!("pictures go to {}", shots.display());
-    let test = package.test(ws, "spec").args(tests(&ws.root.join(FOLDER).join("page/test"))?);
+    let test = package.test(ws).args(tests(&ws.root.join(FOLDER).join("page/test"))?);
     let test = test.args(tests(&ws.root.join(FOLDER).join("npm/test/browser"))?);
     test.hidden_env("BROWSER", browser)
         .hidden_env("PAGE", &package.page)
@@ -160,9 +160,9 @@ impl Package {
         Ok(Self { folder, ..current })
     }
 
-    /// Returns the command that runs test files, with a reporter of Node.js.
-    pub(crate) fn test(&self, ws: &Workspace, reporter: &str) -> Cmd {
-        let cmd = self.node.cmd(ws, TEST).arg(reporter).dir(&self.folder);
+    /// Returns the command that runs test files.
+    pub(crate) fn test(&self, ws: &Workspace) -> Cmd {
+        let cmd = self.node.cmd(ws, TEST).dir(&self.folder);
         let cmd = cmd.hidden_env("WIRESCOPE", ws.target.join("debug/wirescope"));
         cmd.hidden_env("MINI_BROKER", ws.target.join("debug/mini-broker"))
     }
