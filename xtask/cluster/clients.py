@@ -50,6 +50,7 @@ class Client:
     def send(self) -> None:
         self.tell(f"send {self.record.sent}")
         self.record.sent += 1
+        self.record.last_send = time.monotonic()
 
     async def read(self, process: Process) -> None:
         assert process.stdout

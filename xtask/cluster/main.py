@@ -77,23 +77,19 @@ async def run_once(scenario: Scenario, args: argparse.Namespace, folder: Path) -
 
 
 async def judge(name: str, args: argparse.Namespace, scratch: Path, room: asyncio.Semaphore) -> tuple[list[tuple[str, Records]], list[str]]:
-    """Returns the results of a scenario, and its faults. A loss can depend on chance, so a fault counts only if it recurs."""
+    """Returns the results of a scenario, and its faults. Only a run without a result is repeated, since a loss can depend on chance."""
     scenario = SCENARIOS[name]
-    results = []
-    found = []
     async with room:
-        for label, folder in ((name, scratch / name), (f"{name}, again", scratch / f"{name}-again")):
+        for folder in (scratch / name, scratch / f"{name}-again"):
             try:
                 records, exits = await run_once(scenario, args, folder)
-                results.append((label, records))
-                found = faults(records, is_healthy=scenario.is_healthy)
-                print(f"{label}: {'; '.join(found) or 'no fault'} (brokers that ended: {exits})", flush=True)
             except Trouble as trouble:
-                found = [f"no result: {trouble}"]
-                print(f"{label}: {found[0]}", flush=True)
-            if not found:
-                break
-    return results, [f"{name}: {fault}" for fault in found]
+                print(f"{name}: no result: {trouble}", flush=True)
+                continue
+            found = faults(records, is_healthy=scenario.is_healthy)
+            print(f"{name}: {'; '.join(found) or 'no fault'} (brokers that ended: {exits})", flush=True)
+            return [(name, records)], [f"{name}: {fault}" for fault in found]
+    return [], [f"{name}: no result in two runs"]
 
 
 async def run(args: argparse.Namespace, scratch: Path) -> list[str]:

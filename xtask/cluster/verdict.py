@@ -3,6 +3,11 @@
 import itertools
 from dataclasses import dataclass, field
 
+# The clients send at slightly different times, so a trouble can hit a few more messages of one than of another.
+MARGIN_MESSAGES = 2
+# The repair comes before the results of these messages, so a client that has recovered gets `Ok` for them.
+LAST_MESSAGES = 10
+
 
 @dataclass(frozen=True)
 class Kind:
@@ -35,6 +40,8 @@ class Record:
     stored: list[int] = field(default_factory=list)
     jobs_again: int = 0
     has_drained: bool = False
+    # The time at which the last message was sent.
+    last_send: float = 0
 
     @property
     def waiting(self) -> int:
@@ -56,8 +63,13 @@ class Record:
 
     @property
     def outage(self) -> float:
-        """The longest time between two results `Ok`, in seconds."""
-        return max((later - earlier for earlier, later in itertools.pairwise(sorted(self.acknowledged.values()))), default=0)
+        """The longest time from a result `Ok` to the next one, or to the last send, in seconds."""
+        times = [*sorted(self.acknowledged.values()), self.last_send]
+        return max([0, *(later - earlier for earlier, later in itertools.pairwise(times))])
+
+    @property
+    def has_recovered(self) -> bool:
+        return all(number in self.acknowledged for number in range(self.sent - LAST_MESSAGES, self.sent))
 
 
 Records = dict[Kind, Record]
@@ -70,11 +82,19 @@ def faults(records: Records, *, is_healthy: bool) -> list[str]:
         if kind.is_official:
             continue
         name = f"{kind}, {kind.consistency} consistency,"
-        if record.lost and not records[Kind(True, kind.consistency)].lost:
-            found.append(f"{name} lost {record.lost} messages with Ok, and the official client none")
-        # A client that gives no results, or whose drain fails, must not pass because it has promised nothing.
+        official_lost = records[Kind(True, kind.consistency)].lost
+        if record.lost > (official_lost + MARGIN_MESSAGES if official_lost else 0):
+            found.append(f"{name} lost {record.lost} messages with Ok, and the official client {official_lost}")
+        # Each time that a client leaves a node, it may repeat its oldest message under a new GUID. No trouble lasts for three timeouts.
+        if record.stored_twice > (2 if kind.stall_seconds else 0):
+            found.append(f"{name} stored {record.stored_twice} messages twice")
+        if record.reordered:
+            found.append(f"{name} stored {record.reordered} messages after later ones")
+        # A client that gives no results, only errors, or whose drain fails, must not pass because it has promised nothing.
         if record.waiting:
             found.append(f"{name} gave {record.waiting} messages no result")
+        if not record.has_recovered:
+            found.append(f"{name} did not get Ok for its last {LAST_MESSAGES} messages")
         if is_healthy and not record.has_drained:
             found.append(f"{name} could not drain")
         if is_healthy and record.jobs_again:

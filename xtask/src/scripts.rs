@@ -1,4 +1,4 @@
-//! The step `scripts`: lints for the files that are not Rust. Their configurations list the exempt files.
+//! The step `scripts`: lints and tests for the files that are not Rust. The linters' configurations list the exempt files.
 
 use anyhow::Result;
 
@@ -17,5 +17,7 @@ pub(crate) fn check(ws: &Workspace) -> Result<()> {
     if !sources.is_empty() {
         tool("mypy", "mypy==2.5.0")?.args(sources.lines()).run()?;
     }
+    // `-B` keeps compiled files out of the repository.
+    ws.cmd("python3 -B xtask/cluster/tests/test_judge.py").env("PYTHONPATH", "xtask/cluster").run()?;
     web::lint(ws)
 }

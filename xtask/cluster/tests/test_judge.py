@@ -1,0 +1,104 @@
+"""The judge of `cargo xtask cluster` fails a wrong client, and passes a right one. The step `scripts` runs this."""
+
+import asyncio
+import contextlib
+import io
+import unittest
+from pathlib import Path
+from unittest import mock
+
+import main
+from cluster import Trouble
+from verdict import KINDS, Kind, Record, faults
+
+OFFICIAL = Kind(True, "strong")
+OURS = Kind(False, "strong")
+LEAVER = Kind(False, "strong", stall_seconds=45)
+SENT = 100
+
+
+def record(ok=range(SENT), stored=range(SENT)):
+    """Returns the record of a client that sent ten messages a second. Those without `Ok` have failed."""
+    times = {number: number / 10 for number in ok}
+    return Record(sent=SENT, failed=SENT - len(times), acknowledged=times, stored=list(stored), has_drained=True, last_send=(SENT - 1) / 10)
+
+
+def run_with(changes):
+    return {kind: record() for kind in KINDS} | changes
+
+
+class Faults(unittest.TestCase):
+    def assert_passes(self, changes, is_healthy=False):
+        self.assertEqual(faults(run_with(changes), is_healthy=is_healthy), [])
+
+    def assert_fails(self, changes, text, is_healthy=False):
+        (fault,) = faults(run_with(changes), is_healthy=is_healthy)
+        self.assertIn(text, fault)
+
+    def test_a_perfect_run_passes(self):
+        self.assert_passes({}, is_healthy=True)
+
+    def test_one_loss_fails_if_the_official_client_has_none(self):
+        self.assert_fails({OURS: record(stored=range(1, SENT))}, "lost 1 messages")
+
+    def test_a_loss_of_the_official_client_excuses_only_a_similar_one(self):
+        official = {OFFICIAL: record(stored=range(1, SENT))}
+        self.assert_passes(official | {OURS: record(stored=range(3, SENT))})
+        self.assert_fails(official | {OURS: record(stored=range(4, SENT))}, "lost 4 messages")
+
+    def test_a_loss_with_the_other_consistency_excuses_nothing(self):
+        self.assert_fails({Kind(True, "eventual"): record(stored=[]), OURS: record(stored=[])}, "lost 100 messages")
+
+    def test_a_client_that_never_recovers_fails_and_its_outage_lasts(self):
+        broken = record(ok=range(5), stored=range(5))
+        self.assert_fails({OURS: broken}, "did not get Ok for its last")
+        self.assertAlmostEqual(broken.outage, 9.5)
+
+    def test_a_client_that_recovers_after_failed_sends_passes(self):
+        numbers = [*range(5), *range(80, SENT)]
+        self.assert_passes({OURS: record(ok=numbers, stored=numbers)})
+
+    def test_a_default_client_stores_nothing_twice(self):
+        self.assert_fails({OURS: record(stored=[*range(SENT), 7])}, "stored 1 messages twice")
+
+    def test_a_client_that_leaves_may_store_only_single_messages_twice(self):
+        self.assert_passes({LEAVER: record(stored=[*range(SENT), 7])})
+        self.assert_fails({LEAVER: record(stored=[*range(SENT)] * 2)}, "stored 100 messages twice")
+
+    def test_a_client_keeps_the_order(self):
+        self.assert_fails({OURS: record(stored=reversed(range(SENT)))}, "stored 99 messages after later ones")
+
+    def test_each_message_needs_a_result(self):
+        silent = record()
+        del silent.acknowledged[50]
+        self.assert_fails({OURS: silent}, "gave 1 messages no result")
+
+    def test_only_a_healthy_cluster_needs_a_drain_and_jobs_that_run_once(self):
+        for field, value, text in (("has_drained", False, "could not drain"), ("jobs_again", 3, "ran 3 confirmed jobs again")):
+            ours = record()
+            setattr(ours, field, value)
+            self.assert_passes({OURS: ours})
+            self.assert_fails({OURS: ours}, text, is_healthy=True)
+
+    def test_the_official_client_is_not_judged(self):
+        self.assert_passes({OFFICIAL: record(ok=[], stored=[2, 1, 1])})
+
+
+class Repetition(unittest.TestCase):
+    def judge(self, *runs):
+        outcomes = [run if isinstance(run, Trouble) else (run, "none") for run in runs]
+        with mock.patch.object(main, "run_once", side_effect=outcomes), contextlib.redirect_stdout(io.StringIO()):
+            _, found = asyncio.run(main.judge("leader-killed", mock.Mock(), Path("unused"), asyncio.Semaphore()))
+        return found
+
+    def test_a_loss_counts_although_a_second_run_would_have_none(self):
+        (fault,) = self.judge(run_with({OURS: record(stored=[])}), run_with({}))
+        self.assertIn("lost 100 messages", fault)
+
+    def test_a_run_without_a_result_is_repeated_once(self):
+        self.assertEqual(self.judge(Trouble("no leader"), run_with({})), [])
+        self.assertEqual(self.judge(Trouble("no leader"), Trouble("no leader")), ["leader-killed: no result in two runs"])
+
+
+if __name__ == "__main__":
+    unittest.main()
