@@ -32,11 +32,24 @@ fn check_field(name: &str, value: &AmqpValue) -> usize {
         }
 }
 
+/// Returns the message. A refusal checks nothing, so it does not count as a case.
+fn accepted<T>(result: Result<Mapped<T>, impl ToString>) -> Result<T, TestCaseError> {
+    result.map(|mapped| mapped.value).map_err(|error| TestCaseError::reject(error.to_string()))
+}
+
+/// Fails a law unless its sender accepts at least a third of the messages.
+fn config() -> ProptestConfig {
+    let config = ProptestConfig::default();
+    ProptestConfig { max_global_rejects: 2 * config.cases, ..config }
+}
+
 proptest! {
+    #![proptest_config(config())]
+
     #[test]
     fn by_sqs(made in envelope(), fifo: bool) {
         let sender = SqsSender { fifo, message_group_id: Some("g".into()), ..SqsSender::default() };
-        let Ok(Mapped { value: sent, .. }) = envelope_to_sqs(&made, &sender) else { return Ok(()) };
+        let sent = accepted(envelope_to_sqs(&made, &sender))?;
         assert_eq!(sent.message_deduplication_id.is_some(), fifo);
         for id in sent.message_deduplication_id.into_iter().chain([sent.message_group_id.unwrap()]) {
             assert!((1..=128).contains(&id.len()) && id.chars().all(|c| ('!'..='~').contains(&c)));
@@ -52,7 +65,7 @@ proptest! {
     #[test]
     fn by_mqtt(made in envelope(), topic in text()) {
         let sender = MqttSender { address: Some(topic), ..MqttSender::default() };
-        let Ok(Mapped { value: sent, .. }) = envelope_to_mqtt(&made, &sender, NOW) else { return Ok(()) };
+        let sent = accepted(envelope_to_mqtt(&made, &sender, NOW))?;
         for topic in sent.response_topic.iter().chain([&sent.topic]) {
             assert!(is_mqtt_text(topic) && !topic.is_empty() && !topic.contains(['+', '#']));
         }
@@ -70,7 +83,7 @@ proptest! {
     #[test]
     fn by_rabbitmq(made in envelope(), key in text(), exchange in text()) {
         let sender = Amqp091Sender { address: Some(key), exchange, ..Amqp091Sender::default() };
-        let Ok(Mapped { value: sent, .. }) = envelope_to_amqp091(&made, &sender, NOW) else { return Ok(()) };
+        let sent = accepted(envelope_to_amqp091(&made, &sender, NOW))?;
         assert!(made.expires_at.is_none() || sent.expiration.is_some());
         assert!(sent.expiration.is_none_or(|text| text.parse::<u64>().unwrap() <= 315_360_000_000));
         let texts = [Some(sent.exchange), Some(sent.routing_key), sent.message_id, sent.reply_to, sent.kind];
@@ -84,7 +97,7 @@ proptest! {
     #[test]
     fn by_service_bus(made in envelope(), session_id in proptest::option::of(text())) {
         let sender = AsbSender { session_id, ..AsbSender::default() };
-        let Ok(Mapped { value: sent, .. }) = envelope_to_asb(&made, &sender, NOW) else { return Ok(()) };
+        let sent = accepted(envelope_to_asb(&made, &sender, NOW))?;
         assert!(sent.application_properties.iter().all(|(_, value)| !matches!(value, AmqpValue::Binary(_))));
         let ids = [&sent.message_id, &sent.session_id, &sent.partition_key];
         assert!(ids.into_iter().flatten().all(|id| id.chars().count() <= 128));
@@ -100,7 +113,7 @@ proptest! {
     #[test]
     fn by_fila(made in envelope(), queue in text()) {
         let sender = FilaSender { address: Some(queue), default_queue: None };
-        let Ok(Mapped { value: sent, .. }) = envelope_to_deployed_fila(&made, &sender) else { return Ok(()) };
+        let sent = accepted(envelope_to_deployed_fila(&made, &sender))?;
         let texts = sent.headers.iter().flat_map(|(name, text)| [name, text]);
         assert!(texts.chain([&sent.queue]).all(|text| text.len() <= 65_535));
         assert_eq!((sent.weight, sent.idempotency_key), (None, None));
@@ -111,7 +124,7 @@ proptest! {
     fn by_blazingmq(made in envelope()) {
         use bmq_codec::{EventBuilder, NewPut, Put};
         let sender = BmqSender { address: Some("bmq://d/q".into()), default_queue: None };
-        let Ok(Mapped { value: sent, .. }) = envelope_to_bmq(&made, &sender) else { return Ok(()) };
+        let sent = accepted(envelope_to_bmq(&made, &sender))?;
         assert!(!sent.payload.is_empty());
         let put = NewPut { properties: &sent.new_properties(), payload: &sent.payload, ..NewPut::default() };
         EventBuilder::<_, Put>::new(Vec::new()).push(&put).unwrap();
@@ -120,7 +133,7 @@ proptest! {
     #[test]
     fn by_messagex(made in envelope(), key in text(), exchange in text()) {
         let sender = MxSender { address: Some(key), exchange, routing_key: None };
-        let Ok(Mapped { value: sent, .. }) = envelope_to_mx(&made, &sender) else { return Ok(()) };
+        let sent = accepted(envelope_to_mx(&made, &sender))?;
         let member = |name| sent.as_object().unwrap().get(name).unwrap();
         for name in ["exchangeName", "routingKey"] {
             let text = member(name).as_text().unwrap().to_cow();
