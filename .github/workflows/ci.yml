@@ -4,6 +4,8 @@ on:
   push:
     branches: [main]
   pull_request:
+  # A run that is started by hand has the checks for a release too.
+  workflow_dispatch:
 
 permissions:
   contents: read
@@ -37,4 +39,4 @@ jobs:
       # The checkout belongs to another user than the container's.
       - run: git config --global --add safe.directory '*'
       - run: rustup default stable
-      - run: .ci/run
+      - run: .ci/run ${{ github.event_name == 'workflow_dispatch' && '--release' || '' }}

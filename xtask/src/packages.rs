@@ -1,9 +1,10 @@
-//! The step `packages`: uses the crates outside the repository, from their archives and from a git URL.
+//! The steps `packages` and `archives`: the crates can be published, and work outside the repository.
 
 use std::fs;
 use std::path::Path;
 
 use anyhow::{Context, Result, ensure};
+use tempfile::TempDir;
 
 use crate::command::Cmd;
 use crate::workspace::Workspace;
@@ -11,21 +12,26 @@ use crate::workspace::Workspace;
 /// The small program. It prints `hello`.
 const PROGRAM: &str = "bmq-tokio/examples/hello.rs";
 
-/// Rehearses the upload of all crates, and uses their archives. The git URL gives the last commit.
+/// Rehearses the upload of all crates, and checks the files of their archives.
 pub(crate) fn check(ws: &Workspace) -> Result<()> {
-    // Using the archives verifies them.
+    // The step `archives` compiles them.
     ws.cmd("cargo publish --workspace --dry-run --allow-dirty --no-verify").run()?;
-    // A dry run keeps no archives.
-    ws.cmd("cargo package --quiet --allow-dirty --no-verify").run()?;
-    let version = ws.manifest["workspace"]["package"]["version"].as_str().context("no workspace version")?;
-
-    let folder = tempfile::tempdir()?;
-    let mut patches = String::from("[patch.crates-io]\n");
+    let version = version(ws)?;
+    let folder = unpack(ws)?;
     for name in ws.published_crates() {
-        let archive = ws.target.join(format!("package/{name}-{version}.crate"));
-        Cmd::new("tar -xf").arg(archive).dir(folder.path()).run()?;
         let package = folder.path().join(format!("{name}-{version}"));
         check_files(ws, &package).with_context(|| format!("in the package {name}"))?;
+    }
+    Ok(())
+}
+
+/// Uses the crates from their archives, and from a git URL, which gives the last commit.
+pub(crate) fn use_archives(ws: &Workspace) -> Result<()> {
+    let version = version(ws)?;
+    let folder = unpack(ws)?;
+    let mut patches = String::from("[patch.crates-io]\n");
+    for name in ws.published_crates() {
+        let package = folder.path().join(format!("{name}-{version}"));
         patches += &format!("{name} = {{ path = {package:?} }}\n");
     }
     write(&folder.path().join(".cargo/config.toml"), &patches)?;
@@ -38,6 +44,22 @@ pub(crate) fn check(ws: &Workspace) -> Result<()> {
     write_program(ws, folder.path(), &format!("{{ git = {url:?} }}"))?;
     // These sources have just been compiled, so it is enough that Cargo finds them.
     cargo(ws, folder.path(), "cargo fetch --manifest-path user/Cargo.toml").run()
+}
+
+/// Returns the version of the crates.
+fn version(ws: &Workspace) -> Result<&str> {
+    ws.manifest["workspace"]["package"]["version"].as_str().context("no workspace version")
+}
+
+/// Packs each crate, and unpacks it into a folder `NAME-VERSION` outside the repository.
+fn unpack(ws: &Workspace) -> Result<TempDir> {
+    ws.cmd("cargo package --quiet --allow-dirty --no-verify").run()?;
+    let folder = tempfile::tempdir()?;
+    for name in ws.published_crates() {
+        let archive = ws.target.join(format!("package/{name}-{}.crate", version(ws)?));
+        Cmd::new("tar -xf").arg(archive).dir(folder.path()).run()?;
+    }
+    Ok(folder)
 }
 
 /// Checks that a package has the licences, and the files that its README links to.

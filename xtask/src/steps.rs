@@ -5,7 +5,7 @@ use anyhow::{Result, bail};
 use crate::command::Cmd;
 use crate::outcome::Stop;
 use crate::toolchain::{self, BARE_METAL, NIGHTLY, WASM};
-use crate::workspace::{NO_PANIC, Workspace};
+use crate::workspace::{FUZZ, NO_PANIC, Workspace};
 use crate::{
     core_rules, docs, fuzz, guide, layers, no_panic, packages, peers, readme, scripts, semver, tools, web,
 };
@@ -18,14 +18,19 @@ pub(crate) struct Step {
     pub(crate) about: &'static str,
     /// Runs the check.
     pub(crate) run: fn(&Workspace) -> Result<()>,
-    /// True if the step takes many minutes. It runs only with `--only`.
-    pub(crate) is_slow: bool,
+    /// True if the step runs only with `--release` or `--only`.
+    pub(crate) is_for_release: bool,
 }
 
 impl Step {
-    /// Creates a step that always runs.
+    /// Creates a step that runs for each change.
     const fn new(name: &'static str, about: &'static str, run: fn(&Workspace) -> Result<()>) -> Self {
-        Self { name, about, run, is_slow: false }
+        Self { name, about, run, is_for_release: false }
+    }
+
+    /// Creates a step that runs before a release, because it needs a costly build of its own and rarely finds a fault.
+    const fn for_release(name: &'static str, about: &'static str, run: fn(&Workspace) -> Result<()>) -> Self {
+        Self { name, about, run, is_for_release: true }
     }
 }
 
@@ -39,7 +44,11 @@ pub(crate) const STEPS: &[Step] = &[
     ),
     Step::new("layers", "the folders of wirescope import only from lower layers", layers::check),
     Step::new("clippy", "there are no lints, with any features", clippy),
-    Step::new("scripts", "new Python and TypeScript files have no lints", scripts::check),
+    Step::new(
+        "scripts",
+        "new Python and TypeScript files have no lints, and the cluster's judge works",
+        scripts::check,
+    ),
     Step::new("tests", "the README's test command passes", |ws| ws.cmd(TESTS).run()),
     Step::new("tools", "the tests of the tools and examples pass", |ws| ws.cmd(TOOL_TESTS).run()),
     Step::new("long", "the tests that take too long for `tests` pass", long),
@@ -52,26 +61,36 @@ pub(crate) const STEPS: &[Step] = &[
     Step::new("recordings", "the codecs agree with data of other projects", recordings),
     Step::new("sessions", "the official BlazingMQ client works with mini-broker and bmq-tokio", sessions),
     Step::new("peers", "Mosquitto, RabbitMQ, Proton and moto accept what bridge-codec sends", bridge_peers),
-    Step::new("i686", "tests of the core crates pass on a 32-bit processor", i686),
     Step::new("docs", "the documentation builds as on docs.rs, without a warning", docs::check),
     Step::new("features", "every feature of the core crates compiles on its own", features),
-    Step::new("targets", "core crates build for bare metal and WebAssembly", targets),
+    Step::new("targets", "core crates compile for bare metal and WebAssembly", targets),
     Step::new("no-panic", "no panic is linked into the codecs without features", no_panic::check),
-    Step::new("msrv", "the oldest supported Rust compiles the published crates", msrv),
     Step::new("deny", "licences and sources of dependencies are allowed", deny),
     Step::new("readme", "the commands in the READMEs print the shown output", readme::check),
     Step::new("web", "the npm package and the page build, and the package's tests pass", web::check),
     Step::new("page", "the page works in a browser", web::check_page),
-    Step::new("packages", "the crates can be published, and work outside the repository", packages::check),
+    Step::new("packages", "the crates can be published, with the files that they need", packages::check),
     Step::new("guide", "the programs of the guide to embedding print the shown output", guide::check),
     Step::new("benches", "each benchmark runs, within its limits on allocations and growth", benches),
     Step::new("cost", "ten times the bytes of a peer take at most 15 times the instructions", |ws| {
         ws.cmd(&format!("{TESTS} --test cost -- --ignored --nocapture")).run()
     }),
-    Step::new("semver", "the programs of the last release compile, and its tests pass", semver::check),
-    Step::new("api", "the Rust APIs and features of the last release remain", semver::compare_apis),
-    Step { is_slow: true, ..Step::new("miri", "no undefined behaviour, on a big-endian processor", miri) },
-    Step { is_slow: true, ..Step::new("fuzz", "fuzz targets find nothing with a new seed", fuzz) },
+    Step::for_release("tls", "the example with TLS has no lints, and its tests pass", tls_example),
+    Step::for_release("i686", "tests of the core crates pass on a 32-bit processor", i686),
+    Step::for_release("msrv", "the oldest supported Rust compiles the published crates", msrv),
+    Step::for_release(
+        "archives",
+        "the archives of the crates work outside the repository",
+        packages::use_archives,
+    ),
+    Step::for_release(
+        "semver",
+        "the programs of the last release compile, and its tests pass",
+        semver::check,
+    ),
+    Step::for_release("api", "the Rust APIs and features of the last release remain", semver::compare_apis),
+    Step::for_release("miri", "no undefined behaviour, on a big-endian processor", miri),
+    Step::for_release("fuzz", "fuzz targets have no lints, and find nothing with a new seed", fuzz),
 ];
 
 /// `cargo xtask quick`: formatting, lints and the fast tests. It uses the same builds as `clippy` and
@@ -90,15 +109,19 @@ fn fast_tests(cmd: Cmd) -> Cmd {
     tests.iter().fold(cmd.arg("--lib"), |cmd, test| cmd.arg("--test").arg(test))
 }
 
-/// Runs the lints for the whole workspace.
-const CLIPPY: &str = "cargo clippy --workspace --all-targets --all-features -- -D warnings";
+/// Runs the lints for the workspace. The step `tls` has those of the example that compiles a large library in C.
+const CLIPPY: &str =
+    "cargo clippy --workspace --exclude tls-client --all-targets --all-features -- -D warnings";
 
 /// Runs the tests of the default members. Other steps reuse its build.
 pub(crate) const TESTS: &str = "cargo test --all-features";
 
-/// Runs the tests of the other members. Each selection of packages is a build of its own, so there are only these two.
+/// Runs the tests of the other members. They share one command, because each selection of packages is a build of its own.
 const TOOL_TESTS: &str =
-    "cargo test --all-features -p wirescope-web -p xtask -p benches -p mqtt-bridge -p tls-client";
+    "cargo test --all-features -p wirescope-web -p xtask -p benches -p mqtt-bridge -p no-std-client";
+
+/// Runs the tests of the example with TLS.
+const TLS_TESTS: &str = "cargo test -p tls-client";
 
 /// Builds mini-broker and wirescope with the features that `tests` uses, so that nothing is compiled twice.
 pub(crate) fn build_programs(ws: &Workspace) -> Result<()> {
@@ -119,21 +142,15 @@ fn fmt(ws: &Workspace) -> Result<()> {
 /// Runs the lints with all features. The step `features` runs them with fewer.
 fn clippy(ws: &Workspace) -> Result<()> {
     ws.cmd(CLIPPY).run()?;
-    for folder in ws.other_workspaces() {
-        let mut cmd = ws
-            .cmd("cargo clippy --locked --all-features --manifest-path")
-            .arg(format!("{folder}/Cargo.toml"));
-        cmd = cmd.arg("--target-dir").arg(ws.target.join(folder));
-        if folder == NO_PANIC {
-            toolchain::ensure_target(ws, WASM)?;
-            cmd = cmd.arg("--target").arg(WASM);
-        } else {
-            // Clippy links nothing, so libFuzzer's C++ code need not be compiled.
-            cmd = cmd.env("CUSTOM_LIBFUZZER_PATH", "unused/libfuzzer.a");
-        }
-        cmd.arg("--").arg("-D").arg("warnings").run()?;
-    }
-    Ok(())
+    toolchain::ensure_target(ws, WASM)?;
+    clippy_in(ws, NO_PANIC).args(["--target", WASM, "--", "-D", "warnings"]).run()
+}
+
+/// Returns the start of the command that lints a folder with its own workspace.
+fn clippy_in(ws: &Workspace, folder: &str) -> Cmd {
+    let cmd =
+        ws.cmd("cargo clippy --locked --all-features --manifest-path").arg(format!("{folder}/Cargo.toml"));
+    cmd.arg("--target-dir").arg(ws.target.join(folder))
 }
 
 /// Runs the tests with the features that select other code.
@@ -195,6 +212,12 @@ fn sessions(ws: &Workspace) -> Result<()> {
     Cmd::program(&python).dir(&ws.root).arg("bmq-codec/tests/stalled_storage.py").arg(server).run()
 }
 
+/// Lints and tests the example with TLS.
+fn tls_example(ws: &Workspace) -> Result<()> {
+    ws.cmd("cargo clippy -p tls-client --all-targets -- -D warnings").run()?;
+    ws.cmd(TLS_TESTS).run()
+}
+
 /// Runs the fast tests of the core crates with 32-bit pointers. The step `web` tests
 /// wirescope in WebAssembly, which also has 32-bit pointers.
 fn i686(ws: &Workspace) -> Result<()> {
@@ -213,8 +236,11 @@ fn miri(ws: &Workspace) -> Result<()> {
     cmd.env("MIRIFLAGS", "-Zmiri-disable-isolation").run()
 }
 
-/// Runs each fuzz target briefly with a new seed.
+/// Lints the fuzz targets, and runs each briefly with a new seed.
 fn fuzz(ws: &Workspace) -> Result<()> {
+    // Clippy links nothing, so libFuzzer's C++ code need not be compiled.
+    let clippy = clippy_in(ws, FUZZ).env("CUSTOM_LIBFUZZER_PATH", "unused/libfuzzer.a");
+    clippy.args(["--", "-D", "warnings"]).run()?;
     fuzz::run(ws, &fuzz::Args::brief())
 }
 
@@ -229,7 +255,7 @@ fn features(ws: &Workspace) -> Result<()> {
     Ok(())
 }
 
-/// Builds the core crates for targets without an operating system.
+/// Checks the core crates for targets without an operating system.
 fn targets(ws: &Workspace) -> Result<()> {
     toolchain::ensure_target(ws, BARE_METAL)?;
     toolchain::ensure_target(ws, WASM)?;
@@ -241,7 +267,7 @@ fn targets(ws: &Workspace) -> Result<()> {
     ];
     for (target, features) in builds {
         let packages = ws.core_crates().flat_map(|name| ["-p", name]);
-        ws.cmd(&format!("cargo build --target {target} {features}")).args(packages).run()?;
+        ws.cmd(&format!("cargo check --target {target} {features}")).args(packages).run()?;
     }
     // An example that needs no standard library.
     ws.cmd(&format!("cargo build -p no-std-client --target {BARE_METAL}")).run()
@@ -286,5 +312,26 @@ mod tests {
         assert_eq!(chosen.iter().map(|step| step.name).collect::<Vec<_>>(), ["fmt", "docs"]);
         assert_eq!(select(&[]).unwrap().len(), STEPS.len());
         assert!(select(&["doc".to_owned()]).is_err());
+    }
+
+    #[test]
+    fn a_step_runs_the_tests_of_each_member() {
+        let ws = Workspace::open().unwrap();
+        let folders = |key: &str| -> Vec<&str> {
+            let list = ws.manifest["workspace"][key].as_array().unwrap();
+            list.iter().map(|folder| folder.as_str().unwrap()).collect()
+        };
+        let members = folders("members");
+        let tests = ws.cmd("grep -rlE --include=*.rs --exclude-dir=target --exclude-dir=node_modules");
+        let tests = tests.arg(r"#\[(tokio::)?test").args(&members).output().unwrap();
+        for file in tests.lines() {
+            // One member can be inside the folder of another.
+            let inside = members.iter().filter(|folder| file.starts_with(&format!("{folder}/")));
+            let folder = inside.max_by_key(|folder| folder.len()).unwrap();
+            let manifest = crate::workspace::read_manifest(&ws.root.join(folder)).unwrap();
+            let name = manifest["package"]["name"].as_str().unwrap();
+            let is_named = [TOOL_TESTS, TLS_TESTS].iter().any(|cmd| cmd.split(' ').any(|word| word == name));
+            assert!(is_named || folders("default-members").contains(folder), "no step runs {file}");
+        }
     }
 }

@@ -20,12 +20,31 @@ pub(crate) struct Args {
     /// Leave out this step. Can be repeated
     #[arg(long, value_name = "NAME")]
     skip: Vec<String>,
+    /// Also run the steps that only a release needs
+    #[arg(long)]
+    release: bool,
     /// Continue after a failure
     #[arg(long)]
     keep_going: bool,
     /// List the steps without running them
     #[arg(long)]
     list: bool,
+}
+
+impl Args {
+    /// Returns the reason if these options leave out a step.
+    fn why_left_out(&self, step: &Step) -> Option<String> {
+        if self.skip.iter().any(|name| name == step.name) {
+            return Some("left out with --skip".to_owned());
+        }
+        if step.is_for_release && !self.release && self.only.is_empty() {
+            return Some(format!(
+                "for a release; add --release, or run: cargo xtask test --only {}",
+                step.name
+            ));
+        }
+        None
+    }
 }
 
 /// A finished step.
@@ -44,26 +63,20 @@ pub(crate) fn run(ws: &Workspace, args: &Args) -> Result<()> {
     steps::select(&args.skip)?;
     if args.list {
         for step in steps {
-            println!("{:14} {}", step.name, step.about);
+            let tier = if step.is_for_release { "release" } else { "change" };
+            println!("{:14} {tier:8} {}", step.name, step.about);
         }
         return Ok(());
     }
-    let is_too_slow = |step: &Step| step.is_slow && args.only.is_empty();
-    let is_left_out = |step: &Step| args.skip.iter().any(|name| name == step.name);
-    let missing =
-        needs::missing(ws, steps.iter().copied().filter(|step| !is_too_slow(step) && !is_left_out(step)));
+    let missing = needs::missing(ws, steps.iter().copied().filter(|step| args.why_left_out(step).is_none()));
     needs::report(ws, &missing)?;
     let started = Instant::now();
     let mut reports = Vec::new();
     for step in steps {
-        let why = if is_left_out(step) {
-            Some("left out with --skip".to_owned())
-        } else if is_too_slow(step) {
-            Some(format!("slow; to run it: cargo xtask test --only {}", step.name))
-        } else {
+        let why = args.why_left_out(step).or_else(|| {
             let need = missing.iter().find(|need| need.stops(step));
             need.map(|need| format!("{} is not installed", need.package))
-        };
+        });
         let report = match why {
             Some(why) => Report { name: step.name, outcome: Outcome::Skipped(why), time: Duration::ZERO },
             None => run_step(ws, step, started),
@@ -135,6 +148,23 @@ fn time(duration: Duration) -> String {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    fn left_out(only: &[&str], release: bool) -> Vec<&'static str> {
+        let only: Vec<_> = only.iter().map(|name| name.to_string()).collect();
+        let steps = steps::select(&only).unwrap();
+        let args = Args { only, skip: Vec::new(), release, keep_going: false, list: false };
+        steps.iter().filter(|step| args.why_left_out(step).is_some()).map(|step| step.name).collect()
+    }
+
+    #[test]
+    fn the_steps_for_a_release_run_only_on_request() {
+        assert_eq!(
+            left_out(&[], false),
+            ["tls", "i686", "msrv", "archives", "semver", "api", "miri", "fuzz"]
+        );
+        assert!(left_out(&[], true).is_empty());
+        assert!(left_out(&["semver"], false).is_empty());
+    }
 
     #[test]
     fn formats_durations() {
