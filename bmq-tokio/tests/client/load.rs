@@ -18,10 +18,13 @@ async fn survive(cuts: usize) {
     // This keeps the queues within the limits of a real broker.
     let room = Arc::new(Semaphore::new(400));
     let mut senders = JoinSet::new();
+    let mut workers = JoinSet::new();
+    let mut open_consumers = Vec::new();
     for queue in 0..4 {
         let (producer, consumer) = client.open(&uri(PRIORITY)).await.unwrap();
+        open_consumers.push(consumer.clone());
         for (mut consumer, arrived) in vec![(consumer, arrived.clone()); 2] {
-            tokio::spawn(async move {
+            workers.spawn(async move {
                 while let Ok(message) = consumer.receive().await {
                     let _ = arrived.send((message.payload().to_vec(), message.guid()));
                     message.confirm();
@@ -54,6 +57,8 @@ async fn survive(cuts: usize) {
     }
     assert!(soon(senders.join_all()).await.into_iter().flatten().collect::<HashMap<_, _>>() == received);
     assert_eq!((cut, client.fill().pending), (cuts, 0));
+    // A worker may still have a message, and `close` would rightly report its late confirmation as lost.
+    workers.shutdown().await;
     client.close().await.unwrap();
 }
 
