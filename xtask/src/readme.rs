@@ -3,9 +3,10 @@
 use std::fs;
 use std::path::Path;
 
-use anyhow::{Context, Result, ensure};
+use anyhow::{Context, Result, bail, ensure};
 
 use crate::command::Cmd;
+use crate::packages::write;
 use crate::workspace::Workspace;
 use crate::{pictures, steps};
 
@@ -26,7 +27,7 @@ pub(crate) struct Block {
 }
 
 /// Runs every `sh` block. The output must match the next block if it is a `text` block. Rust blocks are
-/// documentation tests of the crates.
+/// documentation tests of the crates, except the one that [`check_codecs`] runs.
 pub(crate) fn check(ws: &Workspace) -> Result<()> {
     let command = format!("\n{}\n", steps::TESTS);
     for name in ["README.md", ".ci/run"] {
@@ -49,7 +50,40 @@ pub(crate) fn check(ws: &Workspace) -> Result<()> {
             ensure!(same, "{name} does not show the output of these commands:\n{}\n{printed}", block.text);
         }
     }
-    pictures::check(ws, &programs.join("wirescope"))
+    pictures::check(ws, &programs.join("wirescope"))?;
+    check_codecs(ws)
+}
+
+/// Builds the README's program for the three codecs with the shown dependencies, and compares its output.
+///
+/// The README's documentation tests belong to bmq-tokio, which has only one of the codecs. So they ignore this block.
+fn check_codecs(ws: &Workspace) -> Result<()> {
+    let blocks = blocks(&fs::read_to_string(ws.root.join("README.md"))?);
+    let example = blocks.windows(3).find(|example| example[1].language == "rust,ignore");
+    let Some([manifest, program, shown]) = example else {
+        bail!("README.md has no program for the codecs between its dependencies and its output");
+    };
+
+    let mut dependencies = manifest.text.clone();
+    for name in ["bmq-codec", "fila-codec", "mx-codec"] {
+        let git = format!(r#"{name} = {{ git = "file:///path/to/broker-codecs""#);
+        ensure!(dependencies.contains(&git), "the dependencies in README.md lack `{git}`");
+        dependencies = dependencies.replace(&git, &format!("{name} = {{ path = {:?}", ws.root.join(name)));
+    }
+    let folder = tempfile::tempdir()?;
+    let package = "[package]\nname = 'readme'\nedition = '2024'\n[lints.rust]\nwarnings = 'deny'\n";
+    write(&folder.path().join("Cargo.toml"), &format!("{package}{dependencies}"))?;
+    write(&folder.path().join("src/main.rs"), &program.text)?;
+
+    // The steps `guide` and `packages` build most of the same dependencies, with these settings.
+    let printed = Cmd::new("cargo run")
+        .dir(folder.path())
+        .hidden_env("CARGO_TARGET_DIR", ws.target.join("packages"))
+        .hidden_env("CARGO_PROFILE_DEV_DEBUG", "false")
+        .hidden_env("CARGO_INCREMENTAL", "0")
+        .output()?;
+    ensure!(printed == shown.text, "README.md does not show the output of its program:\n{printed}");
+    Ok(())
 }
 
 /// Returns a shell that runs `script` in the root of the repository. The folder `programs` is first in `PATH`.
