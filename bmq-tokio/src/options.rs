@@ -122,8 +122,10 @@ impl Options {
     /// Lets the client leave a node that has made no progress for this time while a send or an open waited. A node
     /// that is cut off from its cluster behaves like that. By default the client stays, as the official one does.
     ///
-    /// **Set this only if all your domains have strong consistency.** In other domains, a leader without a quorum
-    /// acknowledges every message, and loses them all when it is replaced. No client can tell it from a healthy node.
+    /// **Set this only if all your domains have strong consistency, and none has `subscriptions` in its configuration.**
+    /// The next node may be a leader without a quorum, whose messages are lost when it is replaced. With eventual
+    /// consistency, it acknowledges every message. In a domain with subscriptions, it acknowledges a message that no
+    /// subscription matches. In both cases this client takes it for a healthy node, and loses messages with `Ok`.
     ///
     /// Choose a time above the cluster's own failover, such as 45 seconds. With its sample configuration, a cluster
     /// replaces a silent leader in about 35 seconds, and a client that leaves earlier only waits longer.
@@ -132,7 +134,7 @@ impl Options {
     /// order, so that no delivery counts as a failed attempt. Jobs that it has received from the old node can run again.
     ///
     /// **A move can store one message of each queue twice.** Each queue repeats its oldest message under a new GUID,
-    /// because only a node with a quorum acknowledges that. The other messages then follow under their old GUIDs. Each
+    /// and the client takes its acknowledgement as proof of a quorum. The other messages then follow under their old GUIDs. Each
     /// connection makes such a copy until one has given that proof. The result of the send is the GUID of the last copy.
     ///
     /// Only progress starts the time again: a delivery, the answer to an open, an acknowledgement other than `UNKNOWN`,
@@ -212,8 +214,8 @@ impl Options {
     ///
     /// **Any change of node can reach a leader without a quorum**, which acknowledges messages and then loses them: the
     /// repeated ones, and with eventual consistency all. So if a connection breaks after it has worked for a second,
-    /// the client first tries the same address once. After silence, it takes the next one at once. Pass only one address
-    /// if that risk is worse for you than waiting for a node.
+    /// the client first tries the same address once. After silence, it takes the next one at once. If that risk is worse
+    /// for you than waiting, pass the address of only one node, not that of a load balancer or a proxy.
     ///
     /// The client keeps your order. Shuffle the list, or restarts of the nodes gather all your clients on one of them.
     /// It stays on a node that is cut off from the others, unless you set a [`stall_timeout`](Self::stall_timeout).

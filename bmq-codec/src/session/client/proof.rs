@@ -1,8 +1,11 @@
 //! Proving that a node has a quorum, after the session has left another one.
 //!
 //! A leader without a quorum acknowledges a GUID that it knows, although no other node has the message. With strong
-//! consistency, it acknowledges no new one. So each queue first repeats only its oldest message, under a new GUID: the
+//! consistency, it normally acknowledges no new one. So each queue first repeats only its oldest message, under a new GUID: the
 //! probe. New GUIDs for all messages could store all of them twice.
+//!
+//! The exception is a domain with subscriptions. The leader drops a message that no subscription matches, and acknowledges
+//! it without a quorum. The session cannot see that, and takes the answer for the proof.
 
 use super::output::Output;
 use crate::session::Handle;

@@ -77,8 +77,8 @@ impl Silence {
 /// A node that is cut off from its cluster still answers heartbeats. To leave it, call `detect_stalls` once. Whenever
 /// `take_stall` returns more than 0, try the next addresses, and call `leave_node` when one of them works.
 ///
-/// **Leave nodes only if all your domains have strong consistency.** In other domains, a leader without a quorum
-/// acknowledges every message, and loses them all when it is replaced. No client can tell it from a healthy node.
+/// **Leave nodes only if all your domains have strong consistency, and none has `subscriptions` in its configuration.**
+/// Otherwise you can lose acknowledged messages: see [`leave_node`](Self::leave_node).
 impl Output {
     /// Makes the session notice a node that has made no progress for `timeout` while a message or a request to open
     /// waited.
@@ -108,9 +108,13 @@ impl Output {
     /// The session disconnects in order, and then reports a fatal error: reconnect to the new node. It returns
     /// false and stays if the stall has ended meanwhile.
     ///
-    /// Each queue then repeats only its oldest message, under a new GUID, and the others wait until the node has stored
-    /// that one. This proves a quorum, but **the cluster can store that message twice**. Each connection makes such a copy until
+    /// Each queue then repeats only its oldest message, under a new GUID, and the others wait for its acknowledgement. The
+    /// session takes that as proof of a quorum. **The cluster can store that message twice**. Each connection makes such a copy until
     /// one has given the proof. [`Ack::guid`](super::Ack::guid) is that of the last copy.
+    ///
+    /// **A leader without a quorum passes this test in two cases**, and the messages that follow are lost when it is
+    /// replaced. With eventual consistency, it acknowledges every message. If the domain's configuration has
+    /// `subscriptions`, it acknowledges a message that no subscription matches, also with strong consistency.
     pub fn leave_node(&mut self, skipped: usize) -> bool {
         if self.link != Link::Open || self.stalls.silence.is_broken || self.nodes_to_try() == 0 {
             return false;
