@@ -115,7 +115,8 @@ pub trait Session {
     /// [`limits`](Self::limits) to change only one.
     fn set_limits(&mut self, limits: SessionLimits);
 
-    // `Connection` calls the remaining methods. They have defaults, because the trait was released without them.
+    // `Connection` calls the remaining methods. They have defaults, because a required method would break
+    // other crates that implement the trait.
 
     #[doc(hidden)]
     fn shared_state(&self) -> Option<&Guard> {
