@@ -6,9 +6,6 @@ use anyhow::{Context, Result, bail};
 
 use crate::workspace::Workspace;
 
-/// The first words of the names of workloads.
-const KINDS: [&str; 4] = ["| codec ", "| session ", "| growth ", "| bridge "];
-
 /// The start of the line that names the machine.
 const MACHINE: &str = "Measured on ";
 
@@ -24,20 +21,26 @@ pub(crate) fn write(ws: &Workspace, table: &str) -> Result<()> {
     Ok(fs::write(path, document)?)
 }
 
-/// Returns the cells of a workload's row.
-fn cells(line: &str) -> Option<Vec<&str>> {
-    let is_row = KINDS.iter().any(|kind| line.starts_with(kind));
-    is_row.then(|| line.trim_matches('|').split('|').map(str::trim).collect())
+/// Returns the cells of a table's row.
+fn cells(line: &str) -> Vec<&str> {
+    line.trim_matches('|').split('|').map(str::trim).collect()
+}
+
+/// Returns the description and the workload of a row that starts with `| description <!-- workload -->`.
+fn names(line: &str) -> Option<(&str, &str)> {
+    let (description, rest) = line.strip_prefix("| ")?.split_once(" <!-- ")?;
+    Some((description, rest.split_once(" -->")?.0))
 }
 
 /// Returns the document with new figures.
 fn update(document: &str, table: &str, machine: &str) -> Result<String> {
-    let update = |line: &str| match cells(line) {
-        Some(old) => {
-            let new = table.lines().filter_map(cells).find(|new| new[0] == old[0]);
-            let new = new.with_context(|| format!("no result for `{}`", old[0]))?;
-            let [name, ours, baseline, rest @ ..] = &new[..] else { bail!("`{}` has no times", old[0]) };
-            Ok(format!("| {name} | {} | {} | {} |\n", rounded(ours)?, rounded(baseline)?, rest.join(" | ")))
+    let update = |line: &str| match names(line) {
+        Some((_, workload)) => {
+            let new = table.lines().map(cells).find(|new| new[0] == workload);
+            let new = new.with_context(|| format!("no result for `{workload}`"))?;
+            let [_, ours, baseline, rest @ ..] = &new[..] else { bail!("`{workload}` has no times") };
+            let words = cells(line).get(..2).context("a row names no baseline")?.join(" | ");
+            Ok(format!("| {words} | {} | {} | {} |\n", rounded(ours)?, rounded(baseline)?, rest.join(" | ")))
         }
         None if line.starts_with(MACHINE) => Ok(format!("{MACHINE}{machine}\n")),
         None => Ok(format!("{line}\n")),
@@ -54,8 +57,11 @@ fn rounded(time: &str) -> Result<String> {
 /// Returns an SVG with a bar for each ratio, and a line at 1.
 fn plot(document: &str) -> Result<String> {
     let (mut bars, mut y) = (String::new(), 30);
-    for row in document.lines().filter_map(cells) {
-        let (name, ratio) = (row[0], row.get(3).context("a row has no ratio")?.parse::<f64>()?);
+    for line in document.lines() {
+        let Some((description, _)) = names(line) else { continue };
+        let [_, baseline, _, _, ratio, ..] = cells(line)[..] else { bail!("`{description}` has no ratio") };
+        let name = format!("{description} (baseline: {baseline})");
+        let ratio = ratio.parse::<f64>()?;
         let (width, colour) = (ratio.min(5.0) * 80.0, if ratio <= 1.0 { "#2a9d8f" } else { "#6c8ebf" });
         y += 22;
         bars += &format!(
@@ -78,9 +84,10 @@ mod tests {
     #[test]
     fn updates_and_plots_only_the_listed_rows() {
         let table = "| codec a   | 1.04 | 2081.5 | 0.50 | 0 |\n| codec b | 3 | 1 | 3.00 | 0 |";
-        let document = update("Text\nMeasured on old.\n| codec a | 9 |\n", table, "new.").unwrap();
-        assert_eq!(document, "Text\nMeasured on new.\n| codec a | 1 | 2100 | 0.50 | 0 |\n");
-        assert!(plot(&document).unwrap().contains("codec a</text><rect y='-12' width='40'"));
-        assert!(update("| codec gone |", table, "").is_err());
+        let old = "Text\nMeasured on old.\n| A <!-- codec a --> | B | 9 |\n";
+        let document = update(old, table, "new.").unwrap();
+        assert_eq!(document, "Text\nMeasured on new.\n| A <!-- codec a --> | B | 1 | 2100 | 0.50 | 0 |\n");
+        assert!(plot(&document).unwrap().contains("A (baseline: B)</text><rect y='-12' width='40'"));
+        assert!(update("| A <!-- codec gone --> | B |", table, "").is_err());
     }
 }
