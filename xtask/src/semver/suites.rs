@@ -22,7 +22,7 @@ pub(super) fn run_rust(ws: &Workspace, tree: &Path) -> Result<()> {
     };
     let excluded = EXCLUDED.iter().flat_map(|name| ["--exclude", name]);
     cargo("cargo check").args(["--workspace", "--all-targets"]).args(excluded).run()?;
-    cargo("cargo test --quiet --no-fail-fast --test *").run().with_context(advice)?;
+    cargo("cargo test --quiet --no-fail-fast").args(["--test", "*"]).run().with_context(advice)?;
     cargo("cargo test --quiet --no-fail-fast --doc").run().with_context(advice)
 }
 
