@@ -2,6 +2,7 @@
 
 use std::fmt::Debug;
 use std::io::{self, ErrorKind};
+use std::mem;
 use std::net::SocketAddr;
 
 use tokio::io::{AsyncRead, AsyncWrite};
@@ -17,8 +18,11 @@ pub(crate) trait Addresses: Send + 'static {
 
     fn open(&mut self, index: usize) -> impl Future<Output = io::Result<Self::Stream>> + Send;
 
-    /// Returns true if this is a name with an address that the client has never tried.
-    fn has_untried(&self, index: usize) -> bool;
+    /// Returns true if the last `open` of this name has tried an address, and the name has one that was never tried.
+    ///
+    /// An attempt can fail before it gets to an address, in the resolver or for lack of credentials. If that earned
+    /// another turn, the client would repeat it without end.
+    fn take_extra_turn(&mut self, index: usize) -> bool;
 
     /// Makes the next `open` of a name start with the address that it has used last.
     fn prefer_last(&mut self, index: usize);
@@ -43,7 +47,7 @@ where
         self.0()
     }
 
-    fn has_untried(&self, _: usize) -> bool {
+    fn take_extra_turn(&mut self, _: usize) -> bool {
         false
     }
 
@@ -61,8 +65,8 @@ impl<N: ToSocketAddrs + Debug + Send + Sync + 'static> Addresses for Vec<Host<N>
         self[index].connect()
     }
 
-    fn has_untried(&self, index: usize) -> bool {
-        self[index].untried.is_some_and(|count| count > 0)
+    fn take_extra_turn(&mut self, index: usize) -> bool {
+        mem::take(&mut self[index].has_extra_turn)
     }
 
     fn prefer_last(&mut self, index: usize) {
@@ -77,6 +81,7 @@ pub(crate) struct Host<N = String> {
     used: Vec<SocketAddr>,
     /// Counts down from the number of addresses of the first lookup, because later ones may find new ones forever.
     untried: Option<usize>,
+    has_extra_turn: bool,
     preferred: Option<SocketAddr>,
 }
 
@@ -99,7 +104,7 @@ impl Host {
 
 impl<N: ToSocketAddrs + Debug> Host<N> {
     const fn new(name: N) -> Self {
-        Self { name, used: Vec::new(), untried: None, preferred: None }
+        Self { name, used: Vec::new(), untried: None, has_extra_turn: false, preferred: None }
     }
 
     async fn connect(&mut self) -> io::Result<TcpStream> {
@@ -128,7 +133,9 @@ impl<N: ToSocketAddrs + Debug> Host<N> {
     /// Returns the preferred address, or the one that was unused for the longest time. A resolver may change their order
     /// each time.
     fn choose(&mut self, found: &[SocketAddr]) -> SocketAddr {
-        self.untried = Some(self.untried.unwrap_or(found.len()).saturating_sub(1));
+        let untried = self.untried.unwrap_or(found.len()).saturating_sub(1);
+        self.untried = Some(untried);
+        self.has_extra_turn = untried > 0;
         let used = &mut self.used;
         used.retain(|address| found.contains(address));
         let preferred = self.preferred.take().filter(|address| found.contains(address));
@@ -142,7 +149,13 @@ impl<N: ToSocketAddrs + Debug> Host<N> {
 
 #[cfg(test)]
 mod tests {
+    use std::sync::atomic::{AtomicUsize, Ordering};
+    use std::time::{Duration, Instant};
+
     use super::*;
+    use crate::{Client, Credentials, Options};
+
+    const BACKOFF: Duration = Duration::from_millis(20);
 
     #[tokio::test]
     async fn each_attempt_takes_the_next_address_that_accepts() {
@@ -183,5 +196,45 @@ mod tests {
             listener.incoming().take_while(Result::is_ok).count()
         });
         assert_eq!(connections, [2, 1]);
+    }
+
+    /// Connects to a name whose first address hangs. The function for credentials works once, and then fails
+    /// `failures` times. Returns the result, and the time of each call of that function.
+    async fn connect_without_credentials(
+        failures: usize,
+        retries: bool,
+    ) -> (Result<Client, Error>, Vec<Instant>) {
+        let frozen = std::net::TcpListener::bind("127.0.0.1:0").unwrap();
+        let broker = mini_broker::MiniBroker::start().unwrap();
+        let name: &'static [SocketAddr] =
+            Box::leak(Box::new([frozen.local_addr().unwrap(), broker.bmq_address()]));
+        let (called, calls) = std::sync::mpsc::channel();
+        let count = AtomicUsize::new(0);
+        let options = Options::new()
+            .connect_timeout(Duration::from_secs(1))
+            .backoff(BACKOFF, BACKOFF)
+            .credentials(move || {
+                called.send(Instant::now()).unwrap();
+                let is_down = (1..=failures).contains(&count.fetch_add(1, Ordering::Relaxed));
+                std::future::ready(if is_down {
+                    Err("down".into())
+                } else {
+                    Ok(Credentials { mechanism: "ANONYMOUS".into(), data: Vec::new() })
+                })
+            });
+        let result = options.retry_first_connection(retries).start(vec![Host::new(name)]).await;
+        (result, calls.try_iter().collect())
+    }
+
+    #[tokio::test]
+    async fn an_attempt_that_reaches_no_address_ends_the_first_connection_or_waits_for_the_backoff() {
+        let (once, retrying) =
+            tokio::join!(connect_without_credentials(100, false), connect_without_credentials(3, true));
+        assert!(matches!(once.0, Err(Error::Credentials(_))));
+        assert_eq!(once.1.len(), 2);
+
+        let (result, calls) = retrying;
+        assert!(result.unwrap().is_ready());
+        assert!(calls[1..5].windows(2).all(|pair| pair[1] - pair[0] >= BACKOFF / 2), "{calls:?}");
     }
 }

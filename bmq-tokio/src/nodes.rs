@@ -53,11 +53,11 @@ impl<A: Addresses> Nodes<A> {
 
     /// Gives the current name another turn if one of its addresses was never tried. Returns false otherwise.
     pub(crate) fn try_rest_of_name(&mut self) -> bool {
-        let has_untried = self.addresses.has_untried(self.current());
-        if has_untried {
+        let has_turn = self.addresses.take_extra_turn(self.current());
+        if has_turn {
             self.next = self.current();
         }
-        has_untried
+        has_turn
     }
 
     /// Gives the current node the next turn. Another one may be a leader without a quorum, which would acknowledge
