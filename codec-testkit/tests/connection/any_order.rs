@@ -8,7 +8,7 @@ use codec_common::session::{Progress, Session};
 
 use crate::network::Side::{Client, Server};
 use crate::protocols::{Bmq, Outcome, Protocol};
-use crate::world::{ALL, SECOND, World};
+use crate::world::{ALL, End, SECOND, World};
 use crate::{MOMENT, NOTHING};
 
 /// Returns a world whose client has read a delivery, and has not taken it.
@@ -161,4 +161,39 @@ fn a_wait_for_events_starts_the_time_limit_of_a_message_without_a_connection() {
     assert!(world.reconnect());
     world.run(MOMENT);
     assert!(world.stored.is_empty() && world.outcomes[&99] == Outcome::NeverSent);
+}
+
+/// Disconnects, and lets the socket end after some turns. Returns the end that the client reports.
+fn end_of_a_disconnect<P: Protocol>(is_ready: bool, turns: usize, is_reset: bool, is_eager: bool) -> End {
+    let mut world = if is_ready { World::<P>::ready() } else { World::new() };
+    P::disconnect(world.client.session_mut());
+    for turn in 0..turns + 10 {
+        if turn == turns {
+            world.network.down.is_shut_down = true;
+            world.network.is_cut = is_reset;
+        }
+        // Time passes, so that an event which is due waits for a last chance to read.
+        world.now += Duration::from_millis(1);
+        world.wait(Client, ALL);
+        let leaves_events = !is_eager && (turns..turns + 3).contains(&turn);
+        while !leaves_events && world.event(Client) {}
+        if turn < turns {
+            world.run_sides(&[Server], Duration::ZERO);
+        }
+    }
+    world.run(MOMENT);
+    world.client_end.unwrap()
+}
+
+pub fn the_end_of_a_disconnect_does_not_depend_on_when_events_are_taken<P: Protocol>() {
+    let mut ends = Vec::new();
+    for (is_ready, is_reset) in [(true, false), (true, true), (false, false), (false, true)] {
+        for turns in 0..4 {
+            let [lazy, eager] =
+                [false, true].map(|is_eager| end_of_a_disconnect::<P>(is_ready, turns, is_reset, is_eager));
+            assert_eq!(lazy, eager, "ready: {is_ready}, reset: {is_reset}, after {turns} turns");
+            ends.push(lazy);
+        }
+    }
+    assert!(ends.contains(&End::Clean));
 }

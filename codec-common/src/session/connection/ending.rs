@@ -137,8 +137,17 @@ impl<S: Session> Connection<S> {
                 deadline: Some(now.saturating_add(LAST_CHANCE)),
             });
         }
-        self.lost(now);
+        self.socket.has_failed = true;
+        self.end_last_chance();
         None
+    }
+
+    /// Returns true if a client has an event that no read or timer has announced. A call or a write can cause one, such
+    /// as the end of a disconnect. It must come first, because it decides whether the end is clean.
+    pub(super) fn has_last_events(&mut self) -> bool {
+        // Passing the time starts the timeouts of new calls, whose deadline would look like an event.
+        self.pass_offline_time(self.session_time);
+        self.is_client() && self.has_late_events()
     }
 
     pub(super) fn start_closing(&mut self, now: Duration) {

@@ -233,16 +233,20 @@ impl<S: Session> Connection<S> {
     }
 
     fn plan_open(&mut self, now: Duration) -> Option<Plan> {
+        if let Role::Client { has_disconnected: true, .. } = self.session.connection_role() {
+            // The last results must be read.
+            self.session.resume_reading();
+        }
         if self.is_over() {
-            self.start_closing(now);
+            if self.has_last_events() {
+                self.has_events = true;
+            } else {
+                self.start_closing(now);
+            }
             return None;
         }
         if self.socket.cannot_write {
             return self.plan_last_reads(now);
-        }
-        if let Role::Client { has_disconnected: true, .. } = self.session.connection_role() {
-            // The last results must be read.
-            self.session.resume_reading();
         }
         let deadline = self.run_timers(now);
         if (self.has_events && self.takes_events()) || self.session.has_ended() {
