@@ -8,6 +8,7 @@
 mod burst;
 mod connection;
 mod contract;
+mod download;
 mod guard;
 mod limits;
 mod macros;
@@ -18,6 +19,8 @@ mod pending;
 pub use connection::Role;
 pub use connection::{Connection, ConnectionError, Progress, Wait};
 pub use contract::Session;
+#[doc(hidden)]
+pub use download::FirstProbe;
 #[doc(hidden)]
 pub use guard::{Guard, LOGIN_FRAME, Load, Overrun};
 pub use limits::SessionLimits;

@@ -6,6 +6,7 @@
 
 mod choices;
 pub mod evidence;
+pub mod neighbour;
 pub mod network;
 pub mod protocols;
 pub mod world;
@@ -79,6 +80,11 @@ fn simulate<P: Protocol>(choices: &mut Choices<'_>) {
     let gives_up = matches!(trouble, Outages | Stalls) && choices.below(3) == 0;
     match trouble {
         _ if gives_up => {}
+        Trouble::None if choices.below(4) == 0 => {
+            calm_down(&mut world, SECOND);
+            let traffic = choices.pick(&neighbour::TRAFFIC);
+            neighbour::check(&mut world, traffic, choices.below(2) == 0);
+        }
         Trouble::None => end_after_all_work(&mut world),
         HalfClose | Close => end_from_the_server(&mut world, trouble, choices),
         EarlyDisconnect => disconnect_early(&mut world, choices),

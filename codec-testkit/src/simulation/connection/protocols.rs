@@ -14,6 +14,27 @@ pub enum Outcome {
     Unknown,
 }
 
+/// The queues of a client. It consumes the second one only after `consume_neighbour`.
+#[derive(Clone, Copy, Debug, PartialEq)]
+pub enum Queue {
+    Main,
+    Neighbour,
+}
+
+impl Queue {
+    /// MessageX restores consumers in the order of their names, and the neighbour must not wait for the other.
+    const fn name(self) -> &'static str {
+        match self {
+            Self::Main => "q",
+            Self::Neighbour => "n",
+        }
+    }
+
+    fn named(name: &str) -> Self {
+        if name == Self::Main.name() { Self::Main } else { Self::Neighbour }
+    }
+}
+
 /// What an event means for a client, which settles each delivery at once.
 pub enum Heard<K> {
     Result(K, Outcome),
@@ -25,7 +46,7 @@ pub enum Heard<K> {
 pub enum Asked<P: Protocol> {
     Login(P::Login),
     Store(u32, P::Put),
-    Subscribed(P::Consumer),
+    Subscribed(Queue, P::Consumer),
     Settled(Vec<u32>),
     Other,
 }
@@ -44,16 +65,23 @@ pub trait Protocol: Sized {
 
     /// True if the server recognises a repeated message.
     const DEDUPLICATES: bool = false;
+    /// True if the client reports a lost subscription as a failed call. The others end the connection.
+    const REPORTS_LOST_SUBSCRIPTION: bool = false;
 
     /// Returns a client that consumes the queue.
     fn connect(now: Duration) -> Parts<Self::Client>;
     /// Consumes again if the first call has failed with its connection.
     fn subscribe(_: &mut Self::Client) {}
+    fn consume_neighbour(client: &mut Self::Client);
+    /// Makes the session send a request of its own for the subscription of the main queue.
+    fn renew(client: &mut Self::Client);
     fn produce(client: &mut Self::Client, number: u32, len: usize) -> Option<Self::Key>;
     fn hear(client: &mut Self::Client, event: Event<'_, Self::Client>) -> Heard<Self::Key>;
     fn disconnect(client: &mut Self::Client);
 
     fn accept(now: Duration) -> Parts<Self::Server>;
+    /// Returns the queue to which an event subscribes, if any.
+    fn subscribes_to(event: &Event<'_, Self::Server>) -> Option<Queue>;
     fn take(server: &mut Self::Server, event: Event<'_, Self::Server>) -> Asked<Self>;
     fn welcome(server: &mut Self::Server, login: Self::Login);
     fn store(server: &mut Self::Server, put: Self::Put);
@@ -90,6 +118,10 @@ mod bmq {
 
     const QUEUE: Handle = Handle { queue_id: 0, sub_queue_id: 0 };
 
+    fn queue_of(handle: Handle) -> Queue {
+        if handle == QUEUE { Queue::Main } else { Queue::Neighbour }
+    }
+
     pub struct Bmq;
 
     impl Protocol for Bmq {
@@ -98,7 +130,7 @@ mod bmq {
         type Key = u64;
         type Login = broker::Unanswered;
         type Put = broker::Unacknowledged;
-        type Consumer = u32;
+        type Consumer = (Handle, u32);
 
         const DEDUPLICATES: bool = true;
 
@@ -107,6 +139,16 @@ mod bmq {
             let flags = QueueFlags::READ | QueueFlags::WRITE;
             output.open("bmq://d/q", flags, &[Subscription::default()]).unwrap();
             (input, output)
+        }
+
+        fn consume_neighbour(client: &mut Self::Client) {
+            client.open("bmq://d/n", QueueFlags::READ, &[Subscription::default()]).unwrap();
+        }
+
+        /// If this call times out, the session asks for the earlier subscription again.
+        fn renew(client: &mut Self::Client) {
+            client.set_timeout(client::Timeout::Configure, Duration::from_secs(10));
+            client.configure(QUEUE, &[Subscription { priority: 7, ..Subscription::default() }]).unwrap();
         }
 
         fn produce(client: &mut Self::Client, number: u32, len: usize) -> Option<u64> {
@@ -135,6 +177,11 @@ mod bmq {
             broker::accept(broker::Settings::new([2; 6]), now)
         }
 
+        fn subscribes_to(event: &BrokerEvent<'_>) -> Option<Queue> {
+            let BrokerEvent::Configure(_, configure) = event else { return None };
+            Some(queue_of(configure.handle))
+        }
+
         fn take(server: &mut Self::Server, event: BrokerEvent<'_>) -> Asked<Self> {
             match event {
                 BrokerEvent::Connect(login, _) => return Asked::Login(login),
@@ -142,7 +189,10 @@ mod bmq {
                 BrokerEvent::Configure(request, configure) => {
                     server.accept(request);
                     if let Some(subscription) = configure.subscriptions.first() {
-                        return Asked::Subscribed(subscription.id);
+                        return Asked::Subscribed(
+                            queue_of(configure.handle),
+                            (configure.handle, subscription.id),
+                        );
                     }
                 }
                 BrokerEvent::Put(put, message) => {
@@ -164,12 +214,17 @@ mod bmq {
             server.ack(put, AckStatus::SUCCESS);
         }
 
-        fn deliver(server: &mut Self::Server, subscription: u32, number: u32, len: usize) -> bool {
+        fn deliver(
+            server: &mut Self::Server,
+            (handle, subscription): (Handle, u32),
+            number: u32,
+            len: usize,
+        ) -> bool {
             let mut event = PutBuilder::new(Vec::new());
             let payload = payload(number, len);
             uncounted(|| event.push(&NewPut { payload: payload.as_bytes(), ..NewPut::default() }).unwrap());
             let guid = MessageGuid((0x40 << 120 | u128::from(number)).to_be_bytes());
-            let to = Delivery { handle: QUEUE, subscription, guid, is_redelivery: false };
+            let to = Delivery { handle, subscription, guid, is_redelivery: false };
             server.deliver(&to, &PutMessage::decode(&event.bytes()[8..]).unwrap()).unwrap()
         }
     }
@@ -191,7 +246,9 @@ mod fila {
         type Key = RequestId;
         type Login = Unanswered<Handshake<'static>>;
         type Put = Unanswered<Enqueue<'static>>;
-        type Consumer = RequestId;
+        type Consumer = (Queue, RequestId);
+
+        const REPORTS_LOST_SUBSCRIPTION: bool = true;
 
         fn connect(now: Duration) -> Parts<Self::Client> {
             let (input, mut output) = client::connect(client::Settings::default(), now);
@@ -201,6 +258,14 @@ mod fila {
 
         fn subscribe(client: &mut Self::Client) {
             client.send(&Consume { queue: "q".into(), ..Consume::default() }).unwrap();
+        }
+
+        fn consume_neighbour(client: &mut Self::Client) {
+            client.send(&Consume { queue: Queue::Neighbour.name().into(), ..Consume::default() }).unwrap();
+        }
+
+        fn renew(client: &mut Self::Client) {
+            client.set_idle_interval(Duration::from_secs(10));
         }
 
         fn produce(client: &mut Self::Client, number: u32, len: usize) -> Option<RequestId> {
@@ -235,13 +300,19 @@ mod fila {
             server::accept(server::Settings::default(), now)
         }
 
+        fn subscribes_to(event: &ServerEvent<'_>) -> Option<Queue> {
+            let ServerEvent::Consume(_, consume) = event else { return None };
+            Some(Queue::named(consume.queue.as_str()))
+        }
+
         fn take(server: &mut Self::Server, event: ServerEvent<'_>) -> Asked<Self> {
             match event {
                 ServerEvent::Connect(login, _) => Asked::Login(login),
-                ServerEvent::Consume(request, _) => {
+                ServerEvent::Consume(request, consume) => {
                     let id = request.id();
+                    let queue = Queue::named(consume.queue.as_str());
                     server.accept(request, &ConsumeOk::default());
-                    Asked::Subscribed(id)
+                    Asked::Subscribed(queue, (queue, id))
                 }
                 ServerEvent::Enqueue(request, enqueue) => Asked::Store(
                     number_in(enqueue.messages.iter().next().unwrap().payload.as_bytes()),
@@ -267,11 +338,16 @@ mod fila {
             server.accept(put, &EnqueueResult { results: results[..].into(), ..Default::default() });
         }
 
-        fn deliver(server: &mut Self::Server, subscription: RequestId, number: u32, len: usize) -> bool {
+        fn deliver(
+            server: &mut Self::Server,
+            (queue, subscription): (Queue, RequestId),
+            number: u32,
+            len: usize,
+        ) -> bool {
             let payload = payload(number, len);
             let message = DeliveredMessage {
                 message_id: Uuid::from_u128(1 << 100 | u128::from(number)),
-                queue: "q".into(),
+                queue: queue.name().into(),
                 payload: payload.as_bytes().into(),
                 ..Default::default()
             };
@@ -282,7 +358,7 @@ mod fila {
 
 pub use mx::Mx;
 mod mx {
-    use super::*;
+    use super::{Queue, *};
     use mx_codec::json::{Object, Raw};
     use mx_codec::payload::*;
     use mx_codec::session::broker::{self, BrokerEvent, Unanswered};
@@ -296,7 +372,7 @@ mod mx {
         type Key = CommandId;
         type Login = Unanswered<Auth<'static>>;
         type Put = Unanswered<Publish<'static>>;
-        type Consumer = ();
+        type Consumer = Queue;
 
         fn connect(now: Duration) -> Parts<Self::Client> {
             let settings = client::Settings {
@@ -312,6 +388,15 @@ mod mx {
 
         fn subscribe(client: &mut Self::Client) {
             client.send(&Consume { queue_name: "q".into() }).unwrap();
+        }
+
+        fn consume_neighbour(client: &mut Self::Client) {
+            client.send(&Consume { queue_name: Queue::Neighbour.name().into() }).unwrap();
+        }
+
+        fn renew(client: &mut Self::Client) {
+            client.pause();
+            client.resume();
         }
 
         fn produce(client: &mut Self::Client, number: u32, len: usize) -> Option<CommandId> {
@@ -349,18 +434,24 @@ mod mx {
             broker::accept(broker::Settings { connection_id: "c".into(), login_timeout }, now)
         }
 
+        fn subscribes_to(event: &BrokerEvent<'_>) -> Option<Queue> {
+            let BrokerEvent::Consume(_, consume) = event else { return None };
+            Some(Queue::named(&consume.queue_name.to_cow()))
+        }
+
         fn take(server: &mut Self::Server, event: BrokerEvent<'_>) -> Asked<Self> {
             match event {
                 BrokerEvent::Auth(login, _) => Asked::Login(login),
                 BrokerEvent::Consume(command, Consume { queue_name }) => {
                     let consumer = ConsumeOk {
-                        consumer_tag: "c".into(),
+                        consumer_tag: queue_name,
                         queue_name,
                         prefetch_count: 1,
                         message: "".into(),
                     };
                     server.accept(command, &consumer);
-                    Asked::Subscribed(())
+                    let queue = Queue::named(&queue_name.to_cow());
+                    Asked::Subscribed(queue, queue)
                 }
                 BrokerEvent::Publish(command, publish) => {
                     Asked::Store(number_in(publish.message.as_str().as_bytes()), command)
@@ -377,7 +468,7 @@ mod mx {
                         command,
                         &CancelOk {
                             consumer_tag,
-                            queue_name: "q".into(),
+                            queue_name: consumer_tag,
                             cancelled: true,
                             message: "".into(),
                         },
@@ -396,12 +487,12 @@ mod mx {
             server.accept(put, &PublishOk { exchange_name: "e".into(), routed_queues: 1 });
         }
 
-        fn deliver(server: &mut Self::Server, (): (), number: u32, len: usize) -> bool {
+        fn deliver(server: &mut Self::Server, queue: Queue, number: u32, len: usize) -> bool {
             let payload = payload(number, len);
             let tag = number.to_string();
             let message = MessageDelivered {
-                consumer_tag: "c".into(),
-                queue_name: "q".into(),
+                consumer_tag: queue.name().into(),
+                queue_name: queue.name().into(),
                 delivery_tag: (&tag).into(),
                 body: Raw::new(&payload).unwrap(),
                 ..Default::default()

@@ -7,7 +7,7 @@ use codec_common::session::{Connection, ConnectionError, Session};
 
 use super::evidence::Evidence;
 use super::network::{Network, Side};
-use super::protocols::{Asked, Heard, Outcome, Protocol};
+use super::protocols::{Asked, Heard, Outcome, Protocol, Queue};
 use crate::alloc_count::uncounted;
 use crate::simulation::trace::{self, Step};
 
@@ -33,6 +33,8 @@ pub struct World<P: Protocol> {
     pub open: BTreeMap<P::Key, u32>,
     pub outcomes: BTreeMap<u32, Outcome>,
     pub received: Vec<u32>,
+    /// The number of failed calls that were no messages.
+    pub other_failures: usize,
 
     pub server: Connection<P::Server>,
     pub server_end: Option<End>,
@@ -41,6 +43,11 @@ pub struct World<P: Protocol> {
     pub login: Option<P::Login>,
     pub puts: VecDeque<P::Put>,
     pub consumer: Option<P::Consumer>,
+    pub neighbour: Option<P::Consumer>,
+    /// The number of requests for a subscription to the main queue.
+    pub subscriptions: usize,
+    /// True if the server's application never answers these requests.
+    pub ignores_subscriptions: bool,
     pub stored: BTreeSet<u32>,
     pub delivered: Vec<u32>,
     pub settled: BTreeSet<u32>,
@@ -107,12 +114,16 @@ impl<P: Protocol> World<P> {
             open: BTreeMap::new(),
             outcomes: BTreeMap::new(),
             received: Vec::new(),
+            other_failures: 0,
             server: Connection::new(P::accept(now)),
             server_end: None,
             answers_at_once: true,
             login: None,
             puts: VecDeque::new(),
             consumer: None,
+            neighbour: None,
+            subscriptions: 0,
+            ignores_subscriptions: false,
             stored: BTreeSet::new(),
             delivered: Vec::new(),
             settled: BTreeSet::new(),
@@ -164,7 +175,10 @@ impl<P: Protocol> World<P> {
             Heard::Result(key, outcome) => match self.open.remove(&key) {
                 Some(number) => _ = self.outcomes.insert(number, outcome),
                 // Subscribing and settling have results too, but BlazingMQ has only those of messages.
-                None => assert!(!P::DEDUPLICATES, "a second result"),
+                None => {
+                    assert!(!P::DEDUPLICATES, "a second result");
+                    self.other_failures += usize::from(outcome != Outcome::Stored);
+                }
             },
             Heard::Delivered(number) => {
                 self.received.push(number);
@@ -177,7 +191,14 @@ impl<P: Protocol> World<P> {
 
     fn server_event(&mut self) -> bool {
         let Some((event, session)) = self.server.next_event() else { return false };
-        let asked = P::take(session, event.unwrap());
+        let event = event.unwrap();
+        if P::subscribes_to(&event) == Some(Queue::Main) {
+            self.subscriptions += 1;
+            if self.ignores_subscriptions {
+                return true;
+            }
+        }
+        let asked = P::take(session, event);
         uncounted(|| match asked {
             Asked::Login(login) => self.login = Some(login),
             Asked::Store(number, put) => {
@@ -185,7 +206,8 @@ impl<P: Protocol> World<P> {
                 self.puts.push_back(put);
                 self.evidence.unanswered.push_back(number);
             }
-            Asked::Subscribed(consumer) => self.consumer = Some(consumer),
+            Asked::Subscribed(Queue::Main, consumer) => self.consumer = Some(consumer),
+            Asked::Subscribed(Queue::Neighbour, consumer) => self.neighbour = Some(consumer),
             Asked::Settled(numbers) => self.settled.extend(numbers),
             Asked::Other => {}
         });
@@ -218,8 +240,12 @@ impl<P: Protocol> World<P> {
 
     /// Returns false if the server has no room or no consumer.
     pub fn deliver(&mut self, len: usize) -> bool {
+        self.deliver_to(self.consumer, len)
+    }
+
+    pub fn deliver_to(&mut self, consumer: Option<P::Consumer>, len: usize) -> bool {
         self.numbers += 1;
-        let Some(consumer) = self.consumer else { return false };
+        let Some(consumer) = consumer else { return false };
         let is_sent =
             self.server.has_room() && P::deliver(self.server.session_mut(), consumer, self.numbers, len);
         if is_sent {
@@ -250,6 +276,7 @@ impl<P: Protocol> World<P> {
         self.login = None;
         self.puts.clear();
         self.consumer = None;
+        self.neighbour = None;
         true
     }
 
