@@ -31,7 +31,26 @@ pub async fn transfer(
         Ok(Attempt::Blocked | Attempt::Idle) => Poll::Pending,
         Err(error) => Poll::Ready(Some(report_failure(wait, error, start))),
     });
+    if timeout.is_zero() {
+        // A timer would sleep until the next millisecond.
+        return without_waiting(progress).await.unwrap_or(None);
+    }
     tokio::time::timeout(timeout, progress).await.unwrap_or(None)
+}
+
+/// Returns the result of a future if it is ready. Otherwise it yields once, so that a loop of such calls starves no other task.
+async fn without_waiting<T>(mut future: impl Future<Output = T> + Unpin) -> Option<T> {
+    let mut has_yielded = false;
+    poll_fn(|context| match Pin::new(&mut future).poll(context) {
+        Poll::Ready(result) => Poll::Ready(Some(result)),
+        Poll::Pending if has_yielded => Poll::Ready(None),
+        Poll::Pending => {
+            has_yielded = true;
+            context.waker().wake_by_ref();
+            Poll::Pending
+        }
+    })
+    .await
 }
 
 struct Polled<'a, 'w, S> {

@@ -86,10 +86,6 @@ impl Socket {
 
     /// Does what `wait` offers, and gives up on a client that does not read.
     async fn transfer(&mut self, mut wait: Wait<'_>) {
-        // A timer would delay the events that wait by a millisecond.
-        if wait.timeout.is_zero() {
-            return;
-        }
         let unwritten = wait.write.len();
         let stalled_since = self.stalled_since.unwrap_or_else(Instant::now);
         self.stalled_since = (unwritten > 0).then_some(stalled_since);
