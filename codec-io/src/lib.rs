@@ -2,6 +2,7 @@
 #![cfg_attr(docsrs, feature(doc_cfg))]
 
 pub mod blocking;
+mod readiness;
 #[cfg(feature = "tokio")]
 pub mod tokio;
 

@@ -204,21 +204,27 @@ fn feed<S: Session>(connection: &mut Connection<S>, mut bytes: &[u8]) {
     wait.report(Progress::Read(len), NOW);
 }
 
+/// Returns a client that has sent five messages, and the answers to them.
+fn client_and_last_answers() -> (Client, Vec<u8>) {
+    let (mut client, mut server) = sessions(5, 10);
+    let mut answers = Vec::new();
+    // The login, the queue, and the messages.
+    for _ in 0..3 {
+        if !answers.is_empty() {
+            feed(&mut client, &answers);
+            take_results(&mut client);
+        }
+        feed(&mut server, &written(&mut client));
+        answer(&mut server);
+        answers = written(&mut server);
+    }
+    (client, answers)
+}
+
 #[tokio::test]
 async fn a_failure_returns_its_cause_and_loses_no_result() {
     for uses_tokio in [false, true] {
-        let (mut client, mut server) = sessions(5, 10);
-        let mut answers = Vec::new();
-        // The login, the queue, and the messages.
-        for _ in 0..3 {
-            if !answers.is_empty() {
-                feed(&mut client, &answers);
-                take_results(&mut client);
-            }
-            feed(&mut server, &written(&mut client));
-            answer(&mut server);
-            answers = written(&mut server);
-        }
+        let (mut client, answers) = client_and_last_answers();
         client.session_mut().put(QUEUE, &[], b"unwritten").unwrap();
 
         let mut stream = Broken(io::Cursor::new(answers));
@@ -242,4 +248,168 @@ async fn a_failure_returns_its_cause_and_loses_no_result() {
         assert_eq!((end, stored), (ConnectionError::Lost, 5));
         assert_eq!(errors, ["broken pipe", "CertificateRequired"]);
     }
+}
+
+/// A stream that becomes [`Broken`] while a flush waits: its first flush and its first read would block.
+struct Breaking {
+    blocked_calls: usize,
+    broken: Broken,
+}
+
+impl Breaking {
+    fn when_broken(&mut self) -> io::Result<&mut Broken> {
+        if self.blocked_calls > 0 {
+            self.blocked_calls -= 1;
+            return Err(ErrorKind::WouldBlock.into());
+        }
+        Ok(&mut self.broken)
+    }
+}
+
+impl Read for Breaking {
+    fn read(&mut self, buffer: &mut [u8]) -> io::Result<usize> {
+        self.when_broken()?.read(buffer)
+    }
+}
+
+impl Write for Breaking {
+    fn write(&mut self, bytes: &[u8]) -> io::Result<usize> {
+        self.when_broken()?.write(bytes)
+    }
+
+    fn flush(&mut self) -> io::Result<()> {
+        self.when_broken()?.flush()
+    }
+}
+
+#[test]
+fn a_flush_that_fails_after_waiting_loses_no_result() {
+    let (mut client, answers) = client_and_last_answers();
+    let mut stream = Breaking { blocked_calls: 2, broken: Broken(io::Cursor::new(answers)) };
+    let (socket, _far) = sockets();
+    let mut stored = 0;
+    while let Ok(Some(mut wait)) = client.wait(NOW) {
+        _ = blocking::transfer_through(&mut wait, &mut stream, &socket, Instant::now());
+        stored += take_results(&mut client);
+    }
+    assert_eq!(stored, 5);
+}
+
+#[test]
+fn the_socket_keeps_its_timeouts_and_blocks_again_also_after_a_failure() {
+    let (near, _far) = sockets();
+    let timeout = Duration::from_millis(20);
+    near.set_read_timeout(Some(timeout)).unwrap();
+    let before = near.read_timeout().unwrap();
+    let assert_unchanged = || {
+        assert_eq!((near.read_timeout().unwrap(), near.write_timeout().unwrap()), (before, None));
+        let start = Instant::now();
+        near.peek(&mut [0]).unwrap_err();
+        assert!(start.elapsed() >= timeout / 2, "the socket does not block");
+    };
+
+    let (mut client, _) = client_and_last_answers();
+    let mut wait = client.wait(NOW).unwrap().unwrap();
+    wait.timeout = Duration::from_millis(1);
+    assert!(blocking::transfer(&mut wait, &near, Instant::now()).is_none());
+    assert_unchanged();
+    let broken = Broken(io::Cursor::default());
+    assert!(blocking::transfer_through(&mut wait, broken, &near, Instant::now()).is_some());
+    assert_unchanged();
+}
+
+#[test]
+fn a_stalled_upload_sleeps_until_the_peer_reads() {
+    let (mut client, _) = client_and_last_answers();
+    for _ in 0..32 {
+        client.session_mut().put(QUEUE, &[], &vec![7; 500_000]).unwrap();
+    }
+    let (near, mut far) = sockets();
+    let mut wait = client.wait(NOW).unwrap().unwrap();
+    wait.timeout = Duration::from_millis(50);
+    // The last turn is the first that writes nothing.
+    let (unwritten, waited) = loop {
+        let unwritten = wait.write.len();
+        let start = Instant::now();
+        assert!(blocking::transfer(&mut wait, &near, start).is_none());
+        if wait.write.len() == unwritten {
+            break (unwritten, start.elapsed());
+        }
+    };
+    assert!(unwritten > 0 && waited >= Duration::from_millis(40), "{unwritten} bytes, {waited:?}");
+
+    let reader = thread::spawn(move || io::copy(&mut far, &mut io::sink()));
+    wait.timeout = Duration::from_secs(60);
+    let start = Instant::now();
+    while !wait.write.is_empty() {
+        assert!(blocking::transfer(&mut wait, &near, start).is_none());
+        assert!(start.elapsed() < wait.timeout, "room in the socket did not end the wait");
+    }
+    drop(near);
+    reader.join().unwrap().unwrap();
+}
+
+/// A stream that never takes or returns a byte, whatever its socket can do.
+struct Stuck;
+
+impl Read for Stuck {
+    fn read(&mut self, _: &mut [u8]) -> io::Result<usize> {
+        Err(ErrorKind::WouldBlock.into())
+    }
+}
+
+impl Write for Stuck {
+    fn write(&mut self, _: &[u8]) -> io::Result<usize> {
+        Ok(0)
+    }
+
+    fn flush(&mut self) -> io::Result<()> {
+        Ok(())
+    }
+}
+
+#[test]
+fn a_stuck_stream_does_not_spin_and_ends_with_the_timers_of_its_session() {
+    for (has_input, reads) in [(false, true), (true, true), (true, false)] {
+        let (near, mut far) = sockets();
+        if has_input {
+            far.write_all(b"unread").unwrap();
+        }
+        let mut settings = client::Settings::new([1; 6]);
+        settings.timeout = Duration::from_millis(50);
+        let mut client = Connection::new(client::connect(settings, NOW));
+        let start = Instant::now();
+        let mut turns = 0;
+        let end = loop {
+            let mut wait = match client.wait(start.elapsed()) {
+                Ok(wait) => wait.unwrap(),
+                Err(error) => break error,
+            };
+            if !reads {
+                wait.read = &mut [];
+            }
+            assert!(blocking::transfer_through(&mut wait, Stuck, &near, start).is_none());
+            while client.next_event().is_some() {}
+            turns += 1;
+        };
+        assert!(matches!(end, ConnectionError::Session(_)), "{end}");
+        assert!(turns <= start.elapsed().as_millis() + 5, "{turns} turns in {:?}", start.elapsed());
+    }
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_timeout_of_zero_does_not_sleep_but_lets_other_tasks_run() {
+    let (mut client, _) = client_and_last_answers();
+    let (mut near, _far) = tokio::io::duplex(1000);
+    let mut wait = client.wait(NOW).unwrap().unwrap();
+    wait.timeout = Duration::ZERO;
+    // A timer would round up to the next millisecond.
+    tokio::time::advance(Duration::from_micros(500)).await;
+    let before = tokio::time::Instant::now();
+    let neighbour = tokio::spawn(async {});
+    for _ in 0..10 {
+        assert!(codec_io::tokio::transfer(&mut wait, &mut near, Instant::now()).await.is_none());
+    }
+    assert_eq!(before.elapsed(), Duration::ZERO);
+    assert!(neighbour.is_finished());
 }
