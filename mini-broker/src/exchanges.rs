@@ -3,6 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet, HashMap};
 
 use mx_codec::json::{Object, Raw, RawBuf};
+use serde::de::IgnoredAny;
 use serde_json::Value;
 use uuid::Uuid;
 
@@ -194,20 +195,40 @@ fn has_headers(wanted: Object<'_>, headers: Object<'_>) -> bool {
 
 /// Compares JSON as values. Texts that serde_json cannot read, such as very deep ones, must be identical.
 fn is_equal(one: Raw<'_>, other: Raw<'_>) -> bool {
-    let value = |raw: Raw<'_>| raw.deserialize().ok().map(with_floats);
+    let value = |raw: Raw<'_>| serde_json::from_str::<Value>(&with_float_bits(raw)?).ok();
     one == other || (one.kind() == other.kind() && value(one).is_some_and(|one| Some(one) == value(other)))
 }
 
-/// Converts all numbers to floats, the only numbers of JavaScript.
-fn with_floats(value: Value) -> Value {
-    match value {
-        Value::Number(number) => number.as_f64().into(),
-        Value::Array(items) => items.into_iter().map(with_floats).collect(),
-        Value::Object(members) => {
-            members.into_iter().map(|(name, value)| (name, with_floats(value))).collect()
+/// Replaces each number by the bits of its float, as an integer. Floats are the only numbers of JavaScript.
+///
+/// serde_json can round two spellings of one float differently. Its feature `float_roundtrip` would prevent that, but would
+/// also change the results in the tests of this crate's users.
+fn with_float_bits(json: Raw<'_>) -> Option<String> {
+    let mut rest = json.as_str();
+    let mut replaced = String::new();
+    while let Some(start) = rest.find(|c| matches!(c, '"' | '-' | '0'..='9')) {
+        replaced.push_str(&rest[..start]);
+        rest = &rest[start..];
+        let len;
+        if rest.starts_with('"') {
+            len = string_len(rest)?;
+            replaced.push_str(&rest[..len]);
+        } else {
+            len = rest.find(|c| !matches!(c, '0'..='9' | '-' | '+' | '.' | 'e' | 'E')).unwrap_or(rest.len());
+            // Adding 0 turns -0 into 0, which has other bits.
+            let number = rest[..len].parse::<f64>().ok()? + 0.0;
+            replaced.push_str(&number.to_bits().to_string());
         }
-        other => other,
+        rest = &rest[len..];
     }
+    Some(replaced + rest)
+}
+
+/// Returns the length of the string at the start of `json`, with its quotes.
+fn string_len(json: &str) -> Option<usize> {
+    let mut values = serde_json::Deserializer::from_str(json).into_iter::<IgnoredAny>();
+    values.next()?.ok()?;
+    Some(values.byte_offset())
 }
 
 #[cfg(test)]
@@ -261,6 +282,33 @@ mod tests {
             (r#"{"x-match":"any"}"#, true),
         ] {
             assert_eq!(has_headers(Object::new(arguments).unwrap(), headers), expected, "{arguments}");
+        }
+    }
+
+    /// Run this with `-p mini-broker` too: other crates turn on serde_json's exact parser for floats.
+    #[test]
+    fn values_are_equal_as_in_javascript() {
+        for (one, other, expected) in [
+            ("100", "1e2", true),
+            ("-0.0", "0", true),
+            ("1e23", "100000000000000000000000", true),
+            ("9007199254740993", "9007199254740993.0", true),
+            ("9007199254740993", "9007199254740992", true),
+            ("0.1", "0.1000000000000000055511151231257827", true),
+            ("123456789.12345678", "123456789.1234567800", true),
+            ("0.1", "0.10000000000000002", false),
+            ("9007199254740991.0", "9007199254740990.0", false),
+            ("1", "-1", false),
+            (r#"{"a":1,"b":[2,{"c":1e23}]}"#, r#"{"b":[2.0, {"c":10e22}],"a":1}"#, true),
+            (r#"{"a":1,"b":2}"#, r#"{"a":2,"b":1}"#, false),
+            ("[1,2]", "[2,1]", false),
+            ("[true,false,null]", "[true, false, null]", true),
+            (r#"["1"]"#, r#"["1.0"]"#, false),
+            (r#"["\"1"]"#, r#"["\"1.0"]"#, false),
+            (r#"["\\",1,"\u00e9"]"#, r#"["\\",1.0,"é"]"#, true),
+        ] {
+            let is_equal = is_equal(Raw::new(one).unwrap(), Raw::new(other).unwrap());
+            assert_eq!(is_equal, expected, "{one} and {other}");
         }
     }
 

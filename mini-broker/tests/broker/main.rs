@@ -6,6 +6,7 @@ mod common;
 mod bmq_wire;
 mod crossing;
 mod examples;
+mod features;
 mod fila;
 mod hostile;
 mod messagex;

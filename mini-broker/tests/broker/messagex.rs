@@ -3,6 +3,7 @@
 use std::fs;
 use std::io::{Read, Write};
 use std::net::TcpStream;
+use std::path::PathBuf;
 
 use crate::common::{Broker, bmq};
 use mx_codec::{FrameDecoder, LIMITS};
@@ -24,7 +25,9 @@ const SESSIONS: [&str; 9] = [
 #[test]
 #[ignore = "needs outside data: cargo xtask test --only recordings"]
 fn outside_recorded_clients_get_the_answers_of_the_official_broker() {
-    let folder = codec_testkit::fixtures::outside("mx/real");
+    let captures = std::env::var_os("BROKER_CODECS_CAPTURES");
+    let folder = PathBuf::from(captures.expect("BROKER_CODECS_CAPTURES is not set; see testdata/README.md"))
+        .join("mx/real");
     for session in SESSIONS {
         let recorded = |side| texts(&fs::read(folder.join(format!("{session}.{side}.bin"))).unwrap());
         let (mut commands, expected) = (recorded("c2b"), recorded("b2c"));

@@ -1,6 +1,5 @@
 //! Recorded clients of the third-party Node.js SDK, which uses a different dialect.
 
-use codec_testkit::fixtures::read_testdata;
 use std::io::{Read, Write};
 
 use crate::common::{Broker, bmq};
@@ -9,7 +8,8 @@ use bmq_codec::{Body, Dialect, Event, FrameDecoder, Kind, limits};
 
 /// Returns the events that a recorded client sent.
 fn recorded(name: &str) -> Vec<Vec<u8>> {
-    let bytes = read_testdata(&format!("bmq/{name}.c2b.bin"));
+    let bytes =
+        std::fs::read(format!("{}/../testdata/bmq/{name}.c2b.bin", env!("CARGO_MANIFEST_DIR"))).unwrap();
     let mut decoder = FrameDecoder::new(limits::broker());
     let (mut frames, mut events) = (decoder.frames(&bytes), Vec::new());
     while let Some(frame) = frames.next().unwrap() {

@@ -1,0 +1,16 @@
+//! Cargo merges features, so those of this crate's dependencies also apply to the code of its users.
+
+use std::process::Command;
+
+/// Asks Cargo, because other crates of the workspace can turn the features on in this test.
+#[test]
+fn serde_json_gets_no_feature_that_changes_its_results() {
+    let arguments = "tree --offline -p mini-broker --edges normal --invert serde_json --depth 0 --format {f}";
+    let output = Command::new(env!("CARGO"))
+        .args(arguments.split(' '))
+        .current_dir(env!("CARGO_MANIFEST_DIR"))
+        .output()
+        .unwrap();
+    let features = String::from_utf8(output.stdout).unwrap();
+    assert_eq!(features.trim(), "alloc,raw_value,std", "{}", String::from_utf8_lossy(&output.stderr));
+}
