@@ -4,7 +4,7 @@
 //! |---|---|
 //! | convert a message for another transport | two functions of the next table, with an [`Envelope`] between them |
 //! | apply a bridge's rules for headers and retries | [`Route::carry`] |
-//! | see what was lost | the [`Report`] in [`Mapped`] |
+//! | see what was lost, or became text | the [`Report`] in [`Mapped`] |
 //! | decide whether to try again | [`MapError`], [`Code`] |
 //! | interpret a broker's answer | [`SqsFailure`], [`mqtt::publish_reason`], [`AmqpOutcome`] |
 //! | make an address from headers, and check it | [`AddressTemplate`], [`check_address`], [`mqtt::check_topic`] |
@@ -30,46 +30,66 @@
 //! code. The defaults follow the code, and an option selects the documented rule: [`RetryHeaders`], [`Lifted`],
 //! [`Unclassified`], [`RejectedRule`].
 //!
-//! On these points, this crate differs on purpose:
+//! On the following points, this crate differs on purpose.
+//!
+//! ### All transports
 //!
 //! - **Headers are a map** in the byte order of their names, so every mapping gives the same message every time.
 //! - **Times have milliseconds**, as SQS and AMQP have them.
+//!
+//! ### SQS and SNS
+//!
 //! - **SNS notifications** are recognised by the exact names of their members, not in any case.
+//! - **Attributes of SNS notifications** become headers.
 //! - **SQS attributes** that SQS would refuse (empty values, invalid characters, numbers out of range) are left out and
 //!   counted. gobridge sends them, and SQS refuses the whole message each time.
-//! - **Limits of SQS and Service Bus** are checked before sending: see [`envelope_to_sqs`] and [`envelope_to_asb`].
 //! - **A standard SQS queue with a configured group** gets no deduplication id, which only FIFO queues have.
+//! - **KMS errors of SQS** are also recognised by their long names, such as `KMS.DisabledException`.
+//! - **Malformed SQS messages** stay in the queue. They are deleted after `poison_max_receives` receives.
+//!
+//! ### MQTT
+//!
 //! - **MQTT properties with control characters or non-characters** are left out, and such topics are refused, as are topics
 //!   of over 201 levels. Mosquitto closes the connection for them.
 //! - **MQTT topics** may start with `$`, except with `$share/`. Older versions of gobridge refuse them all.
-//! - **Values that RabbitMQ refuses** are left out, and an expiry is at most ten years away: see [`envelope_to_amqp091`].
-//! - **A message at its expiry** lives for 1 millisecond on AMQP 0.9.1 and Service Bus, and not forever.
-//! - **An AMQP `absolute-expiry-time` of 0** means no expiry, as in Qpid Proton.
-//! - **The largest AMQP `ttl`, and a delivered RabbitMQ `expiration` of 0,** give no expiry.
-//! - **An application property of Service Bus** does not replace the header of a field, such as `asb.session-id`.
-//! - **Lists and maps** are not sent as application properties of AMQP 1.0 and Service Bus, which do not allow them.
-//! - **Bytes** are not sent as application properties of Service Bus, which would refuse the message.
-//! - **A received `CC` or `BCC`** of RabbitMQ is left out. It would route the copy too, possibly back to its source.
-//! - **RabbitMQ's `x-delivery-count`** is a [retry count](RetryCount), which routes read and remove. It is left out of a first delivery.
-//! - **A publisher's `sqs.ApproximateReceiveCount` or `asb.delivery-count`** is left out, so that it cannot pass for the broker's.
-//! - **An AMQP 1.0 expiry** is also sent as `ttl`, because RabbitMQ ignores `absolute-expiry-time`.
-//! - **A received `ttl`** ends the life of a message, also if `absolute-expiry-time` is later.
-//! - **A `TimeToLive` of Service Bus** gives the expiry if `ExpiresAt` is missing, unless it is 0 or means "never".
-//! - **AMQP 1.0 ids** keep their type on the way to AMQP 1.0, so that a reply still matches its request.
-//! - **Attributes of SNS notifications** become headers.
-//! - **KMS errors of SQS** are also recognised by their long names, such as `KMS.DisabledException`.
-//! - **Numbers** are sent with 64 bits to Service Bus, and inside lists and tables of AMQP 0.9.1.
-//! - **An empty `amqp10.message-id`** gives way to the identity.
-//! - **AMQP conditions** are also recognised without `amqp:`.
-//! - **Tables of AMQP 0.9.1** get signed numbers instead of unsigned ones. The library that gobridge uses refuses the whole
-//!   message for an unsigned number of over 8 bits, and also for a table inside a table.
-//! - **UUIDs of Azure Service Bus** become text. gobridge keeps them as they are, and only AMQP senders can send that.
-//! - **Malformed SQS messages** stay in the queue. They are deleted after `poison_max_receives` receives.
 //! - **MQTT publishes with too many properties** are detected before any property is kept, with the Packet Identifier to
 //!   acknowledge. One with an invalid Response Topic is dropped too. Any other packet that MQTT calls malformed or a protocol
 //!   error closes the connection.
+//!
+//! ### AMQP 1.0
+//!
+//! - **An AMQP `absolute-expiry-time` of 0** means no expiry, as in Qpid Proton.
+//! - **An AMQP 1.0 expiry** is also sent as `ttl`, because RabbitMQ ignores `absolute-expiry-time`.
+//! - **A received `ttl`** ends the life of a message, also if `absolute-expiry-time` is later.
+//! - **AMQP 1.0 ids** keep their type on the way to AMQP 1.0, so that a reply still matches its request.
+//! - **An empty `amqp10.message-id`** gives way to the identity.
+//! - **AMQP conditions** are also recognised without `amqp:`.
 //! - **AMQP sections** must be in their order, except that the footer may precede the body. Only parts of the body may
 //!   repeat. Text fields may be strings or symbols, and a missing body is an empty one.
+//!
+//! ### AMQP 0.9.1 (RabbitMQ)
+//!
+//! - **Values that RabbitMQ refuses** are left out, and an expiry is at most ten years away: see [`envelope_to_amqp091`].
+//! - **A received `CC` or `BCC`** of RabbitMQ is left out. It would route the copy too, possibly back to its source.
+//! - **RabbitMQ's `x-delivery-count`** is a [retry count](RetryCount), which routes read and remove. It is left out of a first delivery.
+//! - **Tables of AMQP 0.9.1** get signed numbers instead of unsigned ones. The library that gobridge uses refuses the whole
+//!   message for an unsigned number of over 8 bits, and also for a table inside a table.
+//!
+//! ### Azure Service Bus
+//!
+//! - **An application property of Service Bus** does not replace the header of a field, such as `asb.session-id`.
+//! - **Bytes** are not sent as application properties of Service Bus, which would refuse the message.
+//! - **A `TimeToLive` of Service Bus** gives the expiry if `ExpiresAt` is missing, unless it is 0 or means "never".
+//! - **UUIDs of Azure Service Bus** become text. gobridge keeps them as they are, and only AMQP senders can send that.
+//!
+//! ### Two transports
+//!
+//! - **Limits of SQS and Service Bus** are checked before sending: see [`envelope_to_sqs`] and [`envelope_to_asb`].
+//! - **A publisher's `sqs.ApproximateReceiveCount` or `asb.delivery-count`** is left out, so that it cannot pass for the broker's.
+//! - **A message at its expiry** lives for 1 millisecond on AMQP 0.9.1 and Service Bus, and not forever.
+//! - **The largest AMQP `ttl`, and a delivered RabbitMQ `expiration` of 0,** give no expiry.
+//! - **Lists and maps** are not sent as application properties of AMQP 1.0 and Service Bus, which do not allow them.
+//! - **Numbers** are sent with 64 bits to Service Bus, and inside lists and tables of AMQP 0.9.1.
 #![no_std]
 #![forbid(unsafe_code)]
 #![cfg_attr(docsrs, feature(doc_cfg))]

@@ -1,6 +1,7 @@
 //! Reports of what is lost in a conversion.
 
-use alloc::{collections::BTreeMap, string::String, vec::Vec};
+use alloc::collections::{BTreeMap, BTreeSet};
+use alloc::{string::String, vec::Vec};
 use core::fmt;
 
 use crate::Counter;
@@ -85,22 +86,34 @@ pub struct Lost {
     pub counter: Option<Counter>,
 }
 
-/// Everything that a conversion left out or changed, in the order in which it was found.
+/// Everything that a conversion left out or changed.
 ///
-/// It is displayed as one line for a log, without values: `"sig": not_text, "expiry": out_of_range`.
+/// [`lost`](Self::lost) is displayed as one line for a log, without values: `"sig": not_text, "expiry": out_of_range`.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Report {
     lost: Vec<Lost>,
+    became_text: BTreeSet<String>,
 }
 
 impl Report {
-    /// Returns everything that was left out.
+    /// Returns everything that was left out, in the order in which it was found.
     #[must_use]
     pub fn lost(&self) -> &[Lost] {
         &self.lost
     }
 
-    /// Returns true if nothing was left out.
+    /// Returns the sorted names of the headers in which a value became text, because headers do not have its type.
+    ///
+    /// Such values are AMQP's decimals, characters, arrays and described values. .NET sends a `DateTimeOffset` or a `TimeSpan` as
+    /// a described value, so 30 seconds become `300000000`. A decimal becomes its bytes in hexadecimal.
+    ///
+    /// Where lists and maps keep their type, this also covers their items, keys that are not text, and lists and maps below 16
+    /// levels. It does not cover other types that a mapping's table turns into text, such as UUIDs.
+    pub fn became_text(&self) -> impl Iterator<Item = &str> {
+        self.became_text.iter().map(String::as_str)
+    }
+
+    /// Returns true if nothing was left out. A value can still have [become text](Self::became_text).
     #[must_use]
     pub fn is_empty(&self) -> bool {
         self.lost.is_empty()
@@ -120,6 +133,16 @@ impl Report {
     /// Appends the report of a later step.
     pub fn append(&mut self, mut later: Self) {
         self.lost.append(&mut later.lost);
+        self.became_text.extend(later.became_text);
+    }
+
+    /// Records whether the value of a header became text. If a name is repeated, the last value counts, as in the headers.
+    pub(crate) fn set_became_text(&mut self, name: &str, became_text: bool) {
+        if became_text {
+            self.became_text.insert(name.into());
+        } else {
+            self.became_text.remove(name);
+        }
     }
 
     pub(crate) fn leave_out(&mut self, name: impl Into<String>, why: Why) {

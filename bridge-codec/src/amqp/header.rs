@@ -14,14 +14,17 @@ pub(crate) fn set_header(
     headers: &mut Headers,
     name: String,
     value: AmqpValue,
-    convert: fn(AmqpValue) -> HeaderValue,
+    convert: fn(AmqpValue, &mut bool) -> HeaderValue,
     report: &mut Report,
 ) {
     if headers.get(&name).is_some() {
         report.leave_out(&name, Why::Superseded);
     }
     let narrow = narrow(&value);
-    headers.insert_narrow(name, convert(value), narrow);
+    let mut became_text = false;
+    let value = convert(value, &mut became_text);
+    report.set_became_text(&name, became_text);
+    headers.insert_narrow(name, value, narrow);
 }
 
 fn narrow(value: &AmqpValue) -> Option<Narrow> {
@@ -38,7 +41,9 @@ fn narrow(value: &AmqpValue) -> Option<Narrow> {
 }
 
 /// Converts an AMQP 1.0 value to a header value. Types that headers do not have become text.
-pub(super) fn printed(value: AmqpValue) -> HeaderValue {
+///
+/// Sets `became_text` for the values that [`Report::became_text`] names.
+pub(super) fn printed(value: AmqpValue, became_text: &mut bool) -> HeaderValue {
     match value {
         AmqpValue::Null => HeaderValue::Null,
         AmqpValue::Boolean(value) => HeaderValue::Bool(value),
@@ -54,29 +59,42 @@ pub(super) fn printed(value: AmqpValue) -> HeaderValue {
         AmqpValue::Double(number) => HeaderValue::Float(number),
         AmqpValue::Timestamp(time) => HeaderValue::Time(time),
         AmqpValue::String(text) | AmqpValue::Symbol(text) => HeaderValue::Text(text),
-        other => HeaderValue::Text(print::value(&other)),
+        // The tables prescribe text for these types.
+        AmqpValue::Uuid(_) | AmqpValue::Binary(_) | AmqpValue::List(_) | AmqpValue::Map(_) => {
+            HeaderValue::Text(print::value(&value))
+        }
+        other => {
+            *became_text = true;
+            HeaderValue::Text(print::value(&other))
+        }
     }
 }
 
 /// Converts a value of AMQP 0.9.1 or Azure Service Bus to a header value. Bytes, lists and maps keep their
 /// type.
-pub(crate) fn nested(value: AmqpValue) -> HeaderValue {
-    within(value, MAX_DEPTH)
+pub(crate) fn nested(value: AmqpValue, became_text: &mut bool) -> HeaderValue {
+    within(value, MAX_DEPTH, became_text)
 }
 
-fn within(value: AmqpValue, depth: u8) -> HeaderValue {
+fn within(value: AmqpValue, depth: u8, became_text: &mut bool) -> HeaderValue {
     let below = depth.saturating_sub(1);
     match value {
         AmqpValue::Binary(bytes) => HeaderValue::Bytes(bytes),
-        AmqpValue::List(items) if depth > 0 => {
-            HeaderValue::List(items.into_iter().map(|item| within(item, below)).collect())
+        AmqpValue::List(_) | AmqpValue::Map(_) if depth == 0 => {
+            *became_text = true;
+            HeaderValue::Text(print::value(&value))
         }
-        AmqpValue::Map(entries) if depth > 0 => {
-            let entries =
-                entries.into_iter().map(|(name, value)| (print::value(&name), within(value, below)));
+        AmqpValue::List(items) => {
+            HeaderValue::List(items.into_iter().map(|item| within(item, below, became_text)).collect())
+        }
+        AmqpValue::Map(entries) => {
+            let entries = entries.into_iter().map(|(key, value)| {
+                *became_text |= !matches!(key, AmqpValue::String(_) | AmqpValue::Symbol(_));
+                (print::value(&key), within(value, below, became_text))
+            });
             HeaderValue::Map(entries.collect::<Headers>())
         }
-        other => printed(other),
+        other => printed(other, became_text),
     }
 }
 

@@ -35,7 +35,7 @@ pub struct AmqpReceiver {
 /// | `absolute-expiry-time`, else the receive time plus `ttl` | expiry. For both, 0 counts as missing. If `ttl` ends first, the message expires then, unless the expiry is changed. The largest `ttl`, 2^32 - 1, limits nothing |
 /// | `user-id`, a `priority` other than the default, an empty `message-id` or `correlation-id` | left out |
 /// | `delivery-count` | header `amqp10.delivery-count`, if there is a header section |
-/// | application properties | headers of the same name. Binary becomes hexadecimal text; UUIDs, symbols, lists and maps become text. Names that start with `x-bridge.` or `amqp10.` are left out |
+/// | application properties | headers of the same name. Binary becomes hexadecimal text; UUIDs, symbols, lists and maps become text. Decimals, characters, arrays and described values also do, and are [reported](Report::became_text). Names that start with `x-bridge.` or `amqp10.` are left out |
 /// | application properties `x-bridge.idempotency-key`, `.dedup-id`, `.ordering-key` | headers of those names, if they are text |
 ///
 /// # Errors

@@ -21,7 +21,7 @@ use crate::{AmqpValue, Envelope, HeaderValue, Headers, Identity, Mapped, Report,
 /// | `delivery-tag`, `redelivered` | headers `amqp091.delivery-tag`, `amqp091.redelivered` |
 /// | entries `CC` and `BCC` | left out: RabbitMQ would route the copy by them |
 /// | entry `x-delivery-count` | header of that name, used to count retries. It is left out unless `redelivered` is set |
-/// | other entries of the table `headers` | headers of the same name and type, also lists and tables. Names that start with `x-bridge.` or `amqp091.` are left out |
+/// | other entries of the table `headers` | headers of the same name and type, also lists and tables. Types of AMQP 1.0 become text as in [`asb_to_envelope`](crate::asb_to_envelope). Names that start with `x-bridge.` or `amqp091.` are left out |
 ///
 /// Only quorum queues set `x-delivery-count`. If a classic queue delivers a message again, the header is the publisher's.
 /// Since RabbitMQ 4.3, `basic.nack` does not raise this count, but `x-acquired-count`, which is an ordinary header here.

@@ -36,7 +36,7 @@ pub struct AsbReceiver {
 /// | `MessageId`, `CorrelationId`, `SessionId`, `PartitionKey`, `ContentType`, `To`, `ReplyTo` | headers `asb.message-id`, `.correlation-id`, `.session-id`, `.partition-key`, `.content-type`, `.to`, `.reply-to` |
 /// | `TimeToLive`, `EnqueuedTime`, `SequenceNumber` | headers `asb.ttl` (nanoseconds), `asb.enqueued-time`, `asb.sequence-number` |
 /// | `DeliveryCount` plus application property `x-bridge.retry-attempt` | header `asb.delivery-count`, used to count retries |
-/// | other application properties | headers of the same name and type, also lists and maps. UUIDs become text. Names that start with `x-bridge.` are left out, as are the names of headers that the message's own fields have set, and lists named `CC` or `BCC`, by which RabbitMQ would route |
+/// | other application properties | headers of the same name and type, also lists and maps. UUIDs and symbols become text. Decimals, characters, arrays and described values, such as .NET's dates and spans, also do, and are [reported](Report::became_text). Names that start with `x-bridge.` are left out, as are the names of headers that the message's own fields have set, and lists named `CC` or `BCC`, by which RabbitMQ would route |
 ///
 /// gobridge sets `x-bridge.retry-attempt` when it schedules a message again. Any other publisher can set it too, and so raise the count.
 #[must_use]
@@ -125,7 +125,7 @@ fn identity(message: &AsbMessage, options: &AsbReceiver) -> Option<Identity> {
 /// Returns the deliveries before the message was scheduled again, unless the count is invalid or negative.
 fn earlier_deliveries(message: &AsbMessage) -> Option<i64> {
     let count = property(&message.application_properties, EARLIER_DELIVERIES);
-    let count = count.and_then(|count| match nested(count.clone()) {
+    let count = count.and_then(|count| match nested(count.clone(), &mut false) {
         HeaderValue::Text(text) => text.parse().ok(),
         #[allow(clippy::as_conversions, clippy::cast_possible_truncation, reason = "a fraction is truncated")]
         HeaderValue::Float(number) => Some(number as i64),

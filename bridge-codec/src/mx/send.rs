@@ -46,7 +46,7 @@ pub struct MxSender {
 /// | payload, if the header `mx.body-type` is `json` | `message`: that JSON value |
 /// | identity | header `gobridge.message-id` |
 /// | subject | header `gobridge.subject` |
-/// | other headers | `headers` of the same name: text, true/false, null, numbers, lists, maps. Times and whole numbers over 53 bits become text, as the broker would round the latter. Left out: bytes, texts with U+0000, `mx.*` and private headers |
+/// | other headers | `headers` of the same name: text, true/false, null, numbers, lists, maps. Times, NaN, infinities and whole numbers over 53 bits become text, as the broker would round the latter. Left out: bytes, texts with U+0000, `mx.*` and private headers |
 /// | expiry | not sent, as messages of MessageX do not expire |
 ///
 /// # Errors

@@ -45,7 +45,7 @@ impl SqsSender {
 /// |---|---|
 /// | payload | body. Refused if it is empty, not UTF-8, or has a character that SQS refuses |
 /// | subject | `Subject` attribute |
-/// | headers | attributes of the same name, at most ten with `Subject`, within `max_message_bytes` |
+/// | headers | attributes of the same name, at most ten with `Subject`, within `max_message_bytes`. True, false and times become text of the type String |
 /// | identity, expiry | never sent, and not reported |
 /// | headers `x-bridge.ordering-key`, `x-bridge.dedup-id` | message group and deduplication id of FIFO queues. A standard queue gets only the group, if one is configured |
 ///

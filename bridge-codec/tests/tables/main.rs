@@ -12,6 +12,7 @@ mod amqp_in;
 mod amqp_out;
 mod answers;
 mod asb;
+mod became_text;
 mod bmq;
 mod crossing;
 mod differences;

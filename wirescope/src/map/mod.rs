@@ -167,8 +167,8 @@ impl Mapping {
         result
     }
 
-    /// Returns a JSON object that contains `message`, `dropped` or `error`, then `counters`, and `lost` for the data that
-    /// was left out.
+    /// Returns a JSON object that contains `message`, `dropped` or `error`, then `counters`, `lost` for the data that
+    /// was left out, and `became_text` for the values that lost their type.
     #[must_use]
     pub fn to_json(&self) -> Value {
         let mut result = self.result("message");
@@ -188,6 +188,8 @@ impl Mapping {
             })
         });
         result.insert("lost".into(), lost.collect());
+        let became_text = self.reports.iter().flat_map(|(_, report)| report.became_text());
+        result.insert("became_text".into(), became_text.collect());
         result.into()
     }
 }

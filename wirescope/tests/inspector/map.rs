@@ -30,6 +30,19 @@ fn maps_an_mqtt_publish_to_sqs_with_a_report() {
 }
 
 #[test]
+fn names_the_values_that_become_text() {
+    let span = json!({"described": [{"symbol": "com.microsoft:timespan"}, {"long": 300_000_000}]});
+    for (value, expected) in [(span, json!(["wait"])), (json!({"string": "300000000"}), json!([]))] {
+        let message = json!({"message_id": "m", "body": "00", "application_properties": [["wait", value]]});
+        let (status, out, err) = run(&["--from", "asb", "--to", "asb"], &message.to_string());
+        assert_eq!((status, err.as_str()), (Some(0), ""));
+        let [line] = &lines(&out)[..] else { panic!("{out}") };
+        assert_eq!(line["became_text"], expected);
+        assert!(!line["lost"].to_string().contains("wait"), "{out}");
+    }
+}
+
+#[test]
 fn the_same_input_and_options_give_the_same_output() {
     let args = ["--from", "mqtt", "--to", "amqp", "--options", r#"{"now":"2026-03-01T12:00:00.000Z"}"#];
     let first = run(&args, PUBLISH);
