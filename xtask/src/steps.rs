@@ -50,7 +50,7 @@ pub(crate) const STEPS: &[Step] = &[
         scripts::check,
     ),
     Step::new("tests", "the README's test command passes", |ws| ws.cmd(TESTS).run()),
-    Step::new("tools", "the tests of the tools and examples pass", |ws| ws.cmd(TOOL_TESTS).run()),
+    Step::new("tools", "the tests of the tools, the examples, and codec-io with rustls pass", tool_tests),
     Step::new("long", "the tests that take too long for `tests` pass", long),
     Step::new("no-std", "tests of the core crates pass without std, and without alloc", no_std),
     Step::new(
@@ -117,8 +117,7 @@ const CLIPPY: &str =
 pub(crate) const TESTS: &str = "cargo test --all-features";
 
 /// Runs the tests of the other members. They share one command, because each selection of packages is a build of its own.
-const TOOL_TESTS: &str =
-    "cargo test --all-features -p wirescope-web -p xtask -p benches -p mqtt-bridge -p no-std-client";
+const TOOL_TESTS: &str = "cargo test --all-features -p wirescope-web -p xtask -p benches -p mqtt-bridge -p no-std-client -p tls-tests";
 
 /// Runs the tests of the example with TLS.
 const TLS_TESTS: &str = "cargo test -p tls-client";
@@ -151,6 +150,13 @@ fn clippy_in(ws: &Workspace, folder: &str) -> Cmd {
     let cmd =
         ws.cmd("cargo clippy --locked --all-features --manifest-path").arg(format!("{folder}/Cargo.toml"));
     cmd.arg("--target-dir").arg(ws.target.join(folder))
+}
+
+/// Runs the tests that `tests` leaves out.
+fn tool_tests(ws: &Workspace) -> Result<()> {
+    ws.cmd(TOOL_TESTS).run()?;
+    // In the other builds, wirescope turns on features of serde_json that mini-broker's users do not have.
+    ws.cmd("cargo test -p mini-broker --lib").run()
 }
 
 /// Runs the tests with the features that select other code.
@@ -269,6 +275,8 @@ fn targets(ws: &Workspace) -> Result<()> {
         let packages = ws.core_crates().flat_map(|name| ["-p", name]);
         ws.cmd(&format!("cargo check --target {target} {features}")).args(packages).run()?;
     }
+    // This target has no `poll`, so it takes other code.
+    ws.cmd(&format!("cargo check -p codec-io --all-features --target {WASM}")).run()?;
     // An example that needs no standard library.
     ws.cmd(&format!("cargo build -p no-std-client --target {BARE_METAL}")).run()
 }
