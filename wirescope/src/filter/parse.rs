@@ -8,7 +8,7 @@ use super::expr::{
 use super::find::BYTES;
 use nom::branch::alt;
 use nom::bytes::complete::{tag, take_while, take_while1};
-use nom::character::complete::{char, digit1, multispace0, satisfy};
+use nom::character::complete::{char, digit1, satisfy};
 use nom::combinator::{all_consuming, consumed, cut, map_opt, not, opt, recognize, value, verify};
 use nom::error::{ErrorKind, ParseError};
 use nom::multi::{fold_many0, many0};
@@ -48,7 +48,7 @@ type Read<'t, T> = nom::IResult<&'t str, T, FirstError<'t>>;
 
 /// Parses a complete filter.
 pub(super) fn filter(text: &str) -> Result<Expr, FilterError> {
-    let end = expected("`and`, `or` or the end", all_consuming(multispace0));
+    let end = expected("`and`, `or` or the end", all_consuming(space));
     match terminated(|input| any_of(input, 0), end).parse_complete(text) {
         Ok((_, expr)) => Ok(expr),
         Err(Err::Error(fault) | Err::Failure(fault)) => {
@@ -74,9 +74,14 @@ fn named<'t>(fault: FirstError<'t>, input: &'t str, what: &'static str) -> First
     if fault.expected.is_empty() { FirstError::new(input, what) } else { fault }
 }
 
+/// Parses optional white space, including the no-break spaces of text that was copied from a web page.
+fn space(input: &str) -> Read<'_, &str> {
+    take_while(char::is_whitespace).parse(input)
+}
+
 /// Parses `word` as a complete word, after optional white space.
 fn keyword<'t>(word: &'static str) -> impl Parser<&'t str, Output = &'t str, Error = FirstError<'t>> {
-    preceded(multispace0, terminated(tag(word), not(satisfy(is_word))))
+    preceded(space, terminated(tag(word), not(satisfy(is_word))))
 }
 
 fn any_of(input: &str, depth: usize) -> Read<'_, Expr> {
@@ -94,7 +99,7 @@ fn list<'t>(
     part: impl Fn(&'t str) -> Read<'t, Expr> + Copy,
     of: fn(Vec<Expr>) -> Expr,
 ) -> Read<'t, Expr> {
-    let between = alt((keyword(word), preceded(multispace0, tag(sign))));
+    let between = alt((keyword(word), preceded(space, tag(sign))));
     let (rest, (first, more)) = pair(part, many0(preceded(between, cut(part)))).parse(input)?;
     let expr = if more.is_empty() { first } else { of(std::iter::once(first).chain(more).collect()) };
     Ok((rest, expr))

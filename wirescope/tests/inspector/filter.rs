@@ -183,6 +183,15 @@ fn operators_have_the_right_precedence() {
 }
 
 #[test]
+fn a_no_break_space_is_a_space_outside_of_quotes() {
+    let json = json!({"a": 1, "b": "x y"});
+    let pasted =
+        ["a = 1 and b starts with x", " ( a = 2 || not a = 3 ) "].map(|text| text.replace(' ', "\u{a0}"));
+    holds(&json, &[&pasted[0], &pasted[1]]);
+    fails(&json, &["b = \"x\u{a0}y\""]);
+}
+
+#[test]
 fn errors_contain_the_column_and_the_expected_input() {
     let table = [
         ("", 1, "a name, `not` or `(`"),

@@ -310,6 +310,18 @@ fn amqp_numbers_keep_their_width_but_cases_do_not_compare_it() {
 }
 
 #[test]
+fn cases_compare_times_by_value_and_text_by_spelling() {
+    let is_same = |name: &str, expected: &str| {
+        let result = |time: &str| json!({"envelope": {name: time}});
+        wirescope::map::case::differences(&result(expected), &result("2026-03-01T12:00:00.000Z")).is_empty()
+    };
+    assert!(is_same("created_at", "2026-03-01T12:00:00.000+00:00"));
+    assert!(is_same("expires_at", "2026-03-01T13:00:00+01:00"));
+    assert!(!is_same("created_at", "2026-03-01T12:00:00.000+01:00"));
+    assert!(!is_same("subject", "2026-03-01T12:00:00.000+00:00"));
+}
+
+#[test]
 fn options_send_short_numbers_to_sqs_and_the_remaining_ttl() {
     let message =
         r#"{"header":{"ttl":2000},"application_properties":[["a",{"short":7}]],"body":{"data":["70"]}}"#;

@@ -1,14 +1,28 @@
 //! Compares the expected result of a case with the actual one.
 
+use bridge_codec::Timestamp;
 use serde_json::{Map, Value};
 
 /// Lists of names and values whose order is not significant.
 const MAPS: [&str; 3] = ["headers", "attributes", "application_properties"];
 
+/// Members that contain a time. Any other text that looks like one is passed on as it is, so its spelling matters.
+const TIMES: [&str; 8] = [
+    "created_at",
+    "expires_at",
+    "enqueued_at",
+    "enqueued_time",
+    "time",
+    "timestamp",
+    "creation-time",
+    "absolute-expiry-time",
+];
+
 /// Describes each difference between `actual` and `expected`.
 ///
 /// `counters` and the members of errors are compared only if `expected` contains them. The order of headers, attributes
-/// and application properties is ignored. Numbers are compared by value, those of AMQP without their width.
+/// and application properties is ignored. Times and numbers are compared by value, numbers of AMQP without their
+/// width.
 #[must_use]
 pub fn differences(expected: &Value, actual: &Value) -> Vec<String> {
     let mut found = Vec::new();
@@ -24,10 +38,12 @@ fn compare(path: &str, expected: &Value, actual: &Value, found: &mut Vec<String>
     {
         return;
     }
+    let name = path.rsplit('.').next().unwrap_or_default();
     match (expected, actual) {
+        (Value::String(expected), Value::String(actual))
+            if TIMES.contains(&name) && is_same_time(expected, actual) => {}
         (Value::Object(expected), Value::Object(actual)) => objects(path, expected, actual, found),
         (Value::Array(expected_items), Value::Array(actual_items)) => {
-            let name = path.rsplit('.').next().unwrap_or_default();
             let (expected_items, actual_items) = if MAPS.contains(&name) {
                 (by_name(expected_items), by_name(actual_items))
             } else {
@@ -72,6 +88,10 @@ fn widened(value: &Value) -> Option<(&'static str, &Value)> {
         "float" | "double" => Some(("double", number)),
         _ => None,
     }
+}
+
+fn is_same_time(one: &str, other: &str) -> bool {
+    Timestamp::from_rfc3339(one).is_some_and(|time| Timestamp::from_rfc3339(other) == Some(time))
 }
 
 fn by_name(items: &[Value]) -> Vec<Value> {
