@@ -59,7 +59,7 @@ pub enum NoteKind {
     Protocol,
     /// The protocol of the input is unknown. Nothing is read.
     Unrecognised,
-    /// TCP connections of other protocols, or packets that are not TCP.
+    /// TCP connections of other protocols, or packets of other protocols and of unsupported tunnels.
     Other,
     /// A connection whose start was not captured.
     MidStream,

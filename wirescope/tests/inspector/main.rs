@@ -13,6 +13,7 @@ mod filter;
 mod generate;
 mod hexdump;
 mod inputs;
+mod links;
 mod map;
 mod memory;
 mod messages;

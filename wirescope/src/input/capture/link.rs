@@ -1,9 +1,11 @@
 //! Finds the IP packet in a link layer. All functions return `None` for a truncated header.
 
+use super::skipped::Skipped;
+
 /// The payload of a link layer or a tunnel.
 pub(super) enum Layer<'a> {
     Ip(&'a [u8]),
-    Other,
+    Other(Skipped),
     UnknownLink,
 }
 
@@ -22,6 +24,11 @@ const PKTAP: [i32; 2] = [149, 258];
 const IP: [u16; 2] = [0x0800, 0x86DD];
 /// VLAN tags, which precede the type field.
 const TAGS: [u16; 3] = [0x8100, 0x88A8, 0x9100];
+/// MPLS, for unicast and for multicast.
+const MPLS: [u16; 2] = [0x8847, 0x8848];
+/// A session of PPPoE, and PPP's numbers for IP.
+const PPPOE: u16 = 0x8864;
+const PPP_IP: [u16; 2] = [0x0021, 0x0057];
 
 pub(super) fn payload(mut link: i32, mut data: &[u8]) -> Option<Layer<'_>> {
     if PKTAP.contains(&link) {
@@ -50,7 +57,24 @@ pub(super) fn by_type(mut kind: u16, mut rest: &[u8]) -> Option<Layer<'_>> {
     while TAGS.contains(&kind) {
         (kind, rest) = (number(rest, 2)?, rest.get(4..)?);
     }
-    Some(if IP.contains(&kind) { Layer::Ip(rest) } else { Layer::Other })
+    match kind {
+        _ if IP.contains(&kind) => Some(Layer::Ip(rest)),
+        _ if MPLS.contains(&kind) => mpls(rest),
+        PPPOE => match number(rest, 6)? {
+            protocol if PPP_IP.contains(&protocol) => rest.get(8..).map(Layer::Ip),
+            protocol => Some(Layer::Other(Skipped::Ppp(protocol))),
+        },
+        // Such a small value is the length of the frame.
+        ..=1500 => Some(Layer::Other(Skipped::Llc)),
+        _ => Some(Layer::Other(Skipped::Ethernet(kind))),
+    }
+}
+
+/// Reads a stack of labels. They do not say what follows, so only the version of IP shows that.
+fn mpls(bytes: &[u8]) -> Option<Layer<'_>> {
+    let last = bytes.as_chunks::<4>().0.iter().position(|label| label[2] & 1 == 1)?;
+    let rest = bytes.get(4 * (last + 1)..)?;
+    Some(if matches!(rest.first()? >> 4, 4 | 6) { Layer::Ip(rest) } else { Layer::Other(Skipped::Mpls) })
 }
 
 /// Reads attributes: a length, a type and a value. They have the byte order of the host, which the small type shows.

@@ -12,6 +12,7 @@ mod packet;
 mod periods;
 mod pieces;
 mod redirects;
+mod skipped;
 mod source;
 mod tcp;
 mod tracker;

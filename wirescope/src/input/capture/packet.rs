@@ -2,6 +2,7 @@
 
 use super::file::Packet;
 use super::link::{self, Layer};
+use super::skipped::Skipped;
 use super::tunnel;
 use std::net::{IpAddr, SocketAddr};
 
@@ -47,8 +48,8 @@ pub(super) type FragmentId = (IpAddr, IpAddr, u32, u8);
 pub(super) enum Content<'a> {
     Segment(Segment<'a>),
     Fragment(Fragment<'a>),
-    /// Not TCP over IP.
-    Other,
+    /// Another protocol, or a tunnel that is not supported.
+    Other(Skipped),
     /// Malformed or truncated TCP or IP.
     Unreadable,
     /// An unknown link layer type.
@@ -85,7 +86,7 @@ fn inside(layer: Option<Layer<'_>>, depth: usize) -> Option<Content<'_>> {
     match layer? {
         Layer::Ip(_) if depth > MAX_TUNNELS => Some(Content::TooDeep),
         Layer::Ip(packet) => internet(packet, depth),
-        Layer::Other => Some(Content::Other),
+        Layer::Other(skipped) => Some(Content::Other(skipped)),
         Layer::UnknownLink => Some(Content::UnknownLink),
     }
 }
@@ -132,14 +133,18 @@ fn internet(bytes: &[u8], depth: usize) -> Option<Content<'_>> {
         payload = payload.get(header_len..)?;
     }
     if next != protocol::TCP && !tunnel::PROTOCOLS.contains(&next) {
-        return Some(Content::Other);
+        return Some(Content::Other(Skipped::Ip(next)));
     }
     if is_fragment(part) {
         let (id, offset, more) = part;
         let fragment = Fragment { id: (from, to, id, next), offset, more, payload };
         return (cut == 0).then_some(Content::Fragment(fragment));
     }
-    transport([from, to], next, payload, cut, depth)
+    match transport([from, to], next, payload, cut, depth)? {
+        // The rest of the segment was captured, but lies beyond the length that its tunnel states.
+        Content::Segment(segment) if (1..=bytes.len() - end).contains(&segment.cut) => None,
+        content => Some(content),
+    }
 }
 
 fn transport(
@@ -227,6 +232,17 @@ mod tests {
             }
             assert!(matches!(parse_ip(&bytes), Content::TooDeep));
         }
+    }
+
+    #[test]
+    fn a_tunnel_that_states_too_short_a_length_is_unreadable() {
+        let inner = packet(&[]);
+        let length = u8::try_from(20 + inner.len() - 2).unwrap();
+        let bytes = [&[0x45, 0, 0, length, 0, 0, 0, 0, 64, 41][..], &[0; 10], &inner].concat();
+        assert!(matches!(parse_ip(&bytes), Content::Unreadable));
+        // A switch can truncate the packets that it mirrors.
+        let truncated = parse_ip(&bytes[..length.into()]);
+        assert!(matches!(truncated, Content::Segment(Segment { payload: b"da", cut: 2, .. })));
     }
 
     #[test]

@@ -6,6 +6,7 @@ use super::fragments::Fragments;
 use super::packet::{self, Content, MAX_TUNNELS, Segment};
 use super::periods::Periods;
 use super::redirects::Redirects;
+use super::skipped::Tally;
 use super::tcp::Tcp;
 use crate::input::Context;
 use crate::input::connection::Connection;
@@ -73,8 +74,8 @@ struct Counts {
     /// Packets without a time, and truncated packets.
     untimed: u64,
     cut: u64,
-    /// Packets that are not TCP, that cannot be read, and whose link layer is unknown.
-    other: u64,
+    /// Packets of other protocols, that cannot be read, and whose link layer is unknown.
+    other: Tally,
     unreadable: u64,
     unknown_link: Option<(i32, u64)>,
     /// Packets in too many tunnels.
@@ -112,7 +113,7 @@ impl Tracker {
                 }
             }
             Content::Fragment(_) | Content::TooDeep => self.counts.too_deep += 1,
-            Content::Other => self.counts.other += 1,
+            Content::Other(skipped) => self.counts.other.add(skipped),
             Content::Unreadable => self.counts.unreadable += 1,
             Content::UnknownLink => self.counts.unknown_link.get_or_insert((packet.link, 0)).1 += 1,
         }
@@ -320,8 +321,8 @@ impl Counts {
                 (count(self.encrypted, "connection", "connections"), self.encrypted_ports.join(", "));
             note(NoteKind::Other, format!("skipped {connections} encrypted with TLS, on port {ports}"));
         }
-        if *other > 0 {
-            note(NoteKind::Other, format!("{other} of {packets} packets are not TCP"));
+        if other.total > 0 {
+            note(NoteKind::Other, format!("skipped {} of {packets} packets: {other}", other.total));
         }
         if *unreadable > 0 {
             note(NoteKind::Unreadable, format!("{unreadable} of {packets} packets cannot be read"));

@@ -1,6 +1,7 @@
 //! Finds the IP packet in a tunnel. All functions return `None` for a truncated header.
 
 use super::link::{self, Layer, number};
+use super::skipped::Skipped;
 
 /// The protocols of IP that can be tunnels.
 pub(super) const PROTOCOLS: [u8; 4] = [IPV4, IPV6, UDP, GRE];
@@ -29,7 +30,8 @@ pub(super) fn payload(protocol: u8, bytes: &[u8]) -> Option<Layer<'_>> {
             by_type(number(bytes, 10)?, bytes.get(16 + options..)?)
         }
         (GRE, kind) => gre(kind, bytes),
-        _ => Some(Layer::Other),
+        (UDP, port) => Some(Layer::Other(Skipped::udp(number(bytes, 0)?, port))),
+        _ => Some(Layer::Other(Skipped::Ip(protocol))),
     }
 }
 
