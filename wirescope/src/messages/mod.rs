@@ -26,8 +26,10 @@ mod complete;
 mod consumer;
 mod doubt;
 mod entries;
+mod exchange;
 mod fate;
 mod fila;
+mod files;
 mod forwarder;
 mod handles;
 mod ids;
@@ -71,7 +73,7 @@ pub struct Ledger {
     requests: Requests,
     /// MessageX: settlements, which name a delivery instead of a message.
     tagged: Vec<Settlement>,
-    exchanges: HashMap<Box<str>, routing::Exchange>,
+    exchanges: HashMap<Box<str>, exchange::Exchange>,
     /// MessageX: the messages whose queues are unknown.
     unrouted: blind_spots::Traffic,
     handles: handles::Handles,

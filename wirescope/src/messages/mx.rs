@@ -2,6 +2,7 @@
 
 use super::Ledger;
 use super::clients::ENTRY;
+use super::exchange::Kind;
 use super::ids::{ClientId, QueueId};
 use super::record::{Content, Delivery, Fate, Id, Message, Place, Route, Settlement, Via};
 use super::requests::{Half, Key, Outcome, Request};
@@ -67,8 +68,7 @@ impl Ledger {
             names::EXCHANGE_DECLARE => {
                 let [name, kind] = members(payload, ["name", "type"]);
                 self.clients.cost += ENTRY;
-                let exchange = self.exchanges.entry(cut(&text(name)?).into()).or_default();
-                exchange.is_direct.get_or_insert(text(kind)? == "direct");
+                return Some(Request::Declare(cut(&text(name)?).into(), Kind::from_name(&text(kind)?)));
             }
             names::BIND | names::UNBIND => {
                 let binding =

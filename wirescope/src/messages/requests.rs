@@ -5,6 +5,7 @@ use super::Ledger;
 use super::clients::Clients;
 use super::consumer::{Change, Window};
 use super::doubt::Doubt;
+use super::exchange::Kind;
 use super::ids::{ClientId, ConsumerId, QueueId};
 use super::record::{Answer, Id, Message, Place, SUCCESS, Settlement};
 use crate::model::Protocol;
@@ -32,6 +33,8 @@ pub(super) enum Request {
     Settle(Option<Id>, Settlement),
     /// A subscription to a queue, with Fila's credit.
     Consume(QueueId, u32),
+    /// MessageX: an exchange and its type.
+    Declare(Box<str>, Kind),
     /// MessageX: an exchange, a routing key with a queue, and whether they are bound or unbound.
     Bind(Box<str>, (Box<str>, QueueId), bool),
 }
@@ -163,12 +166,13 @@ impl Ledger {
                     if let Some(exchange) =
                         route.exchange.as_ref().and_then(|name| self.exchanges.get(cut(name)))
                     {
-                        route.queues = exchange.queues(route, message.time, !client.lacks_requests());
+                        route.queues = exchange.queues(route, message.time);
                     }
                 }
                 self.publish(*message);
             }
             _ if is_refused => {}
+            Request::Declare(exchange, kind) => self.exchanges.entry(exchange).or_default().kind = kind,
             Request::Bind(exchange, binding, is_bound) => {
                 self.exchanges.entry(exchange).or_default().bind(binding, is_bound, at.time);
             }

@@ -10,48 +10,11 @@ use crate::time::Time;
 use serde_json::Value;
 use std::collections::HashMap;
 
-/// The maximum number of bindings of an exchange that are kept.
-const BINDINGS: usize = 64;
-
 /// The nanoseconds by which the clocks of a producer's and a consumer's capture may differ.
 const SKEW: u64 = 1_000_000_000;
 
 /// The nanoseconds by which `createdAt` may be too early, because it has only milliseconds.
 const ROUNDING: u64 = 2_000_000;
-
-/// What the input has shown of an exchange so far.
-#[derive(Default)]
-pub(super) struct Exchange {
-    /// Whether its type is `direct`, if that is known.
-    pub(super) is_direct: Option<bool>,
-    /// Routing keys and queues.
-    bindings: Vec<(Box<str>, QueueId)>,
-    changed: Option<Time>,
-}
-
-impl Exchange {
-    pub(super) fn bind(&mut self, binding: (Box<str>, QueueId), is_bound: bool, time: Option<Time>) {
-        self.changed = self.changed.max(time);
-        self.bindings.retain(|known| *known != binding);
-        if is_bound && self.bindings.len() < BINDINGS {
-            self.bindings.push(binding);
-        }
-    }
-
-    /// Returns the queues of a message, or none unless the bindings agree with the broker's count. `is_whole` means
-    /// that the input is not known to lack bindings.
-    pub(super) fn queues(&self, route: &Route, time: Option<Time>, is_whole: bool) -> Vec<QueueId> {
-        let bound = |by_key: bool| {
-            let matching = self.bindings.iter().filter(|(key, _)| !by_key || *key == route.key);
-            let mut queues: Vec<_> = matching.map(|(_, queue)| *queue).collect();
-            queues.sort_unstable();
-            queues.dedup();
-            (Some(queues.len()) == route.copies && self.changed <= time).then_some(queues)
-        };
-        let may_ignore_keys = self.is_direct.map_or(is_whole, |is_direct| !is_direct);
-        bound(true).or_else(|| if may_ignore_keys { bound(false) } else { None }).unwrap_or_default()
-    }
-}
 
 /// Returns the queues whose copy of a published message was not seen, if the bindings show them.
 pub(super) fn other_queues(message: &Message) -> Option<Vec<QueueId>> {

@@ -157,6 +157,33 @@ fn messagex_uses_the_bindings_at_the_time_of_the_publish() {
 }
 
 #[test]
+fn a_messagex_binding_counts_only_if_it_matches_the_key() {
+    let queue = |kind: Option<&str>, pattern: &str| {
+        let mut frames = Vec::new();
+        if let Some(kind) = kind {
+            let declare = command("d", "EXCHANGE_DECLARE", json!({"name": "e", "type": kind}));
+            frames.extend([declare, response("d", json!({}))]);
+        }
+        // The broker refuses another type for an exchange that exists.
+        let error = json!({"version": 1, "requestId": "x", "success": false, "error": {"code": "ERR_X", "message": "x"}});
+        frames.push(command("x", "EXCHANGE_DECLARE", json!({"name": "e", "type": "fanout"})));
+        frames.push(mx("s2c", "RESPONSE", error));
+        let binding = json!({"exchangeName": "e", "queueName": "q", "routingKey": pattern});
+        frames.extend([command("b", "BIND", binding), response("b", json!({}))]);
+        frames.extend(publish("1"));
+        record(&capture(&frames)).0[0]["queue"].clone()
+    };
+    for (kind, pattern) in [(Some("topic"), "k.#"), (Some("fanout"), "other"), (None, "*")] {
+        assert_eq!(queue(kind, pattern), "q", "{kind:?}");
+    }
+    for (kind, pattern) in
+        [(Some("topic"), "k.*"), (Some("direct"), "*"), (Some("headers"), "k"), (None, "other")]
+    {
+        assert_eq!(queue(kind, pattern), Value::Null, "{kind:?}");
+    }
+}
+
+#[test]
 fn an_older_messagex_message_is_not_taken_for_an_equal_new_one() {
     let mut frames = publish("1").to_vec();
     for id in ["a", "b", "c"] {
