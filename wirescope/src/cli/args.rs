@@ -56,7 +56,8 @@ pub(super) enum Command {
     ///
     /// refused: the broker answered the producer with an error.
     ///
-    /// accepted: the broker took the message, and has not delivered it.
+    /// accepted: the broker took the message, and no delivery was seen. A consumer on a host that was not captured
+    /// may have got it, so a capture of the producer's host alone shows no more than this.
     ///
     /// unconfirmed: a consumer got it, and has neither confirmed nor rejected it.
     ///

@@ -147,7 +147,7 @@ impl<'s> Frames<'s> {
         match event {
             Event::Frame(frame) => self.frame(frame.facts, Selected::Frame(frame, Vec::new())),
             Event::Note(note) => return Some(note),
-            Event::Link(_) | Event::File(_) => {}
+            Event::Link(_) | Event::Periods(_) | Event::File(_) => {}
         }
         None
     }
@@ -157,7 +157,7 @@ impl<'s> Frames<'s> {
         match event {
             Event::Frame(frame) => self.tally(frame.facts),
             Event::Note(note) => return Some(note),
-            Event::Link(_) | Event::File(_) => {}
+            Event::Link(_) | Event::Periods(_) | Event::File(_) => {}
         }
         None
     }

@@ -1,7 +1,7 @@
 //! The state that all streams of an input share, and the receiver of their frames.
 
 use super::stream::Search;
-use crate::model::{Facts, Fault, Link, Origin};
+use crate::model::{CapturedFile, Facts, Fault, Link, Origin};
 use crate::protocol::{Buffers, Decoded, FrameReader, Protocol, ReadFrame};
 use crate::{Note, Options};
 
@@ -11,6 +11,8 @@ pub(crate) enum Event<'f> {
     Note(Note),
     /// A connection whose protocol was detected, or that has ended.
     Link(Link),
+    /// The times that the captured files cover, when all have ended. [`Link`] names a file by its position here.
+    Periods(&'f [CapturedFile]),
     /// The next events come from this one of several merged files.
     File(#[cfg_attr(not(feature = "cli"), expect(dead_code, reason = "only the program names files"))] usize),
 }
@@ -52,6 +54,10 @@ impl Context<'_> {
 
     pub(super) fn link(&mut self, link: Link) {
         (self.receive)(Event::Link(link));
+    }
+
+    pub(super) fn periods(&mut self, files: &[CapturedFile]) {
+        (self.receive)(Event::Periods(files));
     }
 
     pub(super) fn file(&mut self, index: usize) {

@@ -7,7 +7,7 @@ use super::doubt::{Doubt, need};
 use super::ids::QueueId;
 use super::record::{Message, NEAR};
 use crate::Direction::{ClientToServer, ServerToClient};
-use crate::model::Protocol;
+use crate::model::{Period, Protocol};
 use crate::time::Time;
 use std::collections::HashMap;
 
@@ -22,6 +22,8 @@ pub(super) struct Blind {
     pub(super) all: HashMap<Protocol, Unseen>,
     /// True if the input shows only replicas or a proxy, and so not the deliveries of the other nodes.
     lacks_primary: bool,
+    /// The time that all captures cover, if there are several.
+    common: Option<Period>,
     /// The root of each queue that is the same as another one.
     roots: HashMap<QueueId, QueueId>,
     /// The minimum number of nanoseconds by which the clock of a consumer's capture lags a producer's.
@@ -71,6 +73,14 @@ impl Blind {
         need(unseen.end.is_none() || unseen.end >= answered.max(message.time), Doubt::EarlyEnd)
     }
 
+    /// Checks that each capture covers a message from its PUT to the answer. Outside of that time, a consumer may
+    /// have connected to its host unseen.
+    pub(super) fn covers(&self, message: &Message) -> Result<(), Doubt> {
+        let Some(Period { from, until }) = self.common else { return Ok(()) };
+        let before_start = Some(Time(from.0.saturating_sub(1)));
+        self.shows(Unseen { before_start, end: Some(until), ..Unseen::default() }, message)
+    }
+
     /// Returns true if other nodes may have consumers of a message that the input does not show.
     pub(super) fn lacks_primary(&self, message: &Message) -> bool {
         self.lacks_primary && message.protocol == Protocol::Bmq
@@ -109,7 +119,11 @@ impl Clients {
 
 impl Ledger {
     pub(super) fn blind(&self, messages: &[Message]) -> Blind {
-        let mut blind = Blind { lacks_primary: self.clients.lacks_primary(), ..Blind::default() };
+        let mut blind = Blind {
+            lacks_primary: self.clients.lacks_primary(),
+            common: self.clients.common_period(),
+            ..Blind::default()
+        };
         for message in messages {
             let delivered = message.deliveries.first().and_then(|one| one.at.time);
             let early = message.published().zip(delivered).map_or(0, |(sent, got)| sent.since(got));
@@ -117,14 +131,10 @@ impl Ledger {
             let pair = message.queue.map(|queue| (queue, self.clients.queues.root(queue)));
             blind.roots.extend(pair.filter(|(queue, root)| queue != root));
         }
-        // A capture has stopped early only if one of its connections was still open.
-        let open = self.clients.all.iter().filter(|one| one.ending.is_none());
-        let ends: HashMap<_, _> =
-            open.filter_map(|one| Some((one.coverage.files, one.coverage.until?))).collect();
         for consumer in &self.clients.consumers {
             let is_placed = self.queue_name(Some(consumer.queue)).is_some();
             let client = &self.clients.all[consumer.client];
-            let unseen = blind.add(client, is_placed, ends.get(&client.coverage.files).copied());
+            let unseen = blind.add(client, is_placed, client.coverage.until());
             let app = consumer.app.as_deref().unwrap_or_default();
             let apps = blind.by_queue.entry(self.clients.queues.root(consumer.queue)).or_default();
             match apps.iter().position(|(known, _)| **known == *app).or((apps.len() >= NEAR).then_some(0)) {

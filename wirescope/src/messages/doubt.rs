@@ -26,7 +26,7 @@ const TEXTS: [&str; 8] = [
     "no answer to the producer and no delivery (capture both directions, and ask for ACKs)",
     "missing bytes that may be a delivery or a settlement (capture both directions, with `tcpdump -s 0 -B 65536`)",
     "a way through another broker (add the captures of all nodes)",
-    "a connection whose start is missing, which hides earlier deliveries and the kind of queue or server \
+    "a capture that starts late, which hides earlier deliveries and the kind of queue or server \
      (start the capture before the clients)",
     "a capture that ends before the result of a settlement, or before a possible delivery (capture for longer)",
     "the same contents as another MessageX message (capture the bindings, and start with empty queues)",

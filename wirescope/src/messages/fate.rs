@@ -59,6 +59,7 @@ impl Ledger {
             return Ok(Fate::Refused);
         }
         self.shows_consumers(message, &[], blind)?;
+        blind.covers(message)?;
         // A forwarder doubles each PUBLISH, but not the message that comes of it.
         let is_doubled = message.protocol == Protocol::Mx && self.forwarder.legs.is_some();
         need(!message.may_be_delivered && !is_doubled, Doubt::EqualContents)?;

@@ -155,6 +155,7 @@ impl Ledger {
                 let client = self.clients.client(Some(link.conn));
                 self.clients.all[client].link(link);
             }
+            Event::Periods(files) => self.clients.cover(files),
             Event::File(_) => {}
         }
         let text = if self.clients.cost > (self.max_memory / 4).max(1 << 16) {
@@ -217,8 +218,9 @@ impl Ledger {
         }
         for consumer in consumers {
             let client = &all[consumer.client];
-            consumer
-                .finish(client.ending.map_or(client.coverage.until.or(self.last_time), |ending| ending.time));
+            consumer.finish(
+                client.ending.map_or(client.coverage.until().or(self.last_time), |ending| ending.time),
+            );
             consumer.find_stuck(client.ending.is_some(), usual.get(&queues.root(consumer.queue)).copied());
         }
         let mut notes = self.handles.notes(&self.clients);

@@ -20,18 +20,48 @@ pub(crate) struct Link {
 /// The captures that contain a connection.
 #[derive(Clone, Copy, Debug, Default)]
 pub(crate) struct Coverage {
-    /// The start of the first one, and the end of the last one once that is known.
+    /// The start of the first one.
     pub(crate) from: Option<Time>,
-    pub(crate) until: Option<Time>,
-    /// A bit for each. Only the rotated files of one host are so many that they share bits.
+    /// The period of the last one, which is known when the input has ended.
+    pub(crate) last_capture: Option<Period>,
+    /// The files with its first packet and with its last bytes.
+    pub(crate) ends_in: Option<[usize; 2]>,
+    /// A bit for each file. Only the rotated files of one host are so many that they share bits.
     pub(crate) files: u64,
+}
+
+/// The times of the first and the last packet of a capture.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) struct Period {
+    pub(crate) from: Time,
+    pub(crate) until: Time,
 }
 
 impl Coverage {
     pub(crate) fn add_file(&mut self, file: usize, start: Option<Time>) {
         self.from = self.from.or(start);
+        self.ends_in.get_or_insert([file; 2]);
         self.files |= 1 << (file % 64);
     }
+
+    /// Records that a file has bytes that no other one had. Returns the file with the bytes before them.
+    pub(crate) fn add_bytes(&mut self, file: usize) -> usize {
+        std::mem::replace(&mut self.ends_in.get_or_insert([file; 2])[1], file)
+    }
+
+    /// Returns the time after which the connection is not observed.
+    pub(crate) fn until(&self) -> Option<Time> {
+        Some(self.last_capture?.until)
+    }
+}
+
+/// A file of packets.
+#[derive(Debug, Default)]
+pub(crate) struct CapturedFile {
+    /// `None` if its packets have no times.
+    pub(crate) period: Option<Period>,
+    /// The later files in which its connections continue.
+    pub(crate) next: Vec<usize>,
 }
 
 /// The first FIN or RST of a connection.

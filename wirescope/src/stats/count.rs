@@ -48,7 +48,7 @@ impl Stats {
         match event {
             Event::Frame(frame) => self.pair_and_add(frame.facts),
             Event::Note(note) => give(note),
-            Event::Link(_) | Event::File(_) => {}
+            Event::Link(_) | Event::Periods(_) | Event::File(_) => {}
         }
     }
 

@@ -29,12 +29,12 @@ fn heartbeat() -> Frame {
     ("c2s", json!({"protocol": "bmq", "type": "HEARTBEAT_RSP", "message": {}}))
 }
 
-fn put(number: usize) -> [Frame; 2] {
+pub fn put(number: usize) -> [Frame; 2] {
     [event("PUT", number, json!({"payload": "00"})), event("ACK", number, json!({"status": "SUCCESS"}))]
 }
 
 /// Returns the packets of a capture without its SYNs.
-fn late(frames: &[Frame]) -> Vec<u8> {
+pub fn late(frames: &[Frame]) -> Vec<u8> {
     let mut all = packets(&capture(frames));
     all.retain(Packet::has_payload);
     file(&all)

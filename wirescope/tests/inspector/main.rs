@@ -9,6 +9,7 @@ mod direct;
 mod everyday;
 mod fila_layouts;
 mod fila_lines;
+mod files;
 mod filter;
 mod generate;
 mod hexdump;

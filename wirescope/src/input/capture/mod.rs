@@ -40,12 +40,15 @@ const RAW_IP: u16 = 101;
 #[derive(Default)]
 pub(crate) struct Capture {
     source: Option<Source>,
+    /// The number of the current file.
+    file: usize,
     tracker: Tracker,
 }
 
 impl Capture {
     /// Starts a file.
     pub(crate) fn begin_file(&mut self, format: Format) {
+        self.file += usize::from(self.source.is_some());
         self.source = Some(Source::new(format, self.source.as_ref()));
     }
 
@@ -53,7 +56,7 @@ impl Capture {
     pub(crate) fn feed(&mut self, chunk: &[u8], cx: &mut Context<'_>) {
         if let Some(source) = &mut self.source {
             source.push(chunk);
-            source.read(Time(u64::MAX), &mut |packet, cx| self.tracker.packet(0, packet, cx), cx);
+            source.read(Time(u64::MAX), &mut |packet, cx| self.tracker.packet(self.file, packet, cx), cx);
         }
     }
 

@@ -1,46 +1,41 @@
-//! The times that merged files cover. A connection is not observed after the end of its files.
+//! The time that each file of an input covers.
 
+use crate::model::{CapturedFile, Period};
 use crate::time::Time;
 
 #[derive(Default)]
-pub(super) struct Periods(Vec<Period>);
-
-#[derive(Clone, Default)]
-struct Period {
-    first: Option<Time>,
-    last: Option<Time>,
-    /// The file in which one of its connections continues.
-    next: Option<usize>,
+pub(super) struct Periods {
+    /// In the order of their first packets.
+    pub(super) files: Vec<CapturedFile>,
+    /// The position in `files` of each file of the input.
+    positions: Vec<Option<usize>>,
 }
 
 impl Periods {
-    pub(super) fn add(&mut self, file: usize, time: Option<Time>) {
-        self.0.resize(self.0.len().max(file + 1), Period::default());
-        let period = &mut self.0[file];
-        period.first = period.first.or(time);
-        period.last = period.last.max(time);
+    /// Adds the time of a packet, and returns the position of its file.
+    pub(super) fn add(&mut self, file: usize, time: Option<Time>) -> usize {
+        self.positions.resize(self.positions.len().max(file + 1), None);
+        let position = *self.positions[file].get_or_insert_with(|| {
+            self.files.push(CapturedFile::default());
+            self.files.len() - 1
+        });
+        if let Some(time) = time {
+            let period = self.files[position].period.get_or_insert(Period { from: time, until: time });
+            period.from = period.from.min(time);
+            period.until = period.until.max(time);
+        }
+        position
     }
 
-    pub(super) fn start(&self, file: usize) -> Option<Time> {
-        self.0[file].first
+    pub(super) fn start(&self, position: usize) -> Option<Time> {
+        Some(self.files[position].period?.from)
     }
 
-    /// Records that a connection continues in another file.
+    /// Records that the next bytes of a connection are in a later file.
     pub(super) fn join(&mut self, from: usize, to: usize) {
-        if self.follows(from, to) {
-            self.0[from].next = Some(to);
+        let next = &mut self.files[from].next;
+        if from < to && !next.contains(&to) {
+            next.push(to);
         }
-    }
-
-    fn follows(&self, from: usize, to: usize) -> bool {
-        self.0[from].first < self.0[to].first && self.0[from].last <= self.0[to].first
-    }
-
-    /// Returns the end of a file, or of the rotated files that follow it. A silent connection is in none of those.
-    pub(super) fn end(&self, mut file: usize) -> Option<Time> {
-        while let Some(next) = self.0[file].next.filter(|next| self.follows(file, *next)) {
-            file = next;
-        }
-        self.0[file].last
     }
 }

@@ -46,7 +46,7 @@ pub(super) struct Tracker {
     copies: Copies,
     redirects: Redirects,
     periods: Periods,
-    /// The merged file of the current packet.
+    /// The file of the current packet, as a position in `periods`.
     file: usize,
     /// The memory used for data that is out of order, for all connections.
     cost: usize,
@@ -59,8 +59,6 @@ struct Followed {
     connection: Connection,
     number: u64,
     last_packet: u64,
-    /// The merged file that had its last bytes.
-    file: usize,
     is_ended: bool,
     /// True if the limit on out-of-order data was reported.
     is_limited: bool,
@@ -93,8 +91,7 @@ struct Counts {
 impl Tracker {
     /// Handles the next packet.
     pub(super) fn packet(&mut self, file: usize, packet: &Packet<'_>, cx: &mut Context<'_>) {
-        self.file = file;
-        self.periods.add(file, packet.time);
+        self.file = self.periods.add(file, packet.time);
         let counts = &mut self.counts;
         counts.packets += 1;
         counts.untimed += u64::from(packet.time.is_none());
@@ -125,10 +122,10 @@ impl Tracker {
             self.open.iter().map(|(ends, followed)| Reverse((followed.number, *ends))).collect();
         while let Some(Reverse((_, ends))) = ends.pop() {
             let Some(mut followed) = self.open.remove(&ends) else { continue };
-            followed.connection.coverage.until = self.periods.end(followed.file);
             followed.finish(cx);
             self.counts.ended(&followed);
         }
+        cx.periods(&self.periods.files);
         self.by_age.clear();
         self.ended.clear();
         self.cost = 0;
@@ -154,7 +151,7 @@ impl Tracker {
             }
             let number = self.counts.connections;
             self.counts.connections += 1;
-            self.open.insert(ends, Followed::new(number, self.file, segment, cx.options));
+            self.open.insert(ends, Followed::new(number, segment, cx.options));
         }
         let packet = self.counts.packets;
         self.aged(packet, ends);
@@ -171,8 +168,9 @@ impl Tracker {
         }
         let bytes = followed.connection.bytes();
         followed.segment(segment, time, cx);
-        if followed.file != self.file && followed.connection.bytes() > bytes {
-            self.periods.join(std::mem::replace(&mut followed.file, self.file), self.file);
+        if followed.connection.bytes() > bytes {
+            let previous = followed.connection.coverage.add_bytes(self.file);
+            self.periods.join(previous, self.file);
         }
         if followed.connection.is_one_sided() {
             self.redirects.offer(ends, client, segment);
@@ -222,7 +220,7 @@ impl Tracker {
 }
 
 impl Followed {
-    fn new(number: u64, file: usize, first: &Segment<'_>, options: &Options) -> Self {
+    fn new(number: u64, first: &Segment<'_>, options: &Options) -> Self {
         // Without a SYN, the server has a port that the user named, or a default one, or else the lower one.
         let rank = |end: SocketAddr| {
             (options.ports.iter().any(|(port, _)| *port == end.port()), BROKER_PORTS.contains(&end.port()))
@@ -233,7 +231,7 @@ impl Followed {
         let tcp = Tcp::new(if is_from_client { [from, to] } else { [to, from] });
         let mut connection = Connection::captured(number, tcp.ends);
         connection.is_server_guessed = !syn && rank(from) == rank(to);
-        Self { tcp, connection, number, file, last_packet: 0, is_ended: false, is_limited: false }
+        Self { tcp, connection, number, last_packet: 0, is_ended: false, is_limited: false }
     }
 
     fn cost(&self) -> usize {

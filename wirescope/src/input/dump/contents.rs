@@ -50,7 +50,7 @@ struct Block {
 enum Reader {
     Single(Files),
     /// A connection, and the indentation of its client.
-    Both(Connection, Option<usize>),
+    Both(Box<Connection>, Option<usize>),
     /// A capture, and the current packet with its time.
     Packets(Box<Capture>, Vec<u8>, Option<Time>),
     /// Connections, and the connection, direction and time of the current transfer.
@@ -147,7 +147,7 @@ impl Contents {
         let reader = self.reader.insert(match (begins_input(&first.bytes), ip_packet(&first.bytes)) {
             _ if first.indent.is_some() && (has_both || self.conn > 0) => {
                 let connection = Connection::followed(self.conn, cx.options);
-                Reader::Both(connection, first.indent.min(last.indent.or(first.indent)))
+                Reader::Both(Box::new(connection), first.indent.min(last.indent.or(first.indent)))
             }
             (false, Some(_)) if self.direction.is_none() => Reader::Packets(Box::default(), Vec::new(), None),
             (false, None) if !end && self.held.len() == 1 && first.bytes.len() < PACKET_HEAD => return,
