@@ -1,5 +1,6 @@
 //! Filters for the rows of messages.
 
+use super::expr::{Comparison, Value as Wanted};
 use super::fields::ROW_FIELDS;
 use super::{Check, Expr, Path, compare, find, parse};
 use crate::hex;
@@ -23,6 +24,8 @@ pub struct MessageFilter(Expr);
 pub(crate) struct Row<'r> {
     pub(crate) fate: &'r str,
     pub(crate) queue: Option<&'r str>,
+    /// The label in the tables of a queue that has no name.
+    pub(crate) label: Option<&'r str>,
     pub(crate) payload: Option<&'r [u8]>,
 }
 
@@ -78,6 +81,13 @@ impl MessageFilter {
                 "fate" => compare::any_name([row.fate].into_iter(), check),
                 "queue" if row.queue.is_some() => {
                     compare::any_name(row.queue.into_iter().flat_map(|uri| [uri, short_queue(uri)]), check)
+                }
+                // A label is no name, so `queue exists` and all other tests see none.
+                "queue"
+                    if row.label.is_some()
+                        && matches!(check, Check::Compare(Comparison::Equal, Wanted::Text(_))) =>
+                {
+                    compare::any_name(row.label.into_iter(), check)
                 }
                 "payload" => row.payload.is_some_and(|payload| match &path.steps[..] {
                     [] => compare::any(&hex::encode(payload).into(), true, check),

@@ -95,11 +95,11 @@ impl Ledger {
     /// Describes the queues that accept messages and deliver none, and the connections that may be their consumers.
     fn stalled_queues(&self) -> Option<String> {
         let mut queues = List::default();
-        for queue in self.clients.queues.roots().filter(|queue| queue.traffic.is_stalled()) {
+        for (id, queue) in self.clients.queues.roots().filter(|(_, queue)| queue.traffic.is_stalled()) {
             let accepted = queue.traffic.accepted;
             queues.add(&match &queue.name {
                 Some(name) => format!("{accepted} in {}", short_queue(name)),
-                None => format!("{accepted} in queue {}", queue.number.unwrap_or(0)),
+                None => format!("{accepted} in {}", self.clients.queue_label(id).unwrap_or_default()),
             });
         }
         if self.unrouted.is_stalled() {

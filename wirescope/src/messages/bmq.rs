@@ -97,6 +97,7 @@ impl Ledger {
     }
 
     fn put(&mut self, at: Place, queue: QueueId, item: &Item, content: Content) {
+        self.clients.queues.add_put(queue);
         let message = Message { producer: Some(at), content, ..Message::new(Bmq, Some(queue), at.time) };
         match item.correlation_id {
             0 => self.publish(Message { id: guid(item), ..message }),

@@ -58,27 +58,16 @@ impl Ledger {
         let mut consumers = Vec::new();
         for ClientRow { client, consumers: own } in rows {
             for consumer in own {
-                let number = self.clients.queues.unmerged(consumer.queue).number;
                 let name = self.queue_name(Some(consumer.queue)).map(str::to_owned);
-                let queue = name.or(number.map(|number| format!("queue {number}")));
+                let queue = name.or_else(|| self.clients.queue_label(consumer.queue));
                 consumers.push(ConsumerRow { client, queue, consumer });
             }
         }
-        consumers.sort_by_key(|row| Reverse(trouble(row.consumer)));
+        consumers.sort_by_key(|row| Reverse(row.consumer.trouble()));
         let consumers = table(&consumer_columns(), consumers.iter().take(most));
         let between = if consumers.is_empty() { "" } else { "\n" };
         consumers + between + &table(&CONNECTIONS, rows.iter().map(|row| row.client).take(most))
     }
-}
-
-/// Ranks a consumer. The page uses the same order.
-fn trouble(consumer: &Consumer) -> impl Ord + use<> {
-    // In a late capture, the deliveries of a consumer that confirms nothing may all be unknown.
-    let silent = if consumer.confirmed == 0 { consumer.unknown } else { 0 };
-    // A consumer that hung until it was stopped has had its messages for longer than one that left in order.
-    let waited = if consumer.stuck > 0 { consumer.oldest } else { None };
-    let others = consumer.handed_back + consumer.rejected + consumer.unknown;
-    (consumer.stuck - consumer.handed_back, silent, waited, others, consumer.held_back, consumer.oldest)
 }
 
 fn table<'r, Row: 'r>(columns: &[Column<Row>], rows: impl Iterator<Item = &'r Row>) -> String {

@@ -86,6 +86,21 @@ impl Clients {
         queue
     }
 
+    /// Returns the label of a queue that has only numbers. It is the same on all connections, and differs from that
+    /// of any other queue.
+    pub(super) fn queue_label(&self, queue: QueueId) -> Option<String> {
+        let root = &self.queues[queue];
+        if root.name.is_some() {
+            return None;
+        }
+        let label = self.queues.unmerged(root.labelled_by);
+        let number = label.number?;
+        Some(match self.all[label.client?].conn {
+            Some(conn) if root.has_namesake => format!("queue {number} of conn {conn}"),
+            _ => format!("queue {number}"),
+        })
+    }
+
     /// Returns the consumer of an application, whose name is empty in a queue that has only one.
     pub(super) fn consumer(&mut self, client: ClientId, queue: QueueId, app: Option<&str>) -> ConsumerId {
         let app: Option<Box<str>> = app.map(|app| cut(app).into());

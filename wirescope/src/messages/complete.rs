@@ -1,10 +1,12 @@
 //! Draws the conclusions from the records, and counts each message for its clients.
 
 use super::blind::Blind;
+use super::consumer::Hold;
 use super::doubt::Doubt;
-use super::record::{Fate, Message, NEAR};
+use super::record::{Delivery, Fate, Message, NEAR};
 use super::{Ledger, routing};
 use crate::Direction::ServerToClient;
+use crate::model::Protocol;
 
 impl Ledger {
     /// Removes all messages, and returns them with their fates so far, in the order of their times. Also returns what
@@ -13,6 +15,7 @@ impl Ledger {
         let mut messages = self.records.take();
         sort(&mut messages);
         routing::connect(&mut messages);
+        self.clients.queues.choose_labels();
         self.place_settlements(&mut messages);
         messages.iter().for_each(|message| self.clients.find_proxies(message));
         let elsewhere = self.clients.lacks_elsewhere();
@@ -61,19 +64,27 @@ impl Ledger {
     /// Counts the deliveries of a message for their consumers.
     fn measure(&mut self, message: &mut Message) {
         let is_fan_out = message.is_fan_out;
+        // Fila deletes a message at its first `Ack`, even if another consumer has the lease by then.
+        let is_confirmed =
+            |one: &&Delivery| message.protocol == Protocol::Fila && one.outcome == Fate::Confirmed;
+        let deleted = message.deliveries.iter().find(is_confirmed).map(|one| one.until);
         let mut rest = &mut message.deliveries[..];
         while let Some((delivery, later)) = rest.split_first_mut() {
-            let mut is_released = delivery.is_settled();
             let app = self.app(delivery, is_fan_out);
-            if !is_released
-                && let Some(next) = later.iter().take(NEAR).find(|one| self.app(one, is_fan_out) == app)
-            {
+            let hold = if delivery.is_settled() {
+                Hold::Settled
+            } else if let Some(next) = later.iter().take(NEAR).find(|one| self.app(one, is_fan_out) == app) {
                 delivery.until = next.at.time;
-                is_released = true;
-            }
+                Hold::HandedBack
+            } else if let Some(time) = deleted {
+                delivery.until = time.max(delivery.at.time);
+                Hold::Settled
+            } else {
+                Hold::Open
+            };
             if let Some(consumer) = delivery.consumer {
                 let consumer = &mut self.clients.consumers[consumer];
-                consumer.count(delivery, message.content.size.unwrap_or(0), is_released);
+                consumer.count(delivery, message.content.size.unwrap_or(0), hold);
                 // A delivery that no gap hides was before the capture.
                 let client = &self.clients.all[delivery.at.client];
                 if !delivery.is_seen

@@ -7,6 +7,9 @@ use crate::time::Time;
 /// The maximum number of windows of a consumer that are listed.
 const WINDOWS: usize = 16;
 
+/// The maximum number of deliveries with an unknown outcome that count for the rank of a consumer.
+const DOUBTFUL: usize = 1024;
+
 /// The nanoseconds after which a message is stuck at the earliest, and at the latest if others are confirmed fast.
 const PATIENCE: [u64; 2] = [100_000_000, 1_000_000_000];
 
@@ -27,6 +30,16 @@ pub(super) enum Change {
     Window(Option<Window>),
     /// Fila: the server may send this many more messages.
     Credit(u32),
+}
+
+/// Whether a consumer still holds a delivery.
+#[derive(Clone, Copy, PartialEq)]
+pub(super) enum Hold {
+    Open,
+    /// It has settled the delivery, or another consumer has confirmed the message for it.
+    Settled,
+    /// The same application got the message again.
+    HandedBack,
 }
 
 /// The times to confirm, in nanoseconds.
@@ -85,6 +98,9 @@ pub(super) struct Consumer {
     pub(super) oldest: Option<u64>,
     /// The times of the deliveries that are unconfirmed, and were not repeated.
     open: Vec<Time>,
+    /// The times of such deliveries whose outcome is unknown, and the number of them that would be stuck and held.
+    doubtful: Vec<Time>,
+    maybe_held: u64,
     /// The time up to which the changes are applied.
     pub(super) now: Option<Time>,
     /// The changes that are not applied yet, in any order.
@@ -106,8 +122,8 @@ impl Consumer {
         }
     }
 
-    /// Counts a delivery. It `is_released` if it was settled, or if the same application got the message again.
-    pub(super) fn count(&mut self, delivery: &Delivery, size: usize, is_released: bool) {
+    /// Counts a delivery.
+    pub(super) fn count(&mut self, delivery: &Delivery, size: usize, hold: Hold) {
         self.deliveries += 1;
         self.confirmed += u64::from(delivery.outcome == Fate::Confirmed);
         self.rejected += u64::from(delivery.outcome == Fate::Rejected);
@@ -115,20 +131,25 @@ impl Consumer {
         if let (Fate::Confirmed, Some(nanos)) = (delivery.outcome, delivery.latency()) {
             self.latency.add(nanos);
         }
+        let is_doubtful = delivery.is_seen && delivery.outcome == Fate::Unknown && hold == Hold::Open;
+        if is_doubtful && self.doubtful.len() < DOUBTFUL {
+            self.doubtful.extend(delivery.at.time);
+        }
         if !delivery.is_seen || matches!(delivery.outcome, Fate::Delivered | Fate::Unknown) {
             return;
         }
         let size = u32::try_from(size).unwrap_or(u32::MAX);
         self.change(delivery.at.time, Change::Delivered(size));
-        if is_released {
+        if hold != Hold::Open {
             self.change(delivery.until.max(delivery.at.time), Change::Released(size));
         }
-        match delivery.at.time {
-            _ if delivery.is_settled() => {}
-            Some(time) if !is_released => self.open.push(time),
-            _ => {
+        match (hold, delivery.at.time) {
+            (Hold::Settled, _) => {}
+            (Hold::Open, Some(time)) => self.open.push(time),
+            (Hold::Open, None) => self.stuck += 1,
+            (Hold::HandedBack, _) => {
                 self.stuck += 1;
-                self.handed_back += u64::from(is_released);
+                self.handed_back += 1;
             }
         }
     }
@@ -163,12 +184,30 @@ impl Consumer {
         let patience = usual
             .map_or(most, |usual| usual.saturating_mul(10).clamp(least, most).max(usual.saturating_mul(2)));
         let has_left = has_ended || self.is_closed;
+        let now = self.now.unwrap_or(Time(0));
         for time in std::mem::take(&mut self.open) {
-            let age = self.now.map_or(0, |now| now.since(time));
+            let age = now.since(time);
             self.oldest = self.oldest.max(Some(age));
             self.stuck += u64::from(has_left || age > patience);
             self.handed_back += u64::from(has_left);
         }
+        let doubtful = std::mem::take(&mut self.doubtful);
+        let overdue = doubtful.iter().filter(|time| !has_left && now.since(**time) > patience).count();
+        // It cannot hold more than its window, so the settlements of the others were lost. Credit is no such limit.
+        let window = self.window.filter(|_| self.credit.is_none()).map_or(u64::MAX, |window| window.messages);
+        self.maybe_held = window.min(overdue as u64);
+    }
+
+    /// Returns the numbers that rank it among the consumers that may hang, the most important first.
+    pub(super) fn trouble(&self) -> [u64; 7] {
+        let held = self.stuck - self.handed_back;
+        // In a late capture, the deliveries of a consumer that confirms nothing may all be unknown.
+        let silent = if self.confirmed == 0 { self.unknown } else { 0 };
+        let oldest = self.oldest.map_or(0, |nanos| nanos.saturating_add(1));
+        // A consumer that hung until it was stopped has had its messages for longer than one that left in order.
+        let waited = if self.stuck > 0 { oldest } else { 0 };
+        let others = self.handed_back + self.rejected + self.unknown;
+        [held, silent, self.maybe_held, waited, others, self.held_back, oldest]
     }
 
     fn is_full(&self) -> bool {

@@ -39,6 +39,13 @@ id!(ClientId, Client);
 id!(ConsumerId, Consumer);
 id!(QueueId, Queue);
 
+impl QueueId {
+    /// Returns the queues of a list with their positions.
+    pub(super) fn all(list: &[Queue]) -> impl Iterator<Item = (Self, &Queue)> {
+        (0..).map(Self).zip(list)
+    }
+}
+
 impl ClientId {
     /// Returns its position, for a list with one item for each client.
     pub(super) const fn position(self) -> usize {

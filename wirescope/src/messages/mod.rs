@@ -90,6 +90,9 @@ pub struct Ledger {
     pub(crate) max_payload: usize,
     /// False to save the time and memory for the numbers of consumers.
     pub(crate) measures_consumers: bool,
+    /// True if the rows also have `queueLabel` and `trouble`, from which the web page makes the program's tables.
+    #[doc(hidden)]
+    pub is_for_page: bool,
 }
 
 // `Debug` must not show payloads.
@@ -136,6 +139,7 @@ impl Ledger {
             last_time: None,
             max_payload: usize::MAX,
             measures_consumers: true,
+            is_for_page: false,
         }
     }
 

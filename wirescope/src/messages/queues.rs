@@ -15,8 +15,11 @@ pub(super) struct Queue {
     pub(super) client: Option<ClientId>,
     /// Whether its messages need no settlement, if that is known.
     pub(super) is_broadcast: Option<bool>,
-    /// True if another URI ends with the same name.
-    #[cfg_attr(not(feature = "cli"), allow(dead_code, reason = "only the program shortens names"))]
+    /// True if a PUT names it by its number.
+    has_puts: bool,
+    /// Among the queues that are the same as this one, the one whose number labels them all.
+    pub(super) labelled_by: QueueId,
+    /// True if another URI ends with the same name, or another queue is labelled by the same number.
     pub(super) has_namesake: bool,
     pub(super) traffic: Traffic,
     /// The queue that it has turned out to be, and the length of the longest chain that leads to it.
@@ -42,7 +45,10 @@ impl Queues {
     }
 
     pub(super) fn numbered(&mut self, client: ClientId, number: u64) -> QueueId {
-        QueueId::push(&mut self.all, Queue { number: Some(number), client: Some(client), ..Queue::default() })
+        let queue = Queue { number: Some(number), client: Some(client), ..Queue::default() };
+        let index = QueueId::push(&mut self.all, queue);
+        self.all[index].labelled_by = index;
+        index
     }
 
     /// Returns the queue that represents all that are the same as this one. It has their name.
@@ -71,8 +77,34 @@ impl Queues {
         true
     }
 
-    pub(super) fn roots(&self) -> impl Iterator<Item = &Queue> {
-        self.all.iter().filter(|queue| queue.same_as.is_none())
+    /// Records that a producer sends messages to a queue.
+    pub(super) fn add_put(&mut self, queue: QueueId) {
+        self.all[queue].has_puts = true;
+    }
+
+    /// Chooses the number that labels each queue without a name, and marks the queues that get the same one.
+    pub(super) fn choose_labels(&mut self) {
+        let ids: Vec<_> = QueueId::all(&self.all).map(|(id, _)| id).collect();
+        for id in ids {
+            // A producer's numbers tell its queues apart, while each consumer usually has only queue 0.
+            let rank = |queue: QueueId| (!self.all[queue].has_puts, queue);
+            if rank(id) < rank(self[id].labelled_by) {
+                self[id].labelled_by = id;
+            }
+        }
+        let unnamed = self.roots().filter(|(_, queue)| queue.name.is_none());
+        let unnamed: Vec<_> = unnamed.map(|(id, queue)| (id, self.all[queue.labelled_by].number)).collect();
+        let mut by_number = HashMap::new();
+        for (id, number) in unnamed {
+            let first = *by_number.entry(number).or_insert(id);
+            for queue in [first, id] {
+                self.all[queue].has_namesake = first != id;
+            }
+        }
+    }
+
+    pub(super) fn roots(&self) -> impl Iterator<Item = (QueueId, &Queue)> {
+        QueueId::all(&self.all).filter(|(_, queue)| queue.same_as.is_none())
     }
 
     /// Returns a queue itself instead of its root.

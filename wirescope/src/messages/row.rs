@@ -45,9 +45,11 @@ impl Ledger {
     /// Returns true if one of its messages satisfies a filter.
     #[must_use]
     pub fn matches(&self, message: &Message, filter: &MessageFilter) -> bool {
+        let label = message.queue.and_then(|queue| self.clients.queue_label(queue));
         let row = Row {
             fate: message.fate().name(),
             queue: self.queue_name(message.queue),
+            label: label.as_deref(),
             payload: message.payload(),
         };
         filter.matches(&row, &|| Values::collect(|sink| self.write(message, false, sink)))
@@ -146,6 +148,11 @@ impl Ledger {
         if let Some(number) = &number {
             sink.number("queueId", *number);
         }
+        if self.is_for_page
+            && let Some(label) = queue.and_then(|queue| self.clients.queue_label(queue))
+        {
+            sink.text("queueLabel", &label);
+        }
     }
 
     /// Writes the client of a frame, and the frame itself if it `is_seen`.
@@ -202,6 +209,11 @@ impl Ledger {
             sink.number("lastUnconfirmed", consumer.unconfirmed);
             sink.number("stuck", consumer.stuck);
             sink.number("handedBack", consumer.handed_back);
+            if self.is_for_page {
+                sink.list("trouble");
+                consumer.trouble().into_iter().for_each(|number| sink.number("", number));
+                sink.end();
+            }
             if let Some(nanos) = &consumer.oldest {
                 sink.value("oldestUnconfirmed", seconds(*nanos));
             }

@@ -126,13 +126,15 @@ impl Clients {
         let may_be_own = |index: &usize| sender.is_none() || self.app(&all[*index]).is_none();
         // In Fila, any connection can settle a message.
         let is_anywhere = settlement.via == Via::Queue || self.is_mixed;
-        let mut anywhere = (0..all.len()).rev().take(if is_anywhere { NEAR } else { 0 });
+        let anywhere = (0..all.len()).rev().take(if is_anywhere { NEAR } else { 0 });
+        // The consumers of earlier deliveries have lost their leases, and may be gone.
+        let latest = |index: &usize| (all[*index].at.time <= at.time, all[*index].at.time, *index);
         let mut repeated = (start..end).rev().take(NEAR);
         let mut open = candidates.filter(is_open);
         open.clone()
             .find(is_own)
             .or_else(|| open.find(may_be_own))
-            .or_else(|| anywhere.find(is_open))
+            .or_else(|| anywhere.filter(is_open).max_by_key(latest))
             .or_else(|| repeated.find(|index| is_own(index) || may_be_own(index)))
     }
 }

@@ -1,6 +1,7 @@
 //! Messages as text for people.
 
 use super::payload::{Payload, compact};
+use super::queues::Queue;
 use super::record::{Delivery, Fate, Id, Place};
 use super::{Ledger, Message};
 use crate::model::control::short_queue;
@@ -84,12 +85,14 @@ impl Ledger {
 
     fn queue_label(&self, message: &Message) -> String {
         let exchange = || message.content.route.as_ref()?.exchange.as_ref();
-        let queue = message.queue.map(|queue| self.clients.queues.unmerged(queue));
-        match queue.map(|queue| (&queue.name, queue.number, queue.has_namesake)) {
-            Some((Some(name), _, false)) if name.starts_with("bmq://") => short_queue(name).into(),
-            Some((Some(name), ..)) => name.to_string(),
-            Some((None, Some(number), _)) => format!("queue {number}"),
-            _ => exchange().map_or_else(|| "-".into(), |name| format!("exchange {name}")),
+        let Some(queue) = message.queue else {
+            return exchange().map_or_else(|| "-".into(), |name| format!("exchange {name}"));
+        };
+        let Queue { name, has_namesake, .. } = &self.clients.queues[queue];
+        match name {
+            Some(name) if name.starts_with("bmq://") && !has_namesake => short_queue(name).into(),
+            Some(name) => name.to_string(),
+            None => self.clients.queue_label(queue).unwrap_or_default(),
         }
     }
 

@@ -1,5 +1,6 @@
 //! `messages` and `clients` for captures of one node, with a late start, or with several clocks.
 
+use crate::blind_spots::late;
 use crate::messages::{
     capture, command, fates, fila, fila_delivery, mx, on, record, response, rows, without,
 };
@@ -309,6 +310,79 @@ fn ranks_held_messages_before_those_that_were_handed_back_or_rejected() {
     assert!(
         table.text().contains("rejected  stuck  handed back") && table.text().contains("refused requests")
     );
+}
+
+#[test]
+fn ranks_old_unknown_deliveries_of_an_open_connection_before_those_that_were_handed_back() {
+    let ranking_after = |seconds: usize| {
+        let mut frames = consumers(2);
+        frames.extend([push(1), close_queue(0, true)]);
+        // Consumer 1 takes a second to confirm. A gap follows its delivery of message 3.
+        let mut own = vec![push(2), confirm(2), push(3), confirm(0xABCDEF), confirm(4)];
+        own.extend(vec![confirm(4); seconds]);
+        frames.extend(all_on(1, own));
+        ranking(&[], &without(&capture(&frames), &[0xAB, 0xCD, 0xEF]))
+    };
+    assert_eq!(ranking_after(1), "10");
+    // The message may be in flight.
+    assert_eq!(ranking_after(0), "01");
+}
+
+#[test]
+fn unknown_deliveries_count_for_the_rank_only_up_to_the_window() {
+    // Consumer 0 has a window of 10, and that of consumer 1 is unknown.
+    let mut frames = [bmq_client("bmq://d/q", "", 1), all_on(1, bmq_client("bmq://d/q", "", 0))].concat();
+    frames.extend([push(1), confirm(1), on(1, push(2)), on(1, confirm(2))]);
+    frames.extend((10..23).map(push).chain((30..42).map(|number| on(1, push(number)))));
+    frames.extend([confirm(0xABCDEF), on(1, confirm(0xFEDCBA))]);
+    frames.extend([confirm(1), on(1, confirm(2))]);
+    let capture = without(&without(&capture(&frames), &[0xAB, 0xCD, 0xEF]), &[0xFE, 0xDC, 0xBA]);
+    assert_eq!(ranking(&[], &capture), "10");
+}
+
+#[test]
+fn no_worker_holds_a_fila_message_that_was_acknowledged_after_its_lease() {
+    let ack = |conn: u64, result: u8| {
+        let request = fila("Ack", 3, json!({"items": [{"queue": "jobs", "message_id": "a"}]}));
+        all_on(conn, vec![request, fila("AckResult", 3, json!({"results": [result]}))])
+    };
+    // Returns the numbers of confirmed and stuck deliveries of connections 0 and 1. Connection 1 gets the message first.
+    let numbers = |acks: &[Frame]| {
+        let mut frames = vec![fila("Ping", 9, json!({})), on(1, fila_delivery("a", "00"))];
+        frames.extend([&[fila_delivery("a", "0000")], acks, &vec![fila("Ping", 9, json!({})); 9]].concat());
+        let clients = record(&capture(&frames)).1.clients();
+        json!([0, 1].map(|conn| ["confirmed", "stuck"].map(|name| &clients[conn]["consumers"][0][name])))
+    };
+    assert_eq!(numbers(&ack(1, 0)), json!([[0, 0], [1, 0]]));
+    // An `Ack` on a connection without a delivery is that of the latest consumer.
+    assert_eq!(numbers(&ack(2, 0)), json!([[1, 0], [0, 1]]));
+    assert_eq!(numbers(&ack(1, 0x0C)), json!([[0, 1], [0, 1]]));
+}
+
+#[test]
+fn a_queue_without_a_name_has_one_label_of_its_own_in_both_tables() {
+    let put = |number: usize, queue: u32| {
+        let mut frame = event("PUT", number, json!({"payload": "00"}));
+        frame.1["message"]["messages"][0]["queueId"] = queue.into();
+        frame
+    };
+    // Each consumer calls its queue 0, and so do the producers of two different queues.
+    let frames = [push(1), on(1, put(2, 5)), push(2), on(1, put(3, 0)), on(2, push(3)), on(3, put(4, 0))];
+    let capture = late(&frames);
+    let labels = |command: &str| -> Vec<String> {
+        let done = run(&[command, "-"], &capture);
+        let cells = done.text().lines().skip(1).flat_map(|row| row.split("  "));
+        cells.map(str::trim).filter(|cell| cell.starts_with("queue ")).map(String::from).collect()
+    };
+    assert_eq!(labels("messages"), ["queue 5", "queue 5", "queue 0 of conn 1", "queue 0 of conn 3"]);
+    assert_eq!(labels("clients"), ["queue 5", "queue 0 of conn 1"]);
+    let selected = |filter: &str| rows(&["-", "--where", filter], &capture).len();
+    assert_eq!(
+        ["queue = \"queue 5\"", "queue = \"queue 0\"", "queue contains \"5\""].map(selected),
+        [2, 0, 0]
+    );
+    let consumer = &run(&["clients", "--json", "-"], &capture).lines()[0]["consumers"][0];
+    assert_eq!([&consumer["queueId"], &consumer["queueLabel"]], [&json!(0), &Value::Null]);
 }
 
 #[test]
