@@ -7,24 +7,33 @@ use wirescope::{Dialect, Format, Layout, Options, Strictness};
 
 /// Reads options from a JSON object of the TypeScript type `CaptureOptions`. Empty text gives the defaults.
 pub(crate) fn parse(text: &str) -> Result<Options, Failure> {
-    Ok(parse_with_messages(text)?.0)
+    Ok(parse_for_capture(text)?.0)
 }
 
-/// Like [`parse`], and also returns the option `messages`, which only a capture uses.
-pub(crate) fn parse_with_messages(text: &str) -> Result<(Options, bool), Failure> {
+/// The options that only a capture uses.
+#[derive(Default)]
+pub(crate) struct Recording {
+    pub(crate) has_messages: bool,
+    /// Not part of the package's API: the page's worker sets it, to get the labels and ranks of the program's tables.
+    pub(crate) is_for_page: bool,
+}
+
+/// Like [`parse`], and also returns the options that only a capture uses.
+pub(crate) fn parse_for_capture(text: &str) -> Result<(Options, Recording), Failure> {
     let mut options = Options::default();
-    let mut messages = false;
+    let mut recording = Recording::default();
     if text.is_empty() {
-        return Ok((options, messages));
+        return Ok((options, recording));
     }
     let members = object(text).map_err(|error| format!("options: {error}"))?;
     for (name, value) in &members {
         match name.as_str() {
-            "messages" => messages = flag(name, value)?,
+            "messages" => recording.has_messages = flag(name, value)?,
+            "internalPage" => recording.is_for_page = flag(name, value)?,
             _ => set(&mut options, name, value)?,
         }
     }
-    Ok((options, messages))
+    Ok((options, recording))
 }
 
 /// Reads a JSON object.

@@ -3,7 +3,10 @@
 import type { Json, JsonObject } from "./json.js";
 import type { ProtocolName } from "./types.js";
 
-/** What became of a message. `unknown` means that the input lacks what would decide it. */
+/**
+ * What became of a message. `accepted` means that the broker took it and no delivery was seen. `unknown` means that the
+ * input lacks what would decide it.
+ */
 export type Fate = "refused" | "accepted" | "confirmed" | "unconfirmed" | "rejected" | "delivered" | "unknown";
 
 /** The client that sent or got a message, and the frame in which it did. */

@@ -88,6 +88,15 @@ export class MessageList {
     void this.filter(this.#box.value);
   }
 
+  /** Sets a filter that the worker is still making, unless another filter or capture comes first. */
+  async filterWhenKnown(making: Promise<string>): Promise<void> {
+    const turn = ++this.#turn;
+    byId("message-shown").textContent = "Searching…";
+    // The request fails if another capture was opened.
+    const text = await making.catch(() => undefined);
+    if (text !== undefined && turn === this.#turn) await this.filter(text);
+  }
+
   async filter(text: string): Promise<void> {
     clearTimeout(this.#timer);
     if (this.#box.value !== text) this.#box.value = text;

@@ -232,6 +232,10 @@ const actions: Actions = {
     filter.jump(text, onlyErrors);
   },
   notes: () => notes.show(),
+  deliveries(consumer, outcome) {
+    enterView("messages");
+    void messages.filterWhenKnown(client.ask("problemFilter", consumer, outcome));
+  },
 };
 
 function openFiles(files: File[]): void {

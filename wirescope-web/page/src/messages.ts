@@ -1,6 +1,7 @@
 /** The messages between the page and its worker. */
 
 import type { CaptureOptions, ClientRow, Columns, Explanation, FrameType, Note, Overview, Path, Range, Related } from "broker-codecs";
+import type { Outcome, PlacedConsumer } from "./deliveries";
 
 /** The details of a frame. */
 export interface Detail {
@@ -92,6 +93,8 @@ export interface Requests {
   payload: { args: [index: number]; result: Blob };
   /** Returns the messages that match. The result is incomplete if another filter or capture has followed. */
   filterMessages: { args: [text: string]; result: Uint32Array };
+  /** Returns a filter for exactly the messages whose deliveries a problem counts. */
+  problemFilter: { args: [consumer: PlacedConsumer, outcome: Outcome]; result: string };
   /** Returns all frames with their edits: as a capture if they have connections, or else as a stream. */
   save: { args: []; result: Blob };
 }

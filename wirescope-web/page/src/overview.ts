@@ -1,10 +1,11 @@
 /** The overview of a capture: its problems, its messages over time, and its clients. */
 
 import type { ClientRow, Fate, Overview } from "broker-codecs";
+import { deliveredTo } from "./deliveries";
 import { byId, make } from "./dom";
 import { connection } from "./expression";
 import { showGraph } from "./graph";
-import { consumersOf, deliveredTo, problemsOf, type Actions, type Consumer, type Summary } from "./problems";
+import { consumersOf, problemsOf, type Actions, type Consumer, type Place, type Summary } from "./problems";
 import { count, duration, plain, shorten } from "./text";
 
 /** The maximum number of rows of a table. */
@@ -19,7 +20,7 @@ const SHORT = 16;
 const FATES: Record<Fate, string> = {
   confirmed: "Each application that got them has confirmed them",
   delivered: "They need no confirmation, as in a broadcast",
-  accepted: "The broker accepted them, and no consumer in the capture got them",
+  accepted: "The broker accepted them, and no delivery was seen. A consumer outside the capture may have got them.",
   unconfirmed: "An application that got them had not settled them when the capture ended",
   rejected: "An application rejected them",
   refused: "The broker answered the producer with an error",
@@ -123,7 +124,7 @@ function table<Row extends ClientRow | Consumer>(
   id: string,
   all: Column<Row>[],
   rows: Row[],
-  place: keyof Actions,
+  place: Place,
   show: (row: Row) => void,
 ): void {
   byId(`${id}-section`).hidden = rows.length === 0;

@@ -1,7 +1,7 @@
 /** Finds the problems of a capture, and the filter that shows each of them. */
 
-import type { ClientRow, ConsumerRow, Note, Overview, ProtocolName } from "broker-codecs";
-import { literal } from "./expression";
+import type { ClientRow, Note, Overview, ProtocolName } from "broker-codecs";
+import { deliveredTo, type Outcome, type PlacedConsumer } from "./deliveries";
 import { count, duration, queueName } from "./text";
 
 /** The maximum number of problems with single consumers. */
@@ -34,36 +34,30 @@ export interface Actions {
   messages(filter: string): void;
   frames(filter: string, onlyErrors?: boolean): void;
   notes(): void;
+  /** Shows the messages whose deliveries a problem of a consumer counts. */
+  deliveries(consumer: PlacedConsumer, outcome: Outcome): void;
 }
+
+export type Place = "messages" | "frames" | "notes";
 
 export interface Problem {
   text: string;
   /** The place that `show` leads to. */
-  place: keyof Actions;
+  place: Place;
   show(): void;
 }
 
 /** A consumer, with its connection, the process and address of its client, and a name for its queue. */
-export type Consumer = ConsumerRow & { conn: number | undefined; client: string; shortQueue: string };
-
-/** Ranks a consumer as `wirescope clients` does. */
-function trouble(consumer: ConsumerRow): number[] {
-  const { stuck = 0, handedBack = 0, confirmed, rejected, unknown, heldBack = 0, oldestUnconfirmed = -1 } = consumer;
-  // In a late capture, the deliveries of a consumer that confirms nothing may all be unknown.
-  const silent = confirmed === 0 ? unknown : 0;
-  // A consumer that hung until it was stopped has had its messages for longer than one that left in order.
-  const waited = stuck > 0 ? oldestUnconfirmed : -1;
-  return [stuck - handedBack, silent, waited, handedBack + rejected + unknown, heldBack, oldestUnconfirmed];
-}
+export type Consumer = PlacedConsumer & { client: string; shortQueue: string };
 
 /** Returns the name of a program without its folders. The official client of BlazingMQ gives a whole path. */
 export function programOf(process: string | undefined): string | undefined {
   return process?.replace(/^(\w+:)?\/.*\/(?=.)/, "$1");
 }
 
-/** Returns all consumers, those with the most trouble first. */
+/** Returns all consumers, in the order of `wirescope clients`. */
 export function consumersOf(clients: ClientRow[]): Consumer[] {
-  const all = clients.flatMap(({ conn, process, host, address, consumers }) => {
+  const all: Consumer[] = clients.flatMap(({ conn, process, host, address, consumers }) => {
     const client = [programOf(process), host && `on ${host}`, address].filter(Boolean).join(" ");
     return consumers.map((consumer) => ({ ...consumer, conn, client, shortQueue: queueName(consumer) }));
   });
@@ -71,10 +65,7 @@ export function consumersOf(clients: ClientRow[]): Consumer[] {
   const uris = new Map(all.map(({ shortQueue, queue }) => [shortQueue, queue]));
   const shared = new Set(all.filter(({ shortQueue, queue }) => uris.get(shortQueue) !== queue).map(({ shortQueue }) => shortQueue));
   for (const consumer of all) if (shared.has(consumer.shortQueue)) consumer.shortQueue = consumer.queue ?? consumer.shortQueue;
-  return all.sort((a, b) => {
-    const first = trouble(a);
-    return trouble(b).map((value, at) => value - (first[at] ?? 0)).find(Boolean) ?? 0;
-  });
+  return all.sort((a, b) => b.trouble?.map((value, at) => value - (a.trouble?.[at] ?? 0)).find(Boolean) ?? 0);
 }
 
 function nameOf(consumer: Consumer): string {
@@ -91,18 +82,9 @@ function describeStuck({ stuck = 0, handedBack = 0, oldestUnconfirmed }: Consume
   return `${count(held, "message", "messages")} delivered but not confirmed${age}${others}`;
 }
 
-/** Returns a filter for the messages that a consumer got. */
-export function deliveredTo({ conn, queue, queueId, app }: Consumer): string {
-  const tests = [conn === undefined ? "deliveries exists" : `deliveries.conn = ${conn}`];
-  if (queue !== null) tests.push(`queue = ${literal(queue)}`);
-  else if (queueId !== undefined) tests.push(`queueId = ${queueId}`);
-  if (app !== undefined) tests.push(`app = ${literal(app)}`);
-  return tests.join(" and ");
-}
-
 export function problemsOf({ overview: { fates }, clients, malformed, losses, warnings }: Summary, actions: Actions): Problem[] {
   const all: Problem[] = [];
-  const add = (text: string, place: keyof Actions, filter = "", onlyErrors = false) => {
+  const add = (text: string, place: Place, filter = "", onlyErrors = false) => {
     all.push({ text, place, show: () => actions[place](filter, onlyErrors) });
   };
   const addFate = (fate: keyof typeof fates, text: string) => {
@@ -110,9 +92,10 @@ export function problemsOf({ overview: { fates }, clients, malformed, losses, wa
     if (number) add(`${count(number, "message", "messages")} ${text}`, "messages", `fate = ${fate}`);
   };
   const consumers = consumersOf(clients);
-  const addStuck = (consumer: Consumer) => {
-    add(`${describeStuck(consumer)}: ${nameOf(consumer)}`, "messages", `${deliveredTo(consumer)} and outcome = unconfirmed`);
+  const addDeliveries = (text: string, consumer: Consumer, outcome: Outcome) => {
+    all.push({ text: `${text}: ${nameOf(consumer)}`, place: "messages", show: () => actions.deliveries(consumer, outcome) });
   };
+  const addStuck = (consumer: Consumer) => addDeliveries(describeStuck(consumer), consumer, "unconfirmed");
   const addWarning = ({ shown }: Note) => add(shown.charAt(0).toUpperCase() + shown.slice(1), "notes");
   // Every busy consumer has unconfirmed messages, so only the stuck ones count.
   const listed = consumers.filter(({ stuck }) => stuck).slice(0, CONSUMERS);
@@ -122,8 +105,7 @@ export function problemsOf({ overview: { fates }, clients, malformed, losses, wa
   listed.filter(({ stuck, handedBack }) => stuck === handedBack).forEach(addStuck);
   warnings.filter(({ conn }) => conn === undefined).forEach(addWarning);
   for (const consumer of consumers.filter(({ rejected }) => rejected).slice(0, CONSUMERS)) {
-    const text = `${count(consumer.rejected, "delivery", "deliveries")} rejected: ${nameOf(consumer)}`;
-    add(text, "messages", `${deliveredTo(consumer)} and outcome = rejected`);
+    addDeliveries(`${count(consumer.rejected, "delivery", "deliveries")} rejected`, consumer, "rejected");
   }
   addFate("refused", "refused by the broker");
   const refusing = clients.filter((client) => client.refusedRequests > 0);

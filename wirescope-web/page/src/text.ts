@@ -34,7 +34,7 @@ export function duration(seconds: number): string {
   return seconds >= 0.001 ? `${(seconds * 1e3).toFixed(1)} ms` : `${(seconds * 1e6).toFixed(0)} µs`;
 }
 
-/** Returns the name of a queue without BlazingMQ's domain. */
-export function queueName({ queue, queueId }: { queue: string | null; queueId?: number }): string {
-  return queue?.replace(/^bmq:\/\/.*\//, "") ?? (queueId === undefined ? "–" : `queue ${queueId}`);
+/** Returns the name of a queue without BlazingMQ's domain, or the label of one that has only a number. */
+export function queueName({ queue, queueLabel }: { queue: string | null; queueLabel?: string }): string {
+  return queue?.replace(/^bmq:\/\/.*\//, "") ?? queueLabel ?? "–";
 }

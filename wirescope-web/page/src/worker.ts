@@ -1,6 +1,7 @@
 /** The worker, which reads captures outside of the main thread. */
 
 import { Capture, load, locate, Mark, parse, toHex, type CaptureOptions, type Filter, type Json, type Note, type Path, type Range } from "broker-codecs";
+import { broadFilter, exactFilter, type Outcome, type PlacedConsumer } from "./deliveries";
 import { cellsOf, detailOf } from "./describe";
 import type { Answer, Detail, Found, Request, RowText, Search } from "./messages";
 import { pcap, type Segment } from "./pcap";
@@ -81,6 +82,8 @@ function handle(request: Request): unknown {
       return new Blob([opened().payload(request.args[0]) ?? ""]);
     case "filterMessages":
       return filterMessages(...request.args);
+    case "problemFilter":
+      return problemFilter(...request.args);
     case "find":
       return find(...request.args);
     case "save":
@@ -106,7 +109,7 @@ async function open(files: Blob[], options: CaptureOptions, number: number): Pro
   start = undefined;
   capture?.free();
   capture = undefined;
-  const mine = new Capture({ ...options, messages: true });
+  const mine = new Capture({ ...options, messages: true, internalPage: true } as CaptureOptions);
   capture = mine;
   let sent = 0;
   let read = 0;
@@ -254,6 +257,13 @@ async function filterMessages(text: string): Promise<Uint32Array> {
     end = Date.now() + BUSY;
   }
   return Uint32Array.from(found);
+}
+
+async function problemFilter(consumer: PlacedConsumer, outcome: Outcome): Promise<string> {
+  const capture = opened();
+  const found = await filterMessages(broadFilter(consumer, outcome));
+  // The payloads are not needed, and could fill the memory.
+  return exactFilter(consumer, outcome, Array.from(found, (index) => ({ ...capture.message(index), payload: null })));
 }
 
 async function find({ bytes: wanted, from, step, within }: Search): Promise<Found | undefined> {

@@ -72,6 +72,7 @@ test("the keyboard leads from a problem to its message and its frames", async ()
   await pick(page, "poison.pcap", data("bmq/broker/poison.pcap"));
   assert.equal(await focused(), "overview");
   for (const key of ["Tab", "Tab", "Enter"]) await page.keyboard.press(key);
+  await shows("#message-shown", "1 of 1 shown");
   await shows("#message-facts", "Delivery 3");
   assert.match(await page.inputValue("#message-filter"), /outcome = unconfirmed$/);
   const steps = [["F6", "message-facts"], ["3", "payload"], ["/", "message-filter"], ["Enter", "message-list"], ["Enter", "list"]];
@@ -170,6 +171,29 @@ test("each problem shows as many messages or frames as it counts", async () => {
   await page.click("#view-overview");
   await page.click("#clients button");
   await shows("#shown", "25 of 25 shown");
+});
+
+test("the problem of a consumer opens only the messages that it counts", async () => {
+  const cases = [
+    // Another application has handed back seven messages that this one has confirmed.
+    ["crash", /^9 messages delivered but not confirmed/, 9],
+    // Four more messages are in flight.
+    ["leases", /delivered but not confirmed.*reports/, 36],
+  ];
+  for (const [name, problem, number] of cases) {
+    await pick(page, `${name}.pcap`, gunzipSync(data(`truth/runs/${name}.pcap.gz`)));
+    await page.locator(".problem", { hasText: problem }).click();
+    await shows("#message-shown", new RegExp(`^${number} of`));
+  }
+});
+
+test("a late capture has the program's labels of queues, and they lead to the right messages", async () => {
+  await pick(page, "late.pcap", data("truth/late-three-queues.pcap"));
+  const queues = await page.locator("#consumers tbody td:nth-child(3)").allTextContents();
+  assert.deepEqual(queues, [2, 0, 0, 1, 0, 1].map((number) => `queue ${number}`));
+  await page.click("#consumers tbody tr:first-child button");
+  await shows("#message-shown", "2 of 14 shown");
+  await shows("#message-0", "queue 2");
 });
 
 test("the list names the app that did not confirm, also if another one got the message later", async () => {

@@ -28,10 +28,12 @@ pub(super) struct Messages {
     is_finished: bool,
 }
 
-impl Default for Messages {
-    fn default() -> Self {
+impl Messages {
+    pub(super) fn new(is_for_page: bool) -> Self {
+        let mut ledger = Ledger::new();
+        ledger.is_for_page = is_for_page;
         Self {
-            ledger: Ledger::new(),
+            ledger,
             all: Vec::new(),
             fates: Vec::new(),
             cost: 0,
@@ -39,9 +41,7 @@ impl Default for Messages {
             is_finished: false,
         }
     }
-}
 
-impl Messages {
     /// Counts the messages that are complete, and keeps those that fit.
     pub(super) fn collect(&mut self, is_finished: bool) {
         self.is_finished |= is_finished;

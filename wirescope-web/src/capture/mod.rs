@@ -67,14 +67,14 @@ impl Capture {
     /// # Errors
     /// Returns an error if an option is unknown.
     pub fn new(options: &str) -> Result<Self, Failure> {
-        let (options, has_messages) = options::parse_with_messages(options)?;
+        let (options, recording) = options::parse_for_capture(options)?;
         Ok(Self {
             session: Session::new(&options),
             options,
             frames: Frames::default(),
             pairing: Pairing::new(),
             pairs: Pairs::default(),
-            messages: has_messages.then(Messages::default),
+            messages: recording.has_messages.then(|| Messages::new(recording.is_for_page)),
             edits: Sorted::default(),
             notes: String::new(),
             full: None,
