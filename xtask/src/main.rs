@@ -11,6 +11,7 @@ mod docs;
 mod fuzz;
 mod guide;
 mod layers;
+mod mutants;
 mod needs;
 mod no_panic;
 mod outcome;
@@ -61,6 +62,8 @@ enum Task {
     Missing,
     /// Run the fuzz targets
     Fuzz(fuzz::Args),
+    /// Plant bugs in the sessions, and list those that no test notices
+    Mutants(mutants::Args),
     /// Print a table of the benchmarks
     Bench(bench::Args),
     /// Time wirescope next to that of another commit
@@ -96,6 +99,7 @@ fn run(task: &Task) -> Result<()> {
             Ok(())
         }
         Task::Fuzz(args) => fuzz::run(&ws, args),
+        Task::Mutants(args) => mutants::run(&ws, args),
         Task::Bench(args) => bench::run(&ws, args),
         Task::Compare(args) => compare::run(&ws, args),
         Task::Cluster(args) => cluster::run(&ws, args),
