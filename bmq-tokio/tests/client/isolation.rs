@@ -170,3 +170,16 @@ async fn a_clone_that_is_woken_but_not_polled_strands_no_message() {
         assert!(start.elapsed() <= if is_cancelled { SECOND / 1000 } else { SECOND / 10 });
     }
 }
+
+#[tokio::test(start_paused = true)]
+async fn dropped_messages_that_fill_only_the_limit_in_bytes_are_reported() {
+    let broker = Scripted::default();
+    let client = broker.connect(Options::new()).await.unwrap();
+    let window = [Subscription { max_unconfirmed_bytes: 1000, ..Default::default() }];
+    let (producer, mut consumer) = client.open_with(A, &window).await.unwrap();
+    for _ in 0..10 {
+        producer.send(vec![7; 100]).await.unwrap();
+        drop(soon(consumer.receive()).await.unwrap());
+    }
+    assert!(matches!(soon(consumer.receive()).await, Err(Error::Stalled(10))));
+}

@@ -249,3 +249,12 @@ fn widened_numbers_reach_sqs_and_count_towards_the_size() {
     assert_eq!(lost(&sent), ["c: unsupported_type"]);
     assert_eq!(sent.value.size(), "p aNumber-1 bNumber7".replace(' ', "").len());
 }
+
+#[test]
+fn a_time_to_live_next_to_a_special_value_gives_an_expiry() {
+    for millis in [1, i64::from(u32::MAX) - 1, i64::from(u32::MAX) + 1, 922_337_203_685_476] {
+        let message = AsbMessage { time_to_live: Some(millis.unsigned_abs()), ..AsbMessage::default() };
+        let got = asb_to_envelope(message, &AsbReceiver::default(), NOW, new_id).value;
+        assert_eq!(got.expires_at, Some(NOW.plus_millis(millis)), "{millis}");
+    }
+}

@@ -127,3 +127,22 @@ fn the_limits_of_the_application_still_run() {
     the_limits_of_the_application_run_during_a_download::<Fila>();
     the_limits_of_the_application_run_during_a_download::<Mx>();
 }
+
+#[test]
+fn messagex_pauses_during_a_download_whose_reads_end_with_their_frames() {
+    let mut world = World::<Mx>::ready();
+    let mut lens = Vec::new();
+    for _ in 0..40 {
+        let before = world.server.session().fill().unsent_bytes;
+        assert!(world.deliver(1000));
+        lens.push(world.server.session().fill().unsent_bytes - before);
+    }
+    world.client.session_mut().pause();
+    world.run_sides(&[Server], Duration::ZERO);
+    for len in lens {
+        download(&mut world, len, 1);
+        assert_eq!(world.client.session().fill().buffered_bytes, 0);
+    }
+    world.client.session_mut().resume();
+    assert_still_consumes(&mut world);
+}

@@ -115,3 +115,11 @@ fn streaming_returns_the_items_before_an_invalid_one() {
     let error = whole(&bytes).stream::<Ack>().unwrap_err();
     assert_eq!(error.to_string(), "fila frame.opcode at byte 4: value 27: is the opcode of another message");
 }
+
+#[test]
+fn a_batch_counts_more_items_than_fit_into_16_bits() {
+    let mut space = vec![0; 1 << 21];
+    let mut batch = BatchBuilder::<Ack, _>::new(SliceBuffer::new(&mut space), ID, MaxFrame::DEFAULT).unwrap();
+    (0..65_537).for_each(|number| batch.push(&item(number)).unwrap());
+    assert!(numbers(batch.bytes()).into_iter().eq(0..65_537));
+}

@@ -209,3 +209,29 @@ fn other_requirements_still_apply() {
         }
     }
 }
+
+#[test]
+fn the_blazingmq_broker_answers_each_request_under_its_id() {
+    use bmq_codec::session::broker::{self, BrokerEvent};
+    use bmq_codec::session::client;
+
+    let hello = client::connect(client::Settings::new([1; 6]), Duration::ZERO).1.transmit();
+    for name in ["openQueue", "configureStream", "configureQueueStream", "closeQueue", "disconnect"] {
+        for request in frames(Protocol::Bmq, &format!("CONTROL.{name}"), 20, &realistic()) {
+            let (mut input, mut output) = broker::accept(broker::Settings::new([2; 6]), Duration::ZERO);
+            let [_, answer] = [&hello, &request].map(|bytes| {
+                codec_testkit::receive!(input, output, bytes, Duration::ZERO);
+                while let Ok(Some(event)) = input.next(&mut output) {
+                    if let BrokerEvent::Connect(asked, _) | BrokerEvent::Open(asked, _) = event {
+                        output.accept(asked);
+                    }
+                }
+                output.transmit()
+            });
+            let [asked, answered] =
+                [request, answer].map(|bytes| lines(Protocol::Bmq, &bytes, name).remove(0).json);
+            let id = &asked["message"]["control"]["rId"];
+            assert!(id.is_number() && *id == answered["message"]["control"]["rId"], "{asked:?}");
+        }
+    }
+}

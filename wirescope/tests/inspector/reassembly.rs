@@ -291,3 +291,22 @@ fn reads_every_supported_link_layer() {
     assert!(lines.is_empty());
     assert_eq!(notes[1].text, "1 of 1 packets have an unknown link layer (147)");
 }
+
+#[test]
+fn waits_for_a_late_retransmission_of_bytes_that_were_not_acknowledged() {
+    let bytes = stream(&[100; 200]);
+    let (mut client, mut server) = (Peer::client(1, 5), Peer::server(1, 77));
+    let mut capture = Capture::new();
+    capture.push(&client, 0, SYN, &[]);
+    client.begin();
+    server.begin();
+    for (index, frame) in bytes.chunks(108).enumerate() {
+        if index != 10 {
+            capture.push(&client, index * 108, 0, frame);
+        }
+        capture.acknowledge(&server, &client, (index + 1).min(10) * 108);
+    }
+    capture.push(&client, 1080, 0, &bytes[1080..1188]);
+    let (lines, notes) = read(&capture.bytes, &Options::default());
+    assert_eq!((gaps(&notes), frames(&lines)), (vec![], frames_of(&bytes)));
+}

@@ -301,3 +301,16 @@ fn inflates_within_the_limit_and_releases_the_buffer() {
         broker.assert_idle();
     }
 }
+
+#[test]
+fn a_refused_queue_does_not_count_towards_the_limit() {
+    let mut broker = Broker::connected(official());
+    broker.output.set_limits(LIMITS.with_max_subscriptions(2));
+    let open = |id| OpenQueue { handle_parameters: parameters("bmq://d/q", id, 0, 2) };
+    for id in 0..5 {
+        let request = broker.unanswered(&control(1, open(id)));
+        broker.output.refuse(request, StatusCategory::E_REFUSED, "no");
+        assert_eq!(summary(&broker.sent()), ["BER E_REFUSED no"]);
+    }
+    assert_eq!(broker.request(1, open(5)), ["BER OpenQueueResponse"]);
+}

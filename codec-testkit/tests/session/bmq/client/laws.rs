@@ -429,3 +429,16 @@ fn properties_have_the_new_style_if_the_broker_reads_it() {
     let style = bmq_codec::PutMessage::decode(&event[8..]).unwrap().property_style();
     assert_eq!(style, bmq_codec::PropertyStyle::New);
 }
+
+#[test]
+fn a_message_for_the_old_subscription_arrives_after_the_answer_to_configure() {
+    let (mut rig, handle) = Rig::with("bmq://d/q");
+    for id in 2..5 {
+        rig.peer.push(0, MessageGuid([id; 16]), 0);
+        let under_way: Vec<_> = rig.peer.connection.wire.drain(..).collect();
+        rig.output.configure(handle, &subscription(id.into())).unwrap();
+        rig.answer().expect("configure", "Configured");
+        rig.peer.connection.wire.extend(under_way);
+        rig.expect("", &format!("Delivered:{}", id - 1));
+    }
+}
