@@ -8,11 +8,12 @@
 mod burst;
 mod connection;
 mod contract;
-mod download;
+
 mod guard;
 mod limits;
 mod macros;
 mod pending;
+mod transfer;
 
 // The hidden items can change in any release, because our crates depend on exactly their own version of this one.
 #[doc(hidden)]
@@ -20,11 +21,11 @@ pub use connection::Role;
 pub use connection::{Connection, ConnectionError, Progress, Wait};
 pub use contract::Session;
 #[doc(hidden)]
-pub use download::FirstProbe;
-#[doc(hidden)]
 pub use guard::{Guard, LOGIN_FRAME, Load, Overrun};
 pub use limits::SessionLimits;
 pub use pending::Pending;
+#[doc(hidden)]
+pub use transfer::FirstProbe;
 
 use crate::frame::{FrameDecoder, FrameHeader};
 use alloc::vec::Vec;

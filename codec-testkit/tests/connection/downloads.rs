@@ -146,3 +146,33 @@ fn messagex_pauses_during_a_download_whose_reads_end_with_their_frames() {
     world.client.session_mut().resume();
     assert_still_consumes(&mut world);
 }
+
+/// Lets the client write 5,000 bytes a second, and returns true if it still has its subscription or waits for it.
+fn fila_renews_during_an_upload(world: &mut World<Fila>, seconds: u32) -> bool {
+    let failures = world.other_failures;
+    for _ in 0..seconds {
+        if world.client.session().fill().unsent_bytes == 0 {
+            assert!(world.produce(300_000));
+        }
+        world.now += SECOND;
+        world.turn(Client, [usize::MAX, 5000]);
+        world.run_sides(&[Server], Duration::ZERO);
+    }
+    world.other_failures == failures
+}
+
+#[test]
+fn fila_awaits_a_renewal_that_is_in_line_after_its_own_upload() {
+    let mut world = World::<Fila>::ready();
+    Fila::renew(world.client.session_mut());
+    assert!(fila_renews_during_an_upload(&mut world, 300));
+    assert_still_consumes(&mut world);
+}
+
+#[test]
+fn fila_notices_a_lost_renewal_although_its_upload_never_ends() {
+    let mut world = World::<Fila>::ready();
+    world.ignores_subscriptions = true;
+    Fila::renew(world.client.session_mut());
+    assert!(!fila_renews_during_an_upload(&mut world, 300));
+}

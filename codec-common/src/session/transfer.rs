@@ -1,8 +1,8 @@
-//! Tells a client whether an overdue answer may still be in line after the deliveries.
+//! Tells a client whether an overdue answer may still be in line after a slow transfer.
 //!
-//! Answers and deliveries share one stream. On a slow link, an answer can therefore take minutes although nothing is wrong,
-//! and a client that gave up its subscription would only start the download again. But deliveries alone are no reason to
-//! wait: another queue can be busy for ever, and the request may be lost.
+//! A request waits after the client's earlier messages, and its answer after the server's deliveries. On a slow link, that
+//! can take minutes although nothing is wrong, so the client must not give up its subscription. But moving bytes alone are
+//! no reason to wait: another queue can be busy for ever, and the request may be lost.
 //!
 //! Only a round trip tells the two apart. So when the request times out, the client sends a *probe*: any request that the
 //! server answers at once. The probe's answer takes the same line, so the earlier request is lost if that answer comes first.
@@ -11,9 +11,9 @@ use core::time::Duration;
 
 /// What a client has seen of the line of one connection.
 #[derive(Debug)]
-pub(super) struct Download {
-    /// The last time at which a delivery, or a part of a frame, arrived.
-    arrived_at: Option<Duration>,
+pub(super) struct Transfer {
+    /// The last time at which a delivery or a part of a frame arrived, or the server took a part of a write.
+    moved_at: Option<Duration>,
     /// The highest number of a probe that the server has answered. Numbers rise with each probe, and start at 1.
     answered_probe: u64,
 }
@@ -22,12 +22,12 @@ pub(super) struct Download {
 #[derive(Clone, Copy, Debug, Default)]
 pub struct FirstProbe(Option<u64>);
 
-impl Download {
-    pub(super) const NONE: Self = Self { arrived_at: None, answered_probe: 0 };
+impl Transfer {
+    pub(super) const NONE: Self = Self { moved_at: None, answered_probe: 0 };
 
     #[inline]
-    pub(super) const fn arrived(&mut self, now: Duration) {
-        self.arrived_at = Some(now);
+    pub(super) const fn moved(&mut self, now: Duration) {
+        self.moved_at = Some(now);
     }
 
     #[inline]
@@ -48,7 +48,7 @@ impl Download {
         first.0.get_or_insert(next_probe);
         // A probe that was not sent yet has no answer. A higher number is from before the ids wrapped, or invented.
         self.answered_probe = self.answered_probe.min(next_probe.saturating_sub(1));
-        let left = timeout.saturating_sub(now.saturating_sub(self.arrived_at?));
+        let left = timeout.saturating_sub(now.saturating_sub(self.moved_at?));
         (!left.is_zero()).then_some(left)
     }
 }
@@ -60,27 +60,27 @@ mod tests {
     const TIMEOUT: Duration = Duration::from_secs(30);
 
     /// Lets a delivery arrive, and returns true if the request may wait on.
-    fn waits(download: &mut Download, first: &mut FirstProbe, next_probe: u64) -> bool {
-        download.arrived(Duration::ZERO);
-        download.time_left(first, next_probe, TIMEOUT, Duration::ZERO).is_some()
+    fn waits(transfer: &mut Transfer, first: &mut FirstProbe, next_probe: u64) -> bool {
+        transfer.moved(Duration::ZERO);
+        transfer.time_left(first, next_probe, TIMEOUT, Duration::ZERO).is_some()
     }
 
     #[test]
     fn only_the_answer_to_a_later_probe_ends_the_wait() {
-        let mut download = Download::NONE;
+        let mut transfer = Transfer::NONE;
         let mut first = FirstProbe::default();
-        assert!(waits(&mut download, &mut first, 5));
-        download.probe_answered(4);
-        assert!(waits(&mut download, &mut first, 6));
-        download.probe_answered(5);
-        assert!(!waits(&mut download, &mut first, 7));
+        assert!(waits(&mut transfer, &mut first, 5));
+        transfer.probe_answered(4);
+        assert!(waits(&mut transfer, &mut first, 6));
+        transfer.probe_answered(5);
+        assert!(!waits(&mut transfer, &mut first, 7));
     }
 
     #[test]
     fn an_answer_from_before_the_ids_wrapped_ends_no_wait() {
-        let mut download = Download::NONE;
+        let mut transfer = Transfer::NONE;
         let mut first = FirstProbe::default();
-        download.probe_answered(1 << 30);
-        assert!(waits(&mut download, &mut first, 1) && waits(&mut download, &mut first, 2));
+        transfer.probe_answered(1 << 30);
+        assert!(waits(&mut transfer, &mut first, 1) && waits(&mut transfer, &mut first, 2));
     }
 }
