@@ -171,6 +171,8 @@ impl Options {
 
     /// Treats a failed first connection like a lost one, so that `connect` waits until a broker is up. A broker
     /// that refuses the login still fails it, unless it is only not ready. Off by default.
+    ///
+    /// A failure of the function for [`credentials`](Self::credentials) is retried too, up to [`max_reconnects`](Self::max_reconnects).
     pub fn retry_first_connection(self, retry: bool) -> Self {
         Self { retries_first_connection: retry, ..self }
     }

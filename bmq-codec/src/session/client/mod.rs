@@ -63,7 +63,7 @@
 //!
 //! A queue counts as closed even if the broker refuses or ignores `closeQueue`, provided that it has stopped delivering. Its
 //! unconfirmed messages may then wait until the connection ends. If the broker confirms neither step, or does not restore
-//! subscriptions after a timeout, the client sends `disconnect` and ends the connection.
+//! the earlier subscriptions after a `configure` has timed out, the client sends `disconnect` and ends the connection.
 //!
 //! # After a lost connection
 //!
