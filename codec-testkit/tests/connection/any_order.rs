@@ -197,3 +197,15 @@ pub fn the_end_of_a_disconnect_does_not_depend_on_when_events_are_taken<P: Proto
     }
     assert!(ends.contains(&End::Clean));
 }
+
+#[test]
+fn a_wait_takes_only_one_read() {
+    let mut world = World::<Bmq>::ready();
+    let mut wait = world.client.wait(world.now).unwrap().unwrap();
+    wait.read[0] = 0;
+    wait.report(Progress::Read(1), world.now);
+    assert!(wait.read.is_empty());
+    wait.report(Progress::Read(0), world.now);
+    world.run_sides(&[Client], Duration::ZERO);
+    assert_eq!((world.client.session().fill().buffered_bytes, world.client_end), (1, None));
+}

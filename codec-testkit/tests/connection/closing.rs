@@ -2,12 +2,15 @@
 
 use std::time::Duration;
 
-use codec_common::session::Session;
+use codec_common::session::{Progress, Session};
+use fila_codec::FrameEncoder;
+use fila_codec::message::{CancelConsume, Consume, ConsumeOk};
+use fila_codec::session::server::ServerEvent;
 
-use crate::MOMENT;
 use crate::network::Side::{Client, Server};
-use crate::protocols::{Outcome, Protocol};
+use crate::protocols::{Fila, Outcome, Protocol};
 use crate::world::{ALL, End, SECOND, World};
+use crate::{MOMENT, NOTHING, owing};
 
 pub fn close_answers_what_was_read_and_takes_no_more<P: Protocol>() {
     for is_paused in [false, true] {
@@ -61,4 +64,92 @@ pub fn close_does_nothing_for_a_client<P: Protocol>() {
     assert!(!world.client.close(world.now) && world.produce(10));
     world.run(Duration::ZERO);
     assert!(world.has_stored_all() && world.client_end.is_none());
+}
+
+pub fn close_ends_a_pause_at_once<P: Protocol>() {
+    let mut world = World::<P>::ready();
+    assert!(world.produce(10));
+    world.turn(Client, ALL);
+    world.wait(Server, ALL);
+    world.server.session_mut().pause_reading();
+    assert!(!world.event(Server) && world.close() && world.event(Server));
+}
+
+pub fn close_changes_no_end_that_has_begun<P: Protocol>() {
+    let mut failed = World::<P>::ready();
+    failed.server.wait(failed.now).unwrap().unwrap().report(Progress::Failed, failed.now);
+    assert!(failed.close());
+    failed.run_sides(&[Server], Duration::ZERO);
+    assert_eq!(failed.server_end, Some(End::Lost));
+
+    let mut closing = owing::<P>();
+    for _ in 0..3 {
+        assert!(closing.close());
+        closing.run_sides(&[Server], 10 * SECOND);
+    }
+    assert_eq!(closing.server_end, Some(End::TimedOut));
+}
+
+pub fn a_failure_after_close_is_clean_only_if_everything_was_sent<P: Protocol>() {
+    // The turns of the server before its last delivery, and the end.
+    for (turns, delivers, end) in [(0, false, End::Clean), (0, true, End::Lost), (1, true, End::Clean)] {
+        let mut world = World::<P>::ready();
+        assert!(world.close());
+        (0..turns).for_each(|_| _ = world.turn(Server, ALL));
+        assert!(!delivers || P::deliver(world.server.session_mut(), world.consumer.unwrap(), 1, 10));
+        world.network.is_cut = true;
+        world.run_sides(&[Server], Duration::ZERO);
+        assert_eq!(world.server_end, Some(end), "{turns} turns, delivers: {delivers}");
+    }
+}
+
+/// Returns a closing Fila server that has accepted a subscription which its client had cancelled. That causes an event.
+fn with_a_late_event(prepare: fn(&mut World<Fila>)) -> World<Fila> {
+    let mut world = World::<Fila>::ready();
+    let id = world.client.session_mut().send(&Consume { queue: "r".into(), ..Consume::default() }).unwrap();
+    world.turn(Client, ALL);
+    let mut cancel = Vec::new();
+    FrameEncoder::default().encode(&CancelConsume {}, id, &mut cancel).unwrap();
+    world.network.up.bytes.extend(cancel);
+    world.wait(Server, ALL);
+    let Some((Ok(ServerEvent::Consume(request, _)), _)) = world.server.next_event() else { panic!() };
+    world.run_sides(&[Server], Duration::ZERO);
+    prepare(&mut world);
+    assert!(world.server.is_closing());
+    world.server.session_mut().accept(request, &ConsumeOk::default());
+    world
+}
+
+fn half_close(world: &mut World<Fila>) {
+    world.network.up.is_shut_down = true;
+    world.run_sides(&[Server], Duration::ZERO);
+}
+
+#[test]
+fn a_late_event_waits_while_a_closing_server_is_paused_or_congested() {
+    let mut paused = with_a_late_event(half_close);
+    paused.server.session_mut().pause_reading();
+    assert_eq!(paused.wait(Server, NOTHING), 30 * SECOND);
+
+    let mut congested = with_a_late_event(half_close);
+    for number in 1..=3 {
+        assert!(Fila::deliver(
+            congested.server.session_mut(),
+            congested.consumer.unwrap(),
+            number,
+            1_100_000
+        ));
+        congested.wait(Server, NOTHING);
+    }
+    assert_eq!(congested.wait(Server, NOTHING), 30 * SECOND);
+}
+
+#[test]
+fn a_late_event_arrives_if_close_came_during_a_last_chance_to_read() {
+    let mut world = with_a_late_event(|world| {
+        world.now = world.server.session().deadline().unwrap();
+        assert_eq!(world.wait(Server, NOTHING), Duration::from_millis(10));
+        assert!(world.close());
+    });
+    assert!(matches!(world.server.next_event(), Some((Ok(ServerEvent::Cancel(_)), _))));
 }

@@ -5,9 +5,9 @@ use std::time::Duration;
 use codec_common::session::{Progress, Session};
 
 use crate::network::Side::{Client, Server};
-use crate::protocols::Protocol;
+use crate::protocols::{Fila, Protocol};
 use crate::world::{ALL, End, SECOND, World};
-use crate::{MOMENT, NOTHING};
+use crate::{MOMENT, NOTHING, answered};
 
 pub fn received_results_survive_a_failure_during_a_pause_or_after_a_stall<P: Protocol>() {
     for is_paused in [true, false] {
@@ -67,6 +67,76 @@ pub fn a_server_ends_at_once_if_its_socket_fails<P: Protocol>() {
 pub fn a_failure_after_the_last_answer_is_a_clean_end<P: Protocol>() {
     let mut world = World::<P>::ready();
     world.network.up.is_shut_down = true;
+    world.turn(Server, ALL);
+    world.network.is_cut = true;
+    world.run_sides(&[Server], Duration::ZERO);
+    assert_eq!(world.server_end, Some(End::Clean));
+}
+
+pub fn received_results_survive_lost_during_the_reads_after_a_stall<P: Protocol>() {
+    let mut world = answered::<P>();
+    world.now += 1000 * SECOND;
+    world.wait(Client, ALL);
+    world.client.lost(world.now);
+    assert!(world.event(Client));
+}
+
+pub fn a_new_connection_without_input_is_lost_at_once<P: Protocol>() {
+    let mut world = World::<P>::ready();
+    assert!(world.reconnect());
+    world.client.lost(world.now);
+    while world.event(Client) {}
+    assert!(world.client.is_closing());
+}
+
+pub fn lost_changes_no_end_that_is_complete<P: Protocol>() {
+    let mut world = World::<P>::ready();
+    assert!(world.close());
+    world.run(MOMENT);
+    P::disconnect(world.client.session_mut());
+    while world.event(Client) {}
+    world.server.lost(world.now);
+    world.client.lost(world.now);
+    assert!(matches!((world.server.wait(world.now), world.client.wait(world.now)), (Ok(None), Ok(None))));
+}
+
+pub fn a_disconnect_cancels_a_reconnect_that_waits_for_events<P: Protocol>() {
+    let mut world = answered::<P>();
+    world.wait(Client, ALL);
+    assert!(world.reconnect());
+    P::disconnect(world.client.session_mut());
+    world.run(MOMENT);
+    assert!(world.client_end.is_some() && world.network.up.written == 0);
+}
+
+pub fn a_client_that_has_disconnected_does_not_wait_for_the_server_to_close<P: Protocol>() {
+    let mut world = World::<P>::ready();
+    P::disconnect(world.client.session_mut());
+    for _ in 0..3 {
+        world.run_sides(&[Client], Duration::ZERO);
+        world.turn(Server, [usize::MAX, 0]);
+        // The server writes its answers, and never shuts down.
+        if let Ok(Some(mut wait)) = world.server.wait(world.now) {
+            world.network.down.bytes.extend(wait.write);
+            wait.report(Progress::Wrote(wait.write.len()), world.now);
+        }
+    }
+    assert_eq!(world.client_end, Some(End::Clean));
+}
+
+#[test]
+fn a_failure_after_a_fila_disconnect_is_clean_for_both_sides() {
+    let mut unwritten = World::<Fila>::ready();
+    Fila::disconnect(unwritten.client.session_mut());
+    unwritten.network.is_cut = true;
+    unwritten.run_sides(&[Client], MOMENT);
+    assert_eq!(unwritten.client_end, Some(End::Clean));
+
+    let mut world = World::<Fila>::ready();
+    Fila::disconnect(world.client.session_mut());
+    world.turn(Client, ALL);
+    // The start of a frame after the `Disconnect` is no truncated message.
+    world.network.up.bytes.push_back(0);
     world.turn(Server, ALL);
     world.network.is_cut = true;
     world.run_sides(&[Server], Duration::ZERO);

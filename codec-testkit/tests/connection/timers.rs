@@ -5,7 +5,7 @@ use std::time::Duration;
 use codec_common::session::{Session, SessionLimits};
 
 use crate::network::Side::{Client, Server};
-use crate::protocols::Protocol;
+use crate::protocols::{Bmq, Protocol};
 use crate::world::{ALL, End, SECOND, World};
 use crate::{MOMENT, NOTHING, answered, owing};
 
@@ -90,4 +90,67 @@ pub fn calls_time_out_without_a_connection<P: Protocol>() {
     world.now += 3600 * SECOND;
     world.run(MOMENT);
     assert!(world.open.is_empty());
+}
+
+pub fn a_time_that_goes_backwards_is_ignored<P: Protocol>() {
+    // No timer is due at the first time. At the second, a paused side has run one.
+    for time in [SECOND, 100 * SECOND] {
+        let mut world = owing::<P>();
+        let start = world.now;
+        world.client.session_mut().pause_reading();
+        world.now += time;
+        (0..2).for_each(|_| _ = world.turn(Client, NOTHING));
+        let timeout = world.turn(Client, NOTHING);
+        world.now = start;
+        assert_eq!(world.turn(Client, NOTHING), timeout);
+    }
+}
+
+pub fn a_new_call_needs_no_last_chance_to_read<P: Protocol>() {
+    let mut world = World::<P>::ready();
+    world.now += MOMENT;
+    assert!(world.produce(10));
+    assert!(world.wait(Client, NOTHING) >= SECOND);
+}
+
+pub fn a_paused_client_runs_its_timers_without_a_last_chance_to_read<P: Protocol>() {
+    let mut world = owing::<P>();
+    world.client.session_mut().pause_reading();
+    world.now += 1000 * SECOND;
+    world.turn(Client, NOTHING);
+    assert!(world.open.is_empty());
+}
+
+pub fn a_timer_that_was_put_off_gets_a_new_last_chance<P: Protocol>() {
+    let mut world = unfinished::<P>();
+    world.run_sides(&[Server], SECOND + MILLISECOND);
+    world.server.session_mut().set_limits(SessionLimits::new().with_input_timeout(2 * SECOND));
+    world.run_sides(&[Server], SECOND + 8 * MILLISECOND);
+    assert!(!world.server.is_closing());
+    world.run_sides(&[Server], MILLISECOND);
+    assert!(world.server.is_closing());
+}
+
+pub fn a_limit_that_is_lowered_ends_the_connection_at_once<P: Protocol>() {
+    let mut world = unfinished::<P>();
+    world.run_sides(&[Server], 5 * MOMENT);
+    world.server.session_mut().set_limits(SessionLimits::new().with_input_timeout(MOMENT));
+    world.run_sides(&[Server], Duration::ZERO);
+    assert!(world.server.is_closing());
+}
+
+pub fn a_server_takes_its_events_after_one_read_even_after_a_stall<P: Protocol>() {
+    let mut world = unfinished::<P>();
+    assert!(world.produce(30_000));
+    (0..2).for_each(|_| _ = world.turn(Client, ALL));
+    world.now += 5 * SECOND;
+    world.turn(Server, [5000, 0]);
+    assert_eq!(world.stored.len(), 1);
+}
+
+#[test]
+fn an_event_that_a_call_causes_needs_no_last_chance_if_no_time_has_passed() {
+    let mut world = World::<Bmq>::new();
+    Bmq::disconnect(world.client.session_mut());
+    assert_eq!(world.wait(Client, NOTHING), MILLISECOND);
 }
