@@ -1,15 +1,12 @@
 //! The end of a connection, and the start of a client's next one.
 
-use super::timers::LAST_CHANCE;
-use super::wait::{Plan, Socket};
+use super::socket::Socket;
+use super::timers::{LAST_CHANCE, Timers};
+use super::wait::Plan;
 use super::{Connection, Phase, Session};
 use alloc::vec::Vec;
-use core::mem;
 use core::time::Duration;
 use thiserror::Error;
-
-/// The longest time for which a client reads after a failed write.
-const LAST_READS: Duration = Duration::from_secs(1);
 
 /// The reason why a connection did not end cleanly, from [`Connection::wait`].
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Error)]
@@ -45,6 +42,19 @@ pub enum Role {
     },
 }
 
+/// The reason why a connection is closing. It decides whether the end is clean.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Cause {
+    /// A client has disconnected, and has all its results. So it no longer matters if the socket fails.
+    Disconnected,
+    /// A server's application has called `close`.
+    Close,
+    /// A server's session or its input has ended.
+    ClientLeft,
+    /// A server's socket has failed before its client left. This end is never clean.
+    Failure,
+}
+
 /// # The end
 impl<S: Session> Connection<S> {
     /// Continues a client on a new socket. It logs in again, restores its subscriptions, and sends the calls that have
@@ -62,10 +72,9 @@ impl<S: Session> Connection<S> {
             return false;
         }
         self.lost(now);
-        if self.phase == Phase::Closed {
-            self.restart(now);
-        } else {
-            self.reconnects = true;
+        match &mut self.phase {
+            Phase::Open { reconnects } => *reconnects = true,
+            _ => self.restart(now),
         }
         true
     }
@@ -76,14 +85,13 @@ impl<S: Session> Connection<S> {
     /// `disconnect` gives them their results at once. Their time limits run with the times that you pass here, so take the
     /// events after each attempt.
     pub fn lost(&mut self, now: Duration) {
-        self.apply_reports();
-        self.socket.has_failed = true;
-        self.end_last_chance();
-        self.reconnects = false;
-        // Received results must become events before the session forgets its input.
-        let has_input = self.has_events && !self.session.wants_input();
-        if self.phase == Phase::Open && !has_input {
-            self.start_closing(now);
+        self.give_up_socket();
+        if let Phase::Open { reconnects } = &mut self.phase {
+            *reconnects = false;
+            // Received results must become events before the session forgets its input.
+            if !self.has_events || self.session.wants_input() {
+                self.end(now);
+            }
         }
         self.pass_offline_time(now);
     }
@@ -102,9 +110,8 @@ impl<S: Session> Connection<S> {
         }
         self.apply_reports();
         self.session.resume_reading();
-        if self.phase == Phase::Open && !self.is_over() {
-            self.has_closed = true;
-            self.start_closing(now.max(self.session_time));
+        if self.is_open() && !self.is_over() {
+            self.start_closing(Cause::Close, now.max(self.session_time));
         }
         true
     }
@@ -114,7 +121,7 @@ impl<S: Session> Connection<S> {
     /// A server can then give the client's unsettled messages to other consumers. Continue the loop for the last bytes.
     #[must_use]
     pub fn is_closing(&self) -> bool {
-        self.phase != Phase::Open && !self.has_events
+        !self.is_open() && !self.has_events
     }
 
     /// Sets how long a closing connection waits without writing a byte: for the answers that you owe, and for a peer that
@@ -124,22 +131,25 @@ impl<S: Session> Connection<S> {
     }
 
     pub(super) fn is_over(&self) -> bool {
-        self.socket.has_failed || self.socket.is_at_end || self.session.has_ended()
+        self.socket.has_stopped_reading() || self.session.has_ended()
     }
 
     /// Reads what has arrived before a write failed, for as long as each read brings bytes.
     pub(super) fn plan_last_reads(&mut self, now: Duration) -> Option<Plan> {
-        let is_in_time = now.saturating_sub(self.socket.wrote_at) < LAST_READS;
-        if mem::take(&mut self.socket.may_have_input) && is_in_time && self.wants_input() {
+        if self.socket.take_last_read(now) && self.wants_input() {
             return Some(Plan {
                 reads: true,
                 shuts_down: false,
                 deadline: Some(now.saturating_add(LAST_CHANCE)),
             });
         }
-        self.socket.has_failed = true;
-        self.end_last_chance();
+        self.give_up_socket();
         None
+    }
+
+    fn give_up_socket(&mut self) {
+        self.socket.fail();
+        self.apply_reports();
     }
 
     /// Returns true if a client has an event that no read or timer has announced. A call or a write can cause one, such
@@ -150,24 +160,38 @@ impl<S: Session> Connection<S> {
         self.is_client() && self.has_late_events()
     }
 
-    pub(super) fn start_closing(&mut self, now: Duration) {
-        if self.reconnects && self.may_reconnect() {
-            return self.restart(now);
-        }
-        self.phase = Phase::Closing;
-        self.end_last_chance();
-        self.socket.wrote_at = now;
-        if let Role::Client { has_disconnected, lacks_answer } = self.session.connection_role() {
-            let is_clean = has_disconnected && !lacks_answer && self.session.has_ended();
-            if !is_clean || self.fatal_error().is_some() {
-                self.finish(Some(ConnectionError::Lost), now);
+    /// Leaves the phase `Open`, because the connection [is over](Self::is_over).
+    pub(super) fn end(&mut self, now: Duration) {
+        let has_ended = self.session.has_ended();
+        match self.session.connection_role() {
+            Role::Server { .. } if has_ended || self.socket.is_at_end() => {
+                self.start_closing(Cause::ClientLeft, now)
             }
+            Role::Server { .. } => self.start_closing(Cause::Failure, now),
+            Role::Client { has_disconnected: false, .. }
+                if matches!(self.phase, Phase::Open { reconnects: true }) =>
+            {
+                self.restart(now)
+            }
+            Role::Client { has_disconnected: true, lacks_answer: false }
+                if has_ended && self.fatal_error().is_none() =>
+            {
+                self.start_closing(Cause::Disconnected, now);
+            }
+            Role::Client { .. } => self.finish(Some(ConnectionError::Lost), now),
         }
     }
 
-    pub(super) fn plan_closing(&mut self, now: Duration) -> Option<Plan> {
+    fn start_closing(&mut self, cause: Cause, now: Duration) {
+        self.phase = Phase::Closing(cause);
+        self.timers = Timers::Running;
+        self.socket.wrote_at = now;
+    }
+
+    /// Writes the last bytes, shuts down writing, and lets a server discard input until its client closes.
+    pub(super) fn plan_closing(&mut self, cause: Cause, now: Duration) -> Option<Plan> {
         // A pause must not hide the last requests.
-        if self.has_closed {
+        if cause == Cause::Close {
             self.session.resume_reading();
         }
         if self.has_late_events() {
@@ -176,28 +200,38 @@ impl<S: Session> Connection<S> {
                 return None;
             }
         }
-        let is_finished = self.socket.is_shut_down || self.has_sent_all();
         let deadline = (!self.closing_timeout.is_zero())
             .then(|| self.socket.wrote_at.saturating_add(self.closing_timeout));
-        let error = if self.socket.has_failed {
-            // A client has all its results by now. A server whose session goes on has lost its client.
-            let is_orderly = self.session.has_ended() || self.socket.is_at_end || self.has_closed;
-            let is_clean = self.is_client() || (is_finished && is_orderly);
-            (!is_clean).then_some(ConnectionError::Lost)
-        } else if deadline.is_some_and(|deadline| deadline <= now) {
-            (!self.socket.is_shut_down).then_some(ConnectionError::TimedOut)
-        } else if self.socket.is_shut_down && (self.socket.is_at_end || self.is_client()) {
-            None
+        let is_late = deadline.is_some_and(|deadline| deadline <= now);
+        let is_shut_down = self.socket.is_shut_down();
+        let waits_for_peer = cause != Cause::Disconnected && !self.socket.is_at_end() && !is_late;
+        if self.socket.is_gone() || is_shut_down && !waits_for_peer {
+            self.finish((!self.is_clean(cause)).then_some(ConnectionError::Lost), now);
+        } else if is_late {
+            self.finish(Some(ConnectionError::TimedOut), now);
         } else {
             // The input is discarded. A peer that cannot write may not read either.
-            let reads = !self.socket.is_at_end;
-            return Some(Plan { reads, shuts_down: is_finished && !self.socket.is_shut_down, deadline });
-        };
-        // `close` can come in the middle of a frame.
-        let is_truncated =
-            !self.has_closed && !self.session.has_ended() && self.session.fill().buffered_bytes > 0;
-        self.finish(error.or(is_truncated.then_some(ConnectionError::Lost)), now);
+            return Some(Plan {
+                reads: !self.socket.is_at_end(),
+                shuts_down: !is_shut_down && self.has_sent_all(),
+                deadline,
+            });
+        }
         None
+    }
+
+    /// Returns true if the end of a closing connection is clean, now that nothing more can be written.
+    fn is_clean(&self, cause: Cause) -> bool {
+        let is_finished = self.socket.is_shut_down() || self.has_sent_all();
+        match cause {
+            Cause::Disconnected => true,
+            // `close` can come in the middle of a frame. A client that leaves there has lost a message.
+            Cause::Close => is_finished,
+            Cause::ClientLeft => {
+                is_finished && (self.session.has_ended() || self.session.fill().buffered_bytes == 0)
+            }
+            Cause::Failure => false,
+        }
     }
 
     /// Returns true if the session has an event although it gets no more input. An answer can cause one.
@@ -219,9 +253,8 @@ impl<S: Session> Connection<S> {
 
     /// Gives the socket up. A fatal error of the session is a better reason than `error`.
     fn finish(&mut self, error: Option<ConnectionError<S::Error>>, now: Duration) {
-        self.error = self.fatal_error().map(ConnectionError::Session).or(error);
+        self.phase = Phase::Closed(self.fatal_error().map(ConnectionError::Session).or(error));
         self.lose_socket(now);
-        self.phase = Phase::Closed;
         self.has_events |= self.is_client() && !self.session.has_ended();
     }
 
@@ -230,8 +263,8 @@ impl<S: Session> Connection<S> {
         self.session_time = self.session_time.max(now);
         self.session.end_connection(&mut self.input, unwritten, self.session_time);
         self.transmission = Vec::new();
-        self.socket = Socket { has_failed: true, ..Socket::default() };
-        self.reconnects = false;
+        self.socket = Socket::default();
+        self.give_up_socket();
     }
 
     fn may_reconnect(&self) -> bool {
@@ -242,10 +275,9 @@ impl<S: Session> Connection<S> {
         self.lose_socket(now);
         self.session.start_connection(&mut self.input, self.session_time);
         self.socket = Socket::default();
-        self.phase = Phase::Open;
+        self.phase = Phase::Open { reconnects: false };
         self.has_events = true;
         self.deadline = None;
-        self.error = None;
     }
 
     /// Runs the timers of a client without a connection. Returns true if there may be events.
@@ -260,15 +292,15 @@ impl<S: Session> Connection<S> {
         self.has_events
     }
 
+    /// Returns the result of a closed connection. An error repeats as `Lost`, until a client that could continue gives up.
     pub(super) fn result(&mut self) -> Result<(), ConnectionError<S::Error>> {
-        match self.error.take() {
-            Some(error) => {
-                // Only a client that can continue can still give up cleanly.
-                self.error = (!self.may_reconnect()).then_some(ConnectionError::Lost);
-                Err(error)
-            }
-            None if self.may_reconnect() => Err(ConnectionError::Lost),
-            None => Ok(()),
+        let may_reconnect = self.may_reconnect();
+        if let Phase::Closed(next_error) = &mut self.phase
+            && let Some(error) = next_error.take()
+        {
+            *next_error = (!may_reconnect).then_some(ConnectionError::Lost);
+            return Err(error);
         }
+        if may_reconnect { Err(ConnectionError::Lost) } else { Ok(()) }
     }
 }

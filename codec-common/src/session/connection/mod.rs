@@ -1,6 +1,34 @@
 //! A session with its buffers, which keeps the rules of the loop.
+//!
+//! # States
+//!
+//! ```text
+//!          a server ends, or a client has disconnected                 all is written, the time is up,
+//!   Open ──────────────────────────────────────────────► Closing(cause) ── or the socket fails ──► Closed(error)
+//!    ▲ │                                                                                            │    ▲
+//!    │ └──────────────────────────────── a client ends in any other way ────────────────────────────┼────┘
+//!    └────────────────────────────────── a client reconnects ───────────────────────────────────────┘
+//! ```
+//!
+//! `ending` has these transitions. `socket` has the state of each direction, and `timers` says whether the session's timers
+//! run or wait for a read. Each `plan_` method returns what to offer the loop, or `None` after it has changed a state.
+//!
+//! # Invariants
+//!
+//! - The application may call in any order, so no result may depend on whether it has taken its events yet.
+//! - The session gets input and time only while the phase is `Open`. A client also gets the time while it is `Closed`.
+//! - All events come before the end: `wait` returns its result only when `has_events` is false.
+//! - The next transmission is taken only when the last one is written. Until then, each `Wait` offers the same bytes.
+//! - A reconnect replaces the socket, the transmission and the deadline. Keep a field that belongs to one socket in `Socket`.
+//!
+//! # The way of a message
+//!
+//! `wait` lends the session's receive buffer in a `Wait`, whose `report` records the read in the `Socket`. The next call,
+//! usually `next_event`, passes the read to the session in `apply_reports`, and returns its events. The application
+//! answers through the session. The next `wait` takes those bytes in `transmit`, and offers them until they are written.
 
 mod ending;
+mod socket;
 mod timers;
 mod wait;
 
@@ -12,7 +40,10 @@ use crate::invariant::certain;
 use alloc::vec::Vec;
 use core::fmt;
 use core::time::Duration;
-use wait::{Plan, Socket};
+use ending::Cause;
+use socket::Socket;
+use timers::Timers;
+use wait::Plan;
 
 /// The number of unsent bytes up to which a server has room. With fewer, a client that consumes long messages wakes
 /// for each one. With many more, the server would be congested, and read nothing.
@@ -87,32 +118,25 @@ pub struct Connection<S: Session> {
     /// The last transmission. It is kept whole until it is written, because a client recalls parts of it.
     transmission: Vec<u8>,
     socket: Socket,
-    phase: Phase,
+    phase: Phase<S::Error>,
     /// True from a read or a timer until the session has no more events.
     has_events: bool,
     /// The latest time that the session was given.
     session_time: Duration,
     /// The session's deadline when the loop was last told to read.
     deadline: Option<Duration>,
-    /// The end of the last chance to read before a timer that is due. Events wait until then.
-    last_chance: Option<Duration>,
-    /// The latest time to which further reads can extend that chance.
-    catch_up_end: Option<Duration>,
+    timers: Timers,
     closing_timeout: Duration,
-    /// True if `reconnect` waits for the events of the old connection.
-    reconnects: bool,
-    /// True if the application has ended a working connection with `close`.
-    has_closed: bool,
-    /// The reason for the end, until the application has it.
-    error: Option<ConnectionError<S::Error>>,
 }
 
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-enum Phase {
-    Open,
+#[derive(Debug)]
+enum Phase<E> {
+    /// `reconnects` is true if a client's `reconnect` waits for the events of the old connection.
+    Open { reconnects: bool },
     /// The session gets no more input and no time. The last bytes are written.
-    Closing,
-    Closed,
+    Closing(Cause),
+    /// The error is the one that `wait` returns next.
+    Closed(Option<ConnectionError<E>>),
 }
 
 impl<S: Session> Connection<S> {
@@ -123,16 +147,12 @@ impl<S: Session> Connection<S> {
             input,
             transmission: Vec::new(),
             socket: Socket::default(),
-            phase: Phase::Open,
+            phase: Phase::Open { reconnects: false },
             has_events: false,
             session_time: session.shared_state().map_or(Duration::ZERO, super::Guard::now),
             deadline: None,
-            last_chance: None,
-            catch_up_end: None,
+            timers: Timers::Running,
             closing_timeout: CLOSING_TIMEOUT,
-            reconnects: false,
-            has_closed: false,
-            error: None,
             session,
         }
     }
@@ -149,17 +169,19 @@ impl<S: Session> Connection<S> {
     pub fn wait(&mut self, now: Duration) -> Result<Option<Wait<'_>>, ConnectionError<S::Error>> {
         self.apply_reports();
         let now = now.max(self.session_time);
+        let mut changes = 0_u8;
         let plan = loop {
+            changes = changes.saturating_add(1);
+            debug_assert!(changes < 20, "the states of the connection go round in a circle");
             self.transmit();
             if self.has_events && self.takes_events() {
                 self.pass_offline_time(now);
                 return Ok(Some(Wait::for_events(&self.transmission, &mut self.socket)));
             }
-            // `None` means that the state has changed.
             let plan = match self.phase {
-                Phase::Open => self.plan_open(now),
-                Phase::Closing => self.plan_closing(now),
-                Phase::Closed => {
+                Phase::Open { .. } => self.plan_open(now),
+                Phase::Closing(cause) => self.plan_closing(cause, now),
+                Phase::Closed(_) => {
                     if !self.has_offline_events(now) {
                         return self.result().map(|()| None);
                     }
@@ -186,9 +208,11 @@ impl<S: Session> Connection<S> {
     #[inline(always)]
     #[expect(clippy::type_complexity, reason = "an alias would hide what the call returns")]
     pub fn next_event(&mut self) -> Option<(Result<S::Event<'_>, S::Error>, &mut S)> {
-        if self.socket.has_news {
+        // #[gamma::skip(cond.always_true, reason = "only speed")]
+        if self.socket.news.is_some() {
             self.apply_reports();
         }
+        // #[gamma::skip(logical.and_remove_left, reason = "only speed")]
         if !self.takes_events() && !self.ends_congestion() {
             return None;
         }
@@ -213,7 +237,7 @@ impl<S: Session> Connection<S> {
         self.is_written()
             && self.session.fill().unsent_bytes < ROOM_BYTES
             && !self.session.is_congested()
-            && self.phase == Phase::Open
+            && self.is_open()
             && !self.is_over()
     }
 
@@ -241,11 +265,11 @@ impl<S: Session> Connection<S> {
             if self.has_last_events() {
                 self.has_events = true;
             } else {
-                self.start_closing(now);
+                self.end(now);
             }
             return None;
         }
-        if self.socket.cannot_write {
+        if self.socket.has_last_reads() {
             return self.plan_last_reads(now);
         }
         let deadline = self.run_timers(now);
@@ -262,10 +286,9 @@ impl<S: Session> Connection<S> {
         let is_paused = self.session.shared_state().is_some_and(super::Guard::has_paused_input);
         if is_paused || self.session.is_congested() {
             // Neither state may keep a connection from ending.
-            return self.socket.has_failed || self.session.has_ended();
+            return self.socket.is_gone() || self.session.has_ended();
         }
-        // A client runs its timers when it has no more events.
-        self.last_chance.is_none()
+        matches!(self.timers, Timers::Running)
     }
 
     /// Takes the bytes of a congested server if the last ones are written. Returns true if it then takes events.
@@ -301,26 +324,30 @@ impl<S: Session> Connection<S> {
 
     /// Passes what the last [`Wait`] has recorded to the session.
     fn apply_reports(&mut self) {
-        if !core::mem::take(&mut self.socket.has_news) {
-            return;
-        }
-        if core::mem::take(&mut self.socket.has_written) && !self.is_written() {
+        let Some(news) = self.socket.news.take() else { return };
+        if news.has_written && !self.is_written() {
             self.session.wrote_part();
         }
-        let len = core::mem::take(&mut self.socket.received);
-        if len > 0 && self.phase == Phase::Open {
-            self.session_time = self.session_time.max(self.socket.read_at);
-            self.session.received_earlier(&mut self.input, len, self.session_time);
+        if news.read_len > 0 && self.is_open() {
+            self.session_time = self.session_time.max(news.read_at);
+            self.session.received_earlier(&mut self.input, news.read_len, self.session_time);
             self.has_events = true;
-            self.catch_up(len);
+            self.timers = self.timers_after_read(news.read_len);
         }
-        // No server answers after it has closed its writing side. Only a client has results to read after a failed write.
-        self.socket.has_failed |= self.socket.is_at_end && self.is_client();
-        self.socket.has_failed |=
-            self.socket.cannot_write && !(self.is_client() && self.phase == Phase::Open);
-        if self.socket.is_at_end || self.socket.has_failed {
-            self.end_last_chance();
+        // A client has nothing to wait for once the server has closed its writing side, and only an open client has results
+        // to read after a failed write.
+        if self.socket.is_at_end() && self.is_client()
+            || self.socket.has_last_reads() && !(self.is_client() && self.is_open())
+        {
+            self.socket.fail();
         }
+        if self.socket.has_stopped_reading() {
+            self.timers = Timers::Running;
+        }
+    }
+
+    const fn is_open(&self) -> bool {
+        matches!(self.phase, Phase::Open { .. })
     }
 
     fn is_client(&self) -> bool {

@@ -1,13 +1,23 @@
 //! Passes the time to the session, so that no timer overtakes bytes that have already arrived.
+//!
+//! After a stall of the program, an answer may wait in the socket while its timeout is due. A loop that finds both ready,
+//! as `select!` does, could choose either. So a timer that is due waits for a last chance to read:
+//!
+//! ```text
+//!           a timer is due                  a long read of a client after a stall
+//! Running ──────────────────► LastChance ──────────────────────────────────────► CatchingUp ◄─┐ each long read
+//!    │ ▲                          │                                                  │ │      │
+//!    │ └──────────────────────────┴── a short read, no read in time, or a limit ─────┘ └──────┘
+//!    └── a long read of a client after a stall, if the loop was waiting ─► CatchingUp
+//! ```
+//!
+//! Events wait outside of `Running`, because a client runs its timers as soon as it has no more events.
 
 use super::{Connection, Session};
 use crate::session::{Guard, LARGE};
 use core::time::Duration;
 
 /// The time for which the loop reads before a timer runs.
-///
-/// After a stall of the program, the answer may wait in the socket while its timeout is due. A loop that finds both
-/// ready, as `select!` does, could choose either.
 pub(super) const LAST_CHANCE: Duration = Duration::from_millis(10);
 
 /// The length from which a read suggests that more bytes wait. TLS libraries return little more than this at once.
@@ -17,73 +27,89 @@ const LONG_READ_BYTES: usize = 4000;
 const CATCH_UP: Duration = Duration::from_millis(250);
 const CATCH_UP_BYTES: usize = 16 << 20;
 
+/// Whether the timers run, or wait for reads.
+#[derive(Clone, Copy)]
+pub(super) enum Timers {
+    Running,
+    /// They wait for one read, until this time.
+    LastChance(Duration),
+    /// They wait while each read is long and comes by `next_read`, but not beyond `end`.
+    CatchingUp {
+        next_read: Duration,
+        end: Duration,
+    },
+}
+
 impl<S: Session> Connection<S> {
     /// Runs the timers that are due, after a last chance to read. Returns the next deadline.
     pub(super) fn run_timers(&mut self, now: Duration) -> Option<Duration> {
-        if self.catch_up_end.is_some() {
-            if self.last_chance.is_some_and(|end| now < end) {
-                return self.last_chance;
+        if let Timers::CatchingUp { next_read, .. } = self.timers {
+            if now < next_read {
+                return Some(next_read);
             }
-            self.end_last_chance();
+            // The events of these reads come before the timers.
+            self.timers = Timers::Running;
             return Some(now);
         }
         let previous = self.session_time;
-        let mut deadline = self.session.deadline();
-        // A deadline that is not after the session's own time means that a new call needs the time, or that events wait.
-        let is_timer_due = deadline.is_some_and(|deadline| previous < deadline && deadline <= now);
-        if !is_timer_due {
+        self.deadline = self.session.deadline();
+        // A deadline that is not after the session's own time is no timer. It means that a new call needs the time to start
+        // its timeout, or that events wait.
+        if !self.deadline.is_some_and(|deadline| previous < deadline && deadline <= now) {
             self.pass_time(now);
-            deadline = self.session.deadline();
+            self.deadline = self.session.deadline();
         }
-        self.deadline = deadline;
-        if deadline.is_none_or(|deadline| deadline > now) {
-            self.last_chance = None;
-            return deadline;
+        let chance = core::mem::replace(&mut self.timers, Timers::Running);
+        if self.deadline.is_none_or(|deadline| deadline > now) {
+            return self.deadline;
         }
-        if self.last_chance.is_none() && now > previous {
-            self.last_chance = Some(now.saturating_add(LAST_CHANCE));
+        let chance_end = match chance {
+            Timers::LastChance(end) => end,
+            // If no time has passed, there was no stall.
+            _ if now == previous => now,
+            _ => now.saturating_add(LAST_CHANCE),
+        };
+        if now < chance_end && self.session.wants_input() {
+            self.timers = Timers::LastChance(chance_end);
+            return Some(chance_end);
         }
-        if self.last_chance.is_some_and(|end| now < end) && self.session.wants_input() {
-            return self.last_chance;
-        }
-        self.last_chance = None;
         self.session_time = now;
         self.session.timed_out(now);
         self.has_events = true;
         self.session.deadline()
     }
 
-    /// Decides after a read of `len` bytes whether to read on before the events.
+    /// Returns the state of the timers after a read of `len` bytes.
     ///
-    /// A client runs its timers after the last received event. If a stall has made one overdue, one read is not enough: its
-    /// answer can be anywhere in the socket's buffer. A timer that is only just due must not delay the events of a busy client.
-    pub(super) fn catch_up(&mut self, len: usize) {
+    /// If a stall has made a client's timer overdue, one read is not enough: the answer can be anywhere in the socket's
+    /// buffer. But a timer that is only just due must not delay the events of a busy client.
+    pub(super) fn timers_after_read(&self, len: usize) -> Timers {
         let now = self.session_time;
         let has_stalled = self.deadline.is_some_and(|deadline| now.saturating_sub(deadline) > LAST_CHANCE);
         if !has_stalled || len < LONG_READ_BYTES || !self.is_client() {
-            return self.end_last_chance();
+            return Timers::Running;
         }
-        let end = *self.catch_up_end.get_or_insert(now.saturating_add(CATCH_UP));
+        let end = match self.timers {
+            Timers::CatchingUp { end, .. } => end,
+            _ => now.saturating_add(CATCH_UP),
+        };
+        // The next read can bring `LARGE` bytes, which must not exceed the session's limit.
         let most = self.session.limits().max_buffered().min(CATCH_UP_BYTES);
         if now >= end || self.session.fill().buffered_bytes.saturating_add(LARGE) > most {
-            return self.end_last_chance();
+            return Timers::Running;
         }
-        self.last_chance = Some(now.saturating_add(LAST_CHANCE));
+        Timers::CatchingUp { next_read: now.saturating_add(LAST_CHANCE), end }
     }
 
-    pub(super) const fn end_last_chance(&mut self) {
-        self.last_chance = None;
-        self.catch_up_end = None;
-    }
-
+    /// Returns true if the loop should read. A client that is catching up does so although its session has input.
     pub(super) fn wants_input(&self) -> bool {
         let is_paused = self.session.shared_state().is_some_and(Guard::is_paused);
-        self.session.wants_input() || (self.catch_up_end.is_some() && !is_paused)
+        self.session.wants_input() || (matches!(self.timers, Timers::CatchingUp { .. }) && !is_paused)
     }
 
     /// Passes the time to a client without a socket. No answer can arrive, so its timers need no last chance to read.
     pub(super) fn pass_offline_time(&mut self, now: Duration) {
-        if self.socket.has_failed && self.is_client() {
+        if self.socket.is_gone() && self.is_client() {
             self.session_time = self.session_time.max(now);
             // The timers that are due run after the received events.
             self.session.received(&mut self.input, 0, self.session_time);

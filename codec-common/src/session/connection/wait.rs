@@ -1,5 +1,6 @@
 //! What the loop waits for, and what it reports.
 
+use super::socket::Socket;
 use crate::invariant::certain;
 use core::fmt;
 use core::time::Duration;
@@ -70,35 +71,6 @@ pub(super) struct Plan {
     pub(super) deadline: Option<Duration>,
 }
 
-/// The reports about one socket.
-#[derive(Default)]
-pub(super) struct Socket {
-    /// True until the connection has applied the last report.
-    pub(super) has_news: bool,
-    /// The length of a read that the session does not know yet.
-    pub(super) received: usize,
-    pub(super) read_at: Duration,
-    /// The written bytes of the transmission.
-    pub(super) written: usize,
-    /// True after a write that the session does not know yet.
-    pub(super) has_written: bool,
-    /// The time of the last write, also one that failed, or of the shutdown.
-    pub(super) wrote_at: Duration,
-    pub(super) is_at_end: bool,
-    pub(super) is_shut_down: bool,
-    /// True after a failure while there were bytes to write.
-    pub(super) cannot_write: bool,
-    /// True if the last read, or that failure, came after the last offer to read.
-    pub(super) may_have_input: bool,
-    pub(super) has_failed: bool,
-}
-
-impl Socket {
-    pub(super) const fn takes_bytes(&self) -> bool {
-        !self.cannot_write && !self.has_failed
-    }
-}
-
 impl<'c> Wait<'c> {
     pub(super) fn new(
         plan: Plan,
@@ -138,34 +110,25 @@ impl<'c> Wait<'c> {
     #[inline]
     pub fn report(&mut self, progress: Progress, now: Duration) {
         let socket = &mut *self.socket;
-        socket.has_news = true;
         match progress {
             Progress::Read(len) if self.space_len > 0 => {
-                socket.received = len.min(self.space_len);
-                socket.read_at = now;
-                socket.is_at_end = len == 0;
-                socket.may_have_input = true;
+                socket.read(len.min(self.space_len), now);
                 self.space_len = 0;
                 self.read = &mut [];
             }
             Progress::Wrote(len @ 1..) if socket.written < self.transmission.len() => {
-                socket.written = socket.written.saturating_add(len).min(self.transmission.len());
-                socket.has_written = true;
-                socket.wrote_at = socket.wrote_at.max(now);
+                socket.wrote(socket.written.saturating_add(len).min(self.transmission.len()), now);
                 self.write = certain(self.transmission.get(socket.written..));
             }
             Progress::ShutDown if self.may_shut_down => {
-                socket.is_shut_down = true;
-                socket.wrote_at = socket.wrote_at.max(now);
+                socket.shut_down(now);
                 self.shut_down = false;
             }
             Progress::Failed if socket.written < self.transmission.len() => {
-                socket.cannot_write = true;
+                socket.fail_write(now);
                 self.write = &[];
-                socket.may_have_input = true;
-                socket.wrote_at = socket.wrote_at.max(now);
             }
-            Progress::Failed => socket.has_failed = true,
+            Progress::Failed => socket.fail(),
             Progress::Read(_) | Progress::Wrote(_) | Progress::ShutDown => {}
         }
     }

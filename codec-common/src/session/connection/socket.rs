@@ -1,0 +1,135 @@
+//! The state of one socket, as far as the loop has reported it.
+//!
+//! ```text
+//!                  a write fails                                              shutdown
+//! reading:  Open ────────────────► LastReads               writing:  Open ──────────────► ShutDown
+//!            │                         │                               │
+//!            ├─────────────────────────┼──► Ended   (end of stream)    └────────────────► Failed
+//!            └─────────────────────────┴──► Failed                        any failure
+//! ```
+//!
+//! A [`Wait`](super::Wait) records the reports here, because it cannot borrow the session. The next call of the
+//! connection takes the [`News`], and passes them on.
+
+use core::mem;
+use core::time::Duration;
+
+/// The longest time for which a client reads after a failed write.
+const LAST_READS: Duration = Duration::from_secs(1);
+
+#[derive(Clone, Copy, Default, PartialEq, Eq)]
+enum Reading {
+    #[default]
+    Open,
+    /// A write has failed, but results may have arrived before. `may_have_input` is false from an offer to read until a
+    /// read brings bytes.
+    LastReads {
+        may_have_input: bool,
+    },
+    Ended,
+    Failed,
+}
+
+#[derive(Clone, Copy, Default, PartialEq, Eq)]
+enum Writing {
+    #[default]
+    Open,
+    ShutDown,
+    Failed,
+}
+
+/// The reports that the session does not know yet.
+#[derive(Default)]
+pub(super) struct News {
+    pub(super) read_len: usize,
+    pub(super) read_at: Duration,
+    pub(super) has_written: bool,
+}
+
+#[derive(Default)]
+pub(super) struct Socket {
+    reading: Reading,
+    writing: Writing,
+    pub(super) news: Option<News>,
+    /// The number of bytes of the transmission that are written.
+    pub(super) written: usize,
+    /// The time of the last write, also of one that failed, of the shutdown, or of the start of closing.
+    pub(super) wrote_at: Duration,
+}
+
+impl Socket {
+    pub(super) fn read(&mut self, len: usize, now: Duration) {
+        let news = self.news.get_or_insert_default();
+        news.read_len = len;
+        news.read_at = now;
+        if len == 0 {
+            self.reading = Reading::Ended;
+        } else if let Reading::LastReads { may_have_input } = &mut self.reading {
+            *may_have_input = true;
+        }
+    }
+
+    /// Records a write, after which `written` bytes of the transmission are done.
+    pub(super) fn wrote(&mut self, written: usize, now: Duration) {
+        self.news.get_or_insert_default().has_written = true;
+        self.written = written;
+        self.wrote_at = self.wrote_at.max(now);
+    }
+
+    pub(super) fn shut_down(&mut self, now: Duration) {
+        self.writing = Writing::ShutDown;
+        self.wrote_at = self.wrote_at.max(now);
+    }
+
+    /// Records a failure that may concern only writing.
+    pub(super) fn fail_write(&mut self, now: Duration) {
+        let was_reading = !self.has_stopped_reading();
+        self.fail();
+        if was_reading {
+            self.reading = Reading::LastReads { may_have_input: true };
+        }
+        self.wrote_at = self.wrote_at.max(now);
+    }
+
+    /// Fails each direction that has not ended in order.
+    pub(super) fn fail(&mut self) {
+        self.news.get_or_insert_default();
+        if self.reading != Reading::Ended {
+            self.reading = Reading::Failed;
+        }
+        if self.writing == Writing::Open {
+            self.writing = Writing::Failed;
+        }
+    }
+
+    /// Returns true if another read after a failed write is worth a try: the last one has brought bytes, and there is time.
+    pub(super) fn take_last_read(&mut self, now: Duration) -> bool {
+        let Reading::LastReads { may_have_input } = &mut self.reading else { return false };
+        mem::take(may_have_input) && now.saturating_sub(self.wrote_at) < LAST_READS
+    }
+
+    pub(super) const fn has_last_reads(&self) -> bool {
+        matches!(self.reading, Reading::LastReads { .. })
+    }
+
+    pub(super) const fn is_at_end(&self) -> bool {
+        matches!(self.reading, Reading::Ended)
+    }
+
+    pub(super) const fn has_stopped_reading(&self) -> bool {
+        matches!(self.reading, Reading::Ended | Reading::Failed)
+    }
+
+    pub(super) const fn is_shut_down(&self) -> bool {
+        matches!(self.writing, Writing::ShutDown)
+    }
+
+    /// Returns true if a direction has failed, and nothing can move in the other.
+    pub(super) const fn is_gone(&self) -> bool {
+        matches!((self.reading, self.writing), (Reading::Failed, _) | (Reading::Ended, Writing::Failed))
+    }
+
+    pub(super) const fn takes_bytes(&self) -> bool {
+        !self.is_gone() && !self.has_last_reads()
+    }
+}
