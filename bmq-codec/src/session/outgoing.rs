@@ -109,7 +109,7 @@ impl Outgoing {
     /// Gives back the memory of a burst that is over.
     #[inline]
     pub(super) fn release(&mut self, guard: &Guard) {
-        guard.release(&mut self.buffer.own);
+        guard.buffers.release(&mut self.buffer.own);
     }
 
     /// Returns the number of bytes to send.

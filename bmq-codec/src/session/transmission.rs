@@ -64,7 +64,7 @@ impl Transmission {
     #[inline]
     pub(super) fn copy_into(&mut self, buffer: &mut Vec<u8>, guard: &mut Guard) {
         if self.payloads.is_empty() {
-            return guard.transmit_into(&mut self.own, buffer);
+            return guard.buffers.transmit_into(&mut self.own, buffer);
         }
         buffer.reserve(self.len());
         mem::take(self).pieces().for_each(|piece| buffer.extend_from_slice(piece));
@@ -74,7 +74,7 @@ impl Transmission {
     pub(super) fn move_into(&mut self, other: &mut Self, guard: &mut Guard) {
         if other.len() == 0 {
             other.clear();
-            guard.release(&mut other.own);
+            guard.buffers.release(&mut other.own);
         } else if other.position > other.own.len() / 2 {
             other.remove_written();
         }
@@ -83,7 +83,7 @@ impl Transmission {
         other.payloads.extend(self.payloads.drain(..).map(moved));
         other.shared = other.shared.saturating_add(mem::take(&mut self.shared));
         self.payloads.shrink_to(KEPT);
-        guard.transmit_into(&mut self.own, &mut other.own);
+        guard.buffers.transmit_into(&mut self.own, &mut other.own);
     }
 
     fn clear(&mut self) {

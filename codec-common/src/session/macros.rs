@@ -37,7 +37,7 @@ macro_rules! impl_session {
             /// Sets [`max_unsent`](codec_common::session::SessionLimits::max_unsent), and makes it the default.
             #[deprecated(since = "0.1.3", note = "use `set_limits` with `with_max_unsent`")]
             pub const fn set_max_untransmitted_bytes(&mut self, max: usize) {
-                self.guard.set_defaults(self.guard.defaults().with_max_unsent(max));
+                self.guard.limits.set_defaults(self.guard.limits.defaults().with_max_unsent(max));
                 self.set_limits(self.limits().with_max_unsent(max));
             }
         }
@@ -64,25 +64,25 @@ macro_rules! impl_session {
             $(#[$pause_doc])*
             #[inline]
             pub const fn pause_reading(&mut self) {
-                self.guard.set_paused(true);
+                self.guard.reading.set_paused(true);
             }
 
             /// Ends a [pause](Self::pause_reading).
             #[inline]
             pub const fn resume_reading(&mut self) {
-                self.guard.set_paused(false);
+                self.guard.reading.set_paused(false);
             }
 
             /// Returns the limits that apply: those that you have set, and the defaults of this session.
             #[must_use]
             pub const fn limits(&self) -> $crate::session::SessionLimits {
-                self.guard.limits
+                *self.guard.limits.get()
             }
 
             /// Replaces the limits. Those that are not set in `limits` return to the defaults of this session, so
             /// start from [`limits`](Self::limits) to change only one. What is already stored remains.
             pub const fn set_limits(&mut self, limits: $crate::session::SessionLimits) {
-                self.guard.set_limits(limits);
+                self.guard.limits.set(limits);
             }
         }
 
@@ -95,7 +95,7 @@ macro_rules! impl_session {
             #[inline]
             #[must_use]
             pub fn wants_input(&self) -> bool {
-                self.guard.wants_input() && !self.is_congested()
+                self.guard.reading.wants_input() && !self.is_congested()
             }
 
             /// Returns true if a server [should take no events](codec_common::session::Session::is_congested)

@@ -5,7 +5,6 @@
 //! [`Pending`], [`Heartbeat`], [`space`] and [`transmit_into`] are parts from which the codecs build their
 //! sessions. Programs do not need them: use the module `session` of your protocol's crate.
 
-mod burst;
 mod connection;
 mod contract;
 
@@ -13,7 +12,6 @@ mod guard;
 mod limits;
 mod macros;
 mod pending;
-mod transfer;
 
 // The hidden items can change in any release, because our crates depend on exactly their own version of this one.
 #[doc(hidden)]
@@ -21,11 +19,9 @@ pub use connection::Role;
 pub use connection::{Connection, ConnectionError, Progress, Wait};
 pub use contract::Session;
 #[doc(hidden)]
-pub use guard::{Guard, LOGIN_FRAME, Load, Overrun};
+pub use guard::{FirstProbe, Guard, LOGIN_FRAME, Load, Overrun};
 pub use limits::SessionLimits;
 pub use pending::Pending;
-#[doc(hidden)]
-pub use transfer::FirstProbe;
 
 use crate::frame::{FrameDecoder, FrameHeader};
 use alloc::vec::Vec;

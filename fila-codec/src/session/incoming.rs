@@ -128,7 +128,7 @@ impl Incoming {
     /// Receives the next message. Returns `None` if more bytes are needed. The inner error concerns only this
     /// message.
     pub(super) fn next(&mut self, guard: &mut Guard) -> Result<Option<Result<(), Error>>, Error> {
-        self.frames.expect(guard.expected_input());
+        self.frames.expect(guard.buffers.expected_input());
         recycle(&mut self.message.body, KEPT, guard);
         recycle(&mut self.reassembler.spare, 0, guard);
         loop {
@@ -164,7 +164,7 @@ impl Incoming {
                         .and_then(|()| self.message.read(&operation, self.layout));
                     // The message has its own copy.
                     if let Some(body) = self.reassembler.take_body() {
-                        guard.receiving(body.len());
+                        guard.buffers.receiving(body.len());
                         self.reassembler.spare = body;
                     }
                     return Ok(Some(result));
@@ -185,7 +185,7 @@ impl Incoming {
 #[inline]
 fn recycle(buffer: &mut Vec<u8>, kept: usize, guard: &Guard) {
     buffer.clear();
-    if buffer.capacity() > kept && buffer.capacity() / 4 > guard.expected_input() {
+    if buffer.capacity() > kept && buffer.capacity() / 4 > guard.buffers.expected_input() {
         *buffer = Vec::new();
     }
 }

@@ -46,7 +46,7 @@ use core::time::Duration;
 /// Returns the guard of a new session.
 const fn new_guard(now: Duration) -> Guard {
     let mut guard = Guard::new(now);
-    guard.has_any_message_len = true;
+    guard.limits.has_any_message_len = true;
     guard
 }
 

@@ -45,9 +45,9 @@ impl Incoming {
     }
 
     pub(super) fn unread(&mut self, guard: &Guard) -> Unread<'_> {
-        self.frames.expect(guard.expected_input());
-        let has_burst_ended = guard.expected_input() < self.expected;
-        self.expected = guard.expected_input();
+        self.frames.expect(guard.buffers.expected_input());
+        let has_burst_ended = guard.buffers.expected_input() < self.expected;
+        self.expected = guard.buffers.expected_input();
         if self.handled > 0 || has_burst_ended {
             self.discard_handled();
         }

@@ -40,7 +40,7 @@ impl Output {
             RequestKind::Authenticate(encoding) => {
                 if matches!(self.state, State::Authenticating) {
                     self.state = State::Introducing;
-                    self.guard.release_input();
+                    self.guard.reading.release_input();
                 }
                 let lifetime = Some(options.lifetime).filter(|lifetime| !lifetime.is_zero());
                 self.expires = lifetime.map(|lifetime| self.guard.now().saturating_add(lifetime));

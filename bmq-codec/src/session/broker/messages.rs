@@ -100,7 +100,7 @@ impl Output {
             return Ok(true);
         }
         let mut inflater = self.inflater.take().unwrap_or_default();
-        let limit = self.guard.limits.max_inflated().min(limits::PAYLOAD_SOFT_MAX);
+        let limit = self.guard.limits.get().max_inflated().min(limits::PAYLOAD_SOFT_MAX);
         let contents = message.contents(&mut inflater, limit)?;
         let properties = new_properties(&contents);
         // The schema id 0 means the old style.
@@ -210,7 +210,7 @@ impl Output {
         while let Some(message) = self.unread_puts.next(event)? {
             let put = self.unacknowledged(client, &message);
             // `deliver` could pass on neither an empty message nor a longer one.
-            let max = self.guard.limits.max_message().min(limits::PAYLOAD_SOFT_MAX);
+            let max = self.guard.limits.get().max_message().min(limits::PAYLOAD_SOFT_MAX);
             let is_valid = put.grant.is_some()
                 && (1..=max).contains(&message.app_data().len())
                 && match client.dialect {

@@ -328,7 +328,7 @@ impl Input {
     #[inline]
     pub fn next(&mut self, output: &mut Output) -> Result<Option<BrokerEvent<'_>>, Error> {
         if !output.resume()? {
-            output.guard.hold_input(self.incoming.unread());
+            output.guard.reading.hold_input(self.incoming.unread());
             return Ok(None);
         }
         loop {
@@ -345,7 +345,7 @@ impl Input {
                 }
             }
             self.incoming.set_limits(output.decoder_limits());
-            self.incoming.expect(output.guard.expected_input());
+            self.incoming.expect(output.guard.buffers.expected_input());
             let found = self.incoming.next(|event, position| output.take(event, position));
             match found.map_err(|error| output.failed(error))? {
                 None => return self.wait(output).map(|()| None).map_err(|error| output.failed(error)),
@@ -363,7 +363,7 @@ impl Input {
 
     /// Prepares for the next read, after all complete events are handled.
     fn wait(&mut self, output: &mut Output) -> Result<(), Error> {
-        if self.rebuilt.0.capacity() > KEPT.max(output.guard.expected_input().saturating_mul(4)) {
+        if self.rebuilt.0.capacity() > KEPT.max(output.guard.buffers.expected_input().saturating_mul(4)) {
             self.rebuilt.0 = Vec::new();
         }
         output.outgoing.release(&output.guard);

@@ -117,7 +117,7 @@ impl Output {
         match self.state {
             State::Disconnected | State::Failed(_) => None,
             State::Refused(_) => Some(self.guard.now()),
-            _ if self.guard.expects_next() && !self.is_congested() => Some(self.guard.now()),
+            _ if self.guard.reading.expects_next() && !self.is_congested() => Some(self.guard.now()),
             _ => earlier(self.heartbeat.deadline(), earlier(self.expires, self.guard.deadline())),
         }
     }
@@ -174,7 +174,7 @@ impl Output {
     #[inline]
     pub(super) fn decoder_limits(&self) -> Limits {
         let most = if self.client().is_some() { limits::PUT_EVENT_SOFT_MAX } else { LOGIN_FRAME };
-        let set = &self.guard.limits;
+        let set = self.guard.limits.get();
         Limits::new().with_max_frame(most.min(set.max_frame())).with_max_depth(set.max_depth())
     }
 

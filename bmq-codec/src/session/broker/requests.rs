@@ -182,7 +182,7 @@ impl Output {
         // The Node.js SDK names the application only in the URI.
         let app = uri.app_id().map_or_else(|| stream.clone(), ToOwned::to_owned);
         let names = Names { uri: queue.clone(), app: app.clone(), stream };
-        self.queues.reserve(handle, names, self.guard.limits.max_subscriptions())?;
+        self.queues.reserve(handle, names, self.guard.limits.get().max_subscriptions())?;
         let len = queue.len().saturating_add(app.len());
         let request = self.ask(RequestKind::Open { id, handle, request: OpenRequest::new(parameters) }, len);
         Ok(Some(BrokerEvent::Open(request, Open { handle, queue, app, flags })))
@@ -226,7 +226,7 @@ impl Output {
     }
 
     pub(super) const fn check_room(&self) -> Result<(), Refusal<'static>> {
-        let limits = &self.guard.limits;
+        let limits = self.guard.limits.get();
         // The stored responses become bytes to send.
         if self.requests.count >= limits.max_requests() || self.requests.bytes > limits.max_unsent() {
             return Err((StatusCategory::E_NOT_READY, TOO_MANY_REQUESTS));

@@ -64,7 +64,7 @@ impl Output {
             return Ok(None);
         }
         self.check_room()?;
-        let max = self.guard.limits.max_subscriptions();
+        let max = self.guard.limits.get().max_subscriptions();
         let change = self.queues.propose(configure.handle, &configure.subscriptions, max)?;
         let len = response.len();
         let request = self.ask(RequestKind::Configure { id, change, response }, len);
@@ -97,7 +97,7 @@ impl Output {
             room_for_copies = room_for_copies.checked_sub(copies).ok_or(TOO_LARGE)?;
             count = count.saturating_add(consumers);
         }
-        if count.max(parameters.subscriptions.len()) > self.guard.limits.max_subscriptions() {
+        if count.max(parameters.subscriptions.len()) > self.guard.limits.get().max_subscriptions() {
             return Err(TOO_MANY_SUBSCRIPTIONS);
         }
         Ok(count)

@@ -40,7 +40,7 @@ impl Output {
     #[inline]
     pub(super) fn takes_messages(&self) -> bool {
         let max_bytes = self.settings.max_unacknowledged_bytes;
-        let limits = &self.guard.limits;
+        let limits = self.guard.limits.get();
         // Messages without an acknowledgement occupy only the send buffer.
         self.outgoing.len() <= max_bytes.saturating_add(CONGESTED).min(limits.max_unsent())
             && self.unacknowledged.messages.len() < limits.max_requests()
@@ -53,7 +53,7 @@ impl Output {
             self.events.shrink_to(KEPT);
         }
         self.outgoing.release(&self.guard);
-        self.delivering.release_memory(self.guard.expected_input() > 0);
+        self.delivering.release_memory(self.guard.buffers.expected_input() > 0);
         self.unacknowledged.release_memory();
         if self.requests.is_empty() && self.requests.capacity() > KEPT && self.timers.is_empty() {
             self.requests = IdMap::default();
@@ -69,7 +69,7 @@ impl Output {
     /// messages remain.
     pub const fn set_max_stored_bytes(&mut self, max: usize) {
         self.settings.max_unacknowledged_bytes = max;
-        self.guard.allow_stored(max.saturating_add(CONGESTED));
+        self.guard.limits.allow_stored(max.saturating_add(CONGESTED));
     }
 
     /// Replaces [`Settings::timeout`](super::Settings::timeout) for later operations of one kind, and for the

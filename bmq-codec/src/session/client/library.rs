@@ -32,7 +32,7 @@ impl Output {
     /// its receive buffer has held. A copy keeps at most twice its length alive.
     #[inline]
     pub fn copy_message(&mut self, message: &PushMessage<'_>) -> Bytes {
-        let batch = self.guard.expected_input();
+        let batch = self.guard.buffers.expected_input();
         // A consumer on another thread is a few batches late.
         let kept = batch.saturating_mul(4).min(batch.saturating_add(16 << 20));
         self.delivering.copies.copy(message.bytes(), kept)

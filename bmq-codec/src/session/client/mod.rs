@@ -234,7 +234,7 @@ impl Input {
             {
                 let message = output.delivering.messages.current(self.incoming.bytes());
                 let len = message.app_data().len();
-                let max = output.guard.limits.max_message();
+                let max = output.guard.limits.get().max_message();
                 if len > max {
                     return Err(DecodeError::too_long(len, max, 0, &at::APP_DATA).into());
                 }
@@ -268,9 +268,9 @@ impl Input {
     /// Passes the next event to the session. Returns false if more bytes are needed.
     #[inline]
     fn take_event(&mut self, output: &mut Output) -> Result<bool, Error> {
-        let max_frame = output.guard.limits.max_frame().min(limits::EVENT_SOFT_MAX);
+        let max_frame = output.guard.limits.get().max_frame().min(limits::EVENT_SOFT_MAX);
         self.incoming.set_limits(limits::client().with_max_frame(max_frame));
-        self.incoming.expect(output.guard.expected_input());
+        self.incoming.expect(output.guard.buffers.expected_input());
         match self.incoming.next(|event, position| output.take(event, position)) {
             Ok(Some(())) => {}
             Ok(None) => {

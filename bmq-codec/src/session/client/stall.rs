@@ -139,7 +139,11 @@ impl Output {
     /// Runs the checks that are due. This must precede the heartbeat, which resets the progress of a write.
     pub(super) fn watch_node(&mut self) {
         let timeout = self.stalls.timeout.unwrap_or(self.broker.heartbeat_limit);
-        if self.stalls.nodes == 0 || timeout.is_zero() || self.link != Link::Open || self.guard.is_paused() {
+        if self.stalls.nodes == 0
+            || timeout.is_zero()
+            || self.link != Link::Open
+            || self.guard.reading.is_paused()
+        {
             self.stalls.silence = Silence::default();
             return;
         }

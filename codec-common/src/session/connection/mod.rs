@@ -283,7 +283,7 @@ impl<S: Session> Connection<S> {
 
     #[inline]
     fn takes_events(&self) -> bool {
-        let is_paused = self.session.shared_state().is_some_and(super::Guard::has_paused_input);
+        let is_paused = self.session.shared_state().is_some_and(|guard| guard.reading.has_paused_input());
         if is_paused || self.session.is_congested() {
             // Neither state may keep a connection from ending.
             return self.socket.is_gone() || self.session.has_ended();
@@ -316,7 +316,7 @@ impl<S: Session> Connection<S> {
         self.transmission.clear();
         self.socket.written = 0;
         match self.session.shared_state() {
-            Some(guard) => guard.release(&mut self.transmission),
+            Some(guard) => guard.buffers.release(&mut self.transmission),
             None => self.transmission.shrink_to(LARGE),
         }
         self.session.transmit_into(&mut self.transmission);

@@ -14,7 +14,7 @@
 //! Events wait outside of `Running`, because a client runs its timers as soon as it has no more events.
 
 use super::{Connection, Session};
-use crate::session::{Guard, LARGE};
+use crate::session::LARGE;
 use core::time::Duration;
 
 /// The time for which the loop reads before a timer runs.
@@ -103,7 +103,7 @@ impl<S: Session> Connection<S> {
 
     /// Returns true if the loop should read. A client that is catching up does so although its session has input.
     pub(super) fn wants_input(&self) -> bool {
-        let is_paused = self.session.shared_state().is_some_and(Guard::is_paused);
+        let is_paused = self.session.shared_state().is_some_and(|guard| guard.reading.is_paused());
         self.session.wants_input() || (matches!(self.timers, Timers::CatchingUp { .. }) && !is_paused)
     }
 

@@ -34,16 +34,16 @@ impl Output {
     }
 
     fn max_calls(&self) -> usize {
-        self.settings.max_pending.min(self.guard.limits.max_requests())
+        self.settings.max_pending.min(self.guard.limits.get().max_requests())
     }
 
     fn max_bytes(&self) -> usize {
-        self.max_stored_bytes.min(self.guard.limits.max_unsent())
+        self.max_stored_bytes.min(self.guard.limits.get().max_unsent())
     }
 
     /// Releases the memory of a burst, once its events are taken.
     pub(super) fn release(&mut self) {
-        self.guard.release(&mut self.outgoing.0);
+        self.guard.buffers.release(&mut self.outgoing.0);
         if self.notices.capacity() > 16 {
             self.notices.shrink_to(16);
         }
@@ -56,13 +56,13 @@ impl Output {
     /// default is 64 MiB.
     pub const fn set_max_stored_bytes(&mut self, bytes: usize) {
         self.max_stored_bytes = bytes;
-        self.guard.allow_stored(bytes);
+        self.guard.limits.allow_stored(bytes);
     }
 
     /// Sets [`max_message`](crate::session::SessionLimits::max_message), and makes it the default.
     #[deprecated(since = "0.1.3", note = "use `set_limits` with `with_max_message`")]
     pub const fn set_max_message(&mut self, bytes: usize) {
-        self.guard.set_defaults(self.guard.defaults().with_max_message(bytes));
+        self.guard.limits.set_defaults(self.guard.limits.defaults().with_max_message(bytes));
         self.set_limits(self.limits().with_max_message(bytes));
     }
 }

@@ -147,7 +147,7 @@ impl Input {
     }
 
     fn read(&mut self, output: &mut Output) -> Result<Step, Error> {
-        let limits = &output.guard.limits;
+        let limits = output.guard.limits.get();
         match output.peer {
             // Servers with the deployed layout send each message in one frame of any length.
             Some(_) => self.incoming.set_ready(limits.max_message().saturating_add(OVERHEAD), limits),

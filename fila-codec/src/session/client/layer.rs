@@ -42,7 +42,7 @@ impl Output {
         if !self.outgoing.0.is_empty() {
             self.heartbeat.spoke(self.guard.now());
         }
-        self.guard.transmit_into(&mut self.outgoing.0, buffer);
+        self.guard.buffers.transmit_into(&mut self.outgoing.0, buffer);
     }
 
     /// Returns the time at which to call [`timed_out`](Self::timed_out) if no bytes arrive before. It is due while an event waits,
@@ -50,7 +50,7 @@ impl Output {
     #[must_use]
     pub fn deadline(&self) -> Option<Duration> {
         let now = self.guard.now();
-        if self.guard.expects_next() || self.has_event() && !self.guard.is_paused() {
+        if self.guard.reading.expects_next() || self.has_event() && !self.guard.reading.is_paused() {
             return Some(now);
         }
         let timers = earlier(self.pending.deadline(now), self.subscriptions.timers.deadline(now));
@@ -61,7 +61,7 @@ impl Output {
     pub fn timed_out(&mut self, now: Duration) {
         self.set_time(now);
         // Received messages may contain the answers. `Input::next` runs the timers after them.
-        if !self.guard.expects_next() {
+        if !self.guard.reading.expects_next() {
             self.run_timers();
         }
     }

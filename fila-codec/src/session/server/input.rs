@@ -100,14 +100,14 @@ impl Input {
         match output.state {
             State::Deciding if self.incoming.backlog() > MAX_EARLY => return Err(Error::Ended(TOO_EARLY)),
             State::Deciding => {
-                output.guard.hold_input(self.incoming.backlog());
+                output.guard.reading.hold_input(self.incoming.backlog());
                 return Ok(None);
             }
-            State::Ready => self.incoming.set_ready(output.max_frame(), &output.guard.limits),
-            _ => self.incoming.set_new(&output.guard.limits),
+            State::Ready => self.incoming.set_ready(output.max_frame(), output.guard.limits.get()),
+            _ => self.incoming.set_new(output.guard.limits.get()),
         }
         let Some(result) = self.incoming.next(&mut output.guard)? else {
-            output.guard.release(&mut output.outgoing.0);
+            output.guard.buffers.release(&mut output.outgoing.0);
             self.incoming.drained(&mut output.guard);
             return output.guard.check_unfinished().map(|()| None).map_err(Error::overrun);
         };

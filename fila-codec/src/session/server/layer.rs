@@ -19,14 +19,15 @@ impl Output {
     /// Moves the bytes to send to the end of `buffer`. Reusing it saves allocations.
     pub fn transmit_into(&mut self, buffer: &mut Vec<u8>) {
         self.guard.transmitting(self.outgoing.0.len(), buffer, Some(&mut self.heartbeat));
-        self.guard.transmit_into(&mut self.outgoing.0, buffer);
+        self.guard.buffers.transmit_into(&mut self.outgoing.0, buffer);
     }
 
     /// Returns the time at which to call [`timed_out`](Self::timed_out) if no bytes arrive before. It is due while an event waits,
     /// unless the session is paused or congested.
     #[must_use]
     pub fn deadline(&self) -> Option<Duration> {
-        let has_event = self.guard.expects_next() || self.has_event() && !self.guard.is_paused();
+        let has_event =
+            self.guard.reading.expects_next() || self.has_event() && !self.guard.reading.is_paused();
         if has_event && !self.is_congested() {
             return Some(self.guard.now());
         }

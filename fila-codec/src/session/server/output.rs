@@ -94,7 +94,7 @@ impl Output {
         if self.state != State::Deciding {
             return;
         }
-        let limit = u32::try_from(self.guard.limits.max_frame()).unwrap_or(u32::MAX);
+        let limit = u32::try_from(self.guard.limits.get().max_frame()).unwrap_or(u32::MAX);
         let limit = MaxFrame::advertised(limit.max(MaxFrame::LEAST.get())).unwrap_or_default();
         let max_frame = self.peer.max_frame.min(limit);
         // A client of the deployed layout may get a longer frame, because it may be unable to join short ones.
@@ -194,7 +194,7 @@ impl Output {
         }
         let delivery = Delivery { messages: core::slice::from_ref(message).into() }.into();
         let len = body_len(&delivery)?;
-        let max_message = self.guard.limits.max_message();
+        let max_message = self.guard.limits.get().max_message();
         if len > max_message {
             return Err(EncodeError::too_long(len, max_message, field!(Delivery.messages)).into());
         }

@@ -77,7 +77,9 @@ impl Output {
             Message::Consume(_) if self.subscriptions.contains_key(&id) => {
                 return self.reject(id, ErrorCode::InvalidFrame, ID_IN_USE);
             }
-            Message::Consume(_) if self.subscriptions.len() >= self.guard.limits.max_subscriptions() => {
+            Message::Consume(_)
+                if self.subscriptions.len() >= self.guard.limits.get().max_subscriptions() =>
+            {
                 return self.reject(id, ErrorCode::ChannelFull, "too many subscriptions on this connection");
             }
             Message::Consume(consume) => {
@@ -95,7 +97,7 @@ impl Output {
     /// Returns true if another request may wait for the application, with `extra` ones beyond the limit.
     /// Otherwise it is refused.
     fn admit(&mut self, id: RequestId, extra: usize) -> Result<bool, Error> {
-        if self.guard.unanswered.count < self.guard.limits.max_requests().saturating_add(extra) {
+        if self.guard.unanswered.count < self.guard.limits.get().max_requests().saturating_add(extra) {
             return Ok(true);
         }
         self.reject(id, ErrorCode::ChannelFull, "too many requests wait for their answers")

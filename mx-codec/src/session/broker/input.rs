@@ -71,10 +71,10 @@ impl Output {
     /// Answers commands until the application must answer one.
     fn next_event<'i>(&mut self, unread: &mut Unread<'i>) -> Result<Option<BrokerEvent<'i>>, Fatal> {
         if self.login == Login::Checking {
-            self.guard.hold_input(unread.bytes().len());
+            self.guard.reading.hold_input(unread.bytes().len());
             return if unread.bytes().len() > MAX_HELD { Err(Fatal::Flooded) } else { Ok(None) };
         }
-        let mut limits = frame_limits(&self.guard.limits);
+        let mut limits = frame_limits(self.guard.limits.get());
         if self.login != Login::Done {
             limits = limits.with_max_frame(limits.max_frame().min(LOGIN_FRAME));
         }
@@ -104,7 +104,7 @@ impl Output {
             self.fail(&command.request_id.to_cow(), refusal.code, refusal.message);
         }
         unread.drained(&mut self.guard);
-        self.guard.release(&mut self.outgoing.0);
+        self.guard.buffers.release(&mut self.outgoing.0);
         self.guard.check_unfinished()?;
         Ok(None)
     }
@@ -136,7 +136,7 @@ impl Output {
     /// Counts a command for the application, unless that exceeds a limit.
     fn admit(&mut self, command: &Command<'_>) -> Result<Open, Refusal> {
         let is = |name: &str| command.command == name;
-        if let Some(excess) = self.guard.unanswered.count.checked_sub(self.guard.limits.max_requests())
+        if let Some(excess) = self.guard.unanswered.count.checked_sub(self.guard.limits.get().max_requests())
             && (excess >= RESERVE
                 || ![names::AUTH, names::ACK, names::NACK, names::CANCEL].into_iter().any(is))
         {
@@ -147,7 +147,7 @@ impl Output {
         }
         let change = Change::of(command);
         if let Some(change) = &change
-            && !self.consumers.admit(change, self.guard.limits.max_subscriptions())
+            && !self.consumers.admit(change, self.guard.limits.get().max_subscriptions())
         {
             return Err(Refusal { code: names::ERR_INTERNAL, message: "too many consumers" });
         }

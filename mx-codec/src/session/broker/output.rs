@@ -165,7 +165,7 @@ impl Output {
                 Err(names::ERR_AUTH_INTERNAL) => {}
                 Err(_) => self.failed_logins = self.failed_logins.saturating_add(1),
             }
-            self.guard.release_input();
+            self.guard.reading.release_input();
         }
     }
 
@@ -199,7 +199,7 @@ impl Output {
     /// Moves the bytes to send to the end of `buffer`, whose memory you can use again.
     pub fn transmit_into(&mut self, buffer: &mut Vec<u8>) {
         self.guard.transmitting(self.outgoing.0.len(), buffer, None);
-        self.guard.transmit_into(&mut self.outgoing.0, buffer);
+        self.guard.buffers.transmit_into(&mut self.outgoing.0, buffer);
     }
 
     /// Returns the time at which to call [`timed_out`](Self::timed_out) if no bytes arrive before.
@@ -210,7 +210,7 @@ impl Output {
         if self.has_ended() {
             return None;
         }
-        if self.guard.expects_next() && !self.guard.is_congested(self.unsent_len()) {
+        if self.guard.reading.expects_next() && !self.guard.is_congested(self.unsent_len()) {
             return Some(self.guard.now());
         }
         earlier(self.login_deadline, self.guard.deadline())

@@ -43,7 +43,7 @@ impl Output {
         if !self.stops.is_empty() {
             buffer.extend(mem::take(&mut self.stops));
         }
-        self.guard.transmit_into(&mut self.outgoing.0, buffer);
+        self.guard.buffers.transmit_into(&mut self.outgoing.0, buffer);
         self.spare.release(&self.guard);
     }
 
@@ -59,7 +59,7 @@ impl Output {
         let is_ending = self.has_just_left || matches!(self.link, Link::Failed { is_reported: false, .. });
         let has_event = is_ending || !self.unanswered.is_empty();
         let now = self.guard.now();
-        if self.guard.expects_next() || (has_event && !self.guard.is_paused()) {
+        if self.guard.reading.expects_next() || (has_event && !self.guard.reading.is_paused()) {
             return Some(now);
         }
         earlier(self.running.deadline(now), earlier(self.guard.deadline(), self.probe_deadline()))
@@ -68,7 +68,7 @@ impl Output {
     /// Reports commands without a response in time. While received bytes wait, [`Input::next`] does that after them.
     pub fn timed_out(&mut self, now: Duration) {
         let now = self.guard.set_time(now);
-        if !self.guard.expects_next() {
+        if !self.guard.reading.expects_next() {
             self.run_timers();
         }
         self.running.start(now);

@@ -70,7 +70,7 @@ impl Output {
     pub(super) fn new(settings: Settings, now: Duration) -> Self {
         let mut guard = Guard::new(now);
         // `max_stored_bytes` already limits the number of commands.
-        guard.set_defaults(guard.defaults().with_max_requests(usize::MAX));
+        guard.limits.set_defaults(guard.limits.defaults().with_max_requests(usize::MAX));
         let mut output = Self {
             guard,
             settings,
@@ -128,14 +128,14 @@ impl Output {
         let mut command = Stored::with_memory(self.next_id(), request, self.spare.take())?;
         self.spare.fit(&mut command.frame.0);
         if let Purpose::Consume(queue) = &command.purpose
-            && !self.consumers.has_room(queue, self.guard.limits.max_subscriptions())
+            && !self.consumers.has_room(queue, self.guard.limits.get().max_subscriptions())
         {
             return Err(EncodeError::refused(&TOO_MANY_CONSUMERS, &fields::COMMAND));
         }
         let id = command.id;
         self.count(&command);
         if command.frame.0.len() >= LONG_BYTES {
-            self.guard.sending(self.stored_bytes);
+            self.guard.buffers.sending(self.stored_bytes);
         }
         self.line.push(command);
         self.proceed();
@@ -192,7 +192,7 @@ impl Output {
         // A command that timed out occupies memory until it is transmitted.
         let unsent = if matches!(self.link, Link::Open) { self.outgoing.0.len() } else { 0 };
         self.stored_bytes.max(unsent) >= self.max_bytes()
-            || self.open >= self.guard.limits.max_requests().max(1)
+            || self.open >= self.guard.limits.get().max_requests().max(1)
     }
 
     /// Sets the limit for commands without a result: 64 MiB by default. The last accepted command can exceed
@@ -201,22 +201,22 @@ impl Output {
     /// If you have set a lower [`max_unsent`](crate::session::SessionLimits::max_unsent), that one applies.
     pub fn set_max_stored_bytes(&mut self, bytes: usize) {
         self.max_stored_bytes = bytes.max(1);
-        self.guard.allow_stored(bytes);
+        self.guard.limits.allow_stored(bytes);
     }
 
     fn max_bytes(&self) -> usize {
-        self.max_stored_bytes.min(self.guard.limits.max_unsent()).max(1)
+        self.max_stored_bytes.min(self.guard.limits.get().max_unsent()).max(1)
     }
 
     /// Returns true if settlements, which a full session accepts too, have gone far beyond the limit.
     pub(super) fn is_overfull(&self) -> bool {
-        let max = self.guard.limits.max_unsent().saturating_add(2 * RESERVE);
+        let max = self.guard.limits.get().max_unsent().saturating_add(2 * RESERVE);
         self.stored_bytes.max(self.outgoing.0.len()) > max
     }
 
     /// Releases the memory of a burst of commands, when all have their results.
     pub(super) fn release_memory(&mut self) {
-        self.guard.release(&mut self.outgoing.0);
+        self.guard.buffers.release(&mut self.outgoing.0);
         self.spare.release(&self.guard);
         if self.unanswered.capacity() > KEPT {
             self.unanswered.shrink_to(KEPT);

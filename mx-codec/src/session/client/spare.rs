@@ -48,7 +48,7 @@ impl Spare {
     /// Keeps the buffer of a long frame, unless recent commands needed less memory.
     #[inline]
     pub(super) fn keep(&mut self, frame: Vec<u8>, guard: &Guard) {
-        if frame.capacity() >= LONG_BYTES && self.capacity / 4 < guard.expected_output() {
+        if frame.capacity() >= LONG_BYTES && self.capacity / 4 < guard.buffers.expected_output() {
             self.push(frame);
         }
     }
@@ -56,7 +56,7 @@ impl Spare {
     /// Drops all buffers if the connection is not busy any more.
     #[inline]
     pub(super) fn release(&mut self, guard: &Guard) {
-        if self.capacity > 0 && guard.expected_output() == 0 {
+        if self.capacity > 0 && guard.buffers.expected_output() == 0 {
             *self = Self::default();
         }
     }
