@@ -135,6 +135,7 @@ impl<S: Session> Connection<S> {
     }
 
     /// Reads what has arrived before a write failed, for as long as each read brings bytes.
+    #[cold]
     pub(super) fn plan_last_reads(&mut self, now: Duration) -> Option<Plan> {
         if self.socket.take_last_read(now) && self.wants_input() {
             return Some(Plan {
@@ -154,6 +155,7 @@ impl<S: Session> Connection<S> {
 
     /// Returns true if a client has an event that no read or timer has announced. A call or a write can cause one, such
     /// as the end of a disconnect. It must come first, because it decides whether the end is clean.
+    #[cold]
     pub(super) fn has_last_events(&mut self) -> bool {
         // Passing the time starts the timeouts of new calls, whose deadline would look like an event.
         self.pass_offline_time(self.session_time);
@@ -161,6 +163,7 @@ impl<S: Session> Connection<S> {
     }
 
     /// Leaves the phase `Open`, because the connection [is over](Self::is_over).
+    #[cold]
     pub(super) fn end(&mut self, now: Duration) {
         let has_ended = self.session.has_ended();
         match self.session.connection_role() {
@@ -189,6 +192,7 @@ impl<S: Session> Connection<S> {
     }
 
     /// Writes the last bytes, shuts down writing, and lets a server discard input until its client closes.
+    #[cold]
     pub(super) fn plan_closing(&mut self, cause: Cause, now: Duration) -> Option<Plan> {
         // A pause must not hide the last requests.
         if cause == Cause::Close {
@@ -281,6 +285,7 @@ impl<S: Session> Connection<S> {
     }
 
     /// Runs the timers of a client without a connection. Returns true if there may be events.
+    #[cold]
     pub(super) fn has_offline_events(&mut self, now: Duration) -> bool {
         let Role::Client { has_disconnected, .. } = self.session.connection_role() else { return false };
         let is_due = self.session.deadline().is_some_and(|deadline| deadline <= now);
@@ -293,6 +298,7 @@ impl<S: Session> Connection<S> {
     }
 
     /// Returns the result of a closed connection. An error repeats as `Lost`, until a client that could continue gives up.
+    #[cold]
     pub(super) fn result(&mut self) -> Result<(), ConnectionError<S::Error>> {
         let may_reconnect = self.may_reconnect();
         if let Phase::Closed(next_error) = &mut self.phase

@@ -41,7 +41,7 @@ use alloc::vec::Vec;
 use core::fmt;
 use core::time::Duration;
 use ending::Cause;
-use socket::Socket;
+use socket::{News, Socket};
 use timers::Timers;
 use wait::Plan;
 
@@ -208,10 +208,7 @@ impl<S: Session> Connection<S> {
     #[inline(always)]
     #[expect(clippy::type_complexity, reason = "an alias would hide what the call returns")]
     pub fn next_event(&mut self) -> Option<(Result<S::Event<'_>, S::Error>, &mut S)> {
-        // #[gamma::skip(cond.always_true, reason = "only speed")]
-        if self.socket.news.is_some() {
-            self.apply_reports();
-        }
+        self.apply_reports();
         // #[gamma::skip(logical.and_remove_left, reason = "only speed")]
         if !self.takes_events() && !self.ends_congestion() {
             return None;
@@ -323,8 +320,15 @@ impl<S: Session> Connection<S> {
     }
 
     /// Passes what the last [`Wait`] has recorded to the session.
+    #[inline]
     fn apply_reports(&mut self) {
-        let Some(news) = self.socket.news.take() else { return };
+        if let Some(news) = &self.socket.news {
+            self.apply(*news);
+        }
+    }
+
+    fn apply(&mut self, news: News) {
+        self.socket.news = None;
         if news.has_written && !self.is_written() {
             self.session.wrote_part();
         }

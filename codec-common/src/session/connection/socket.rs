@@ -39,7 +39,7 @@ enum Writing {
 }
 
 /// The reports that the session does not know yet.
-#[derive(Default)]
+#[derive(Clone, Copy, Default)]
 pub(super) struct News {
     pub(super) read_len: usize,
     pub(super) read_at: Duration,
@@ -58,6 +58,7 @@ pub(super) struct Socket {
 }
 
 impl Socket {
+    #[inline]
     pub(super) fn read(&mut self, len: usize, now: Duration) {
         let news = self.news.get_or_insert_default();
         news.read_len = len;
@@ -70,6 +71,7 @@ impl Socket {
     }
 
     /// Records a write, after which `written` bytes of the transmission are done.
+    #[inline]
     pub(super) fn wrote(&mut self, written: usize, now: Duration) {
         self.news.get_or_insert_default().has_written = true;
         self.written = written;
@@ -108,14 +110,17 @@ impl Socket {
         mem::take(may_have_input) && now.saturating_sub(self.wrote_at) < LAST_READS
     }
 
+    #[inline]
     pub(super) const fn has_last_reads(&self) -> bool {
         matches!(self.reading, Reading::LastReads { .. })
     }
 
+    #[inline]
     pub(super) const fn is_at_end(&self) -> bool {
         matches!(self.reading, Reading::Ended)
     }
 
+    #[inline]
     pub(super) const fn has_stopped_reading(&self) -> bool {
         matches!(self.reading, Reading::Ended | Reading::Failed)
     }
@@ -125,11 +130,13 @@ impl Socket {
     }
 
     /// Returns true if a direction has failed, and nothing can move in the other.
+    #[inline]
     pub(super) const fn is_gone(&self) -> bool {
         matches!((self.reading, self.writing), (Reading::Failed, _) | (Reading::Ended, Writing::Failed))
     }
 
+    #[inline]
     pub(super) const fn takes_bytes(&self) -> bool {
-        !self.is_gone() && !self.has_last_reads()
+        matches!(self.reading, Reading::Open | Reading::Ended) && !matches!(self.writing, Writing::Failed)
     }
 }

@@ -52,18 +52,19 @@ impl<S: Session> Connection<S> {
             return Some(now);
         }
         let previous = self.session_time;
-        self.deadline = self.session.deadline();
+        let mut deadline = self.session.deadline();
         // A deadline that is not after the session's own time is no timer. It means that a new call needs the time to start
         // its timeout, or that events wait.
-        if !self.deadline.is_some_and(|deadline| previous < deadline && deadline <= now) {
+        if !deadline.is_some_and(|deadline| previous < deadline && deadline <= now) {
             self.pass_time(now);
-            self.deadline = self.session.deadline();
+            deadline = self.session.deadline();
         }
-        let chance = core::mem::replace(&mut self.timers, Timers::Running);
-        if self.deadline.is_none_or(|deadline| deadline > now) {
-            return self.deadline;
+        self.deadline = deadline;
+        if deadline.is_none_or(|deadline| deadline > now) {
+            self.timers = Timers::Running;
+            return deadline;
         }
-        let chance_end = match chance {
+        let chance_end = match self.timers {
             Timers::LastChance(end) => end,
             // If no time has passed, there was no stall.
             _ if now == previous => now,
@@ -73,6 +74,7 @@ impl<S: Session> Connection<S> {
             self.timers = Timers::LastChance(chance_end);
             return Some(chance_end);
         }
+        self.timers = Timers::Running;
         self.session_time = now;
         self.session.timed_out(now);
         self.has_events = true;

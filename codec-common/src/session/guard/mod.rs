@@ -246,6 +246,13 @@ impl Guard {
     #[inline]
     #[must_use]
     pub const fn deadline(&self) -> Option<Duration> {
+        // Each turn of the loop asks, and there is usually none.
+        if self.reading.unfinished_input().is_none()
+            && self.buffers.expected_input() == 0
+            && self.buffers.expected_output() == 0
+        {
+            return None;
+        }
         earlier(self.input_deadline(), self.buffers.deadline())
     }
 

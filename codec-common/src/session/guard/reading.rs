@@ -113,8 +113,10 @@ impl Reading {
 
     /// Returns the offset of the oldest frame or operation that has begun to arrive, and is not complete.
     #[must_use]
-    pub fn unfinished_input(&self) -> Option<u64> {
-        self.unfinished.map(|unfinished| unfinished.offset)
+    #[inline]
+    pub const fn unfinished_input(&self) -> Option<u64> {
+        let Some(Unfinished { offset, .. }) = self.unfinished else { return None };
+        Some(offset)
     }
 
     /// Records that `buffered` bytes wait for the answer to the login. The session asks for no more, because more
