@@ -209,3 +209,21 @@ fn a_wait_takes_only_one_read() {
     world.run_sides(&[Client], Duration::ZERO);
     assert_eq!((world.client.session().fill().buffered_bytes, world.client_end), (1, None));
 }
+
+#[test]
+fn a_wait_offers_no_second_shutdown() {
+    let mut world = World::<Bmq>::ready();
+    assert!(world.close());
+    let mut wait = world.server.wait(world.now).unwrap().unwrap();
+    assert!(wait.shut_down);
+    wait.report(Progress::ShutDown, world.now);
+    assert!(!wait.shut_down);
+}
+
+pub fn the_room_of_a_server_ends_at_256_kib_or_half_its_limit<P: Protocol>() {
+    for (max_unsent, expected) in [(256 << 20, 3), (300_000, 2)] {
+        let mut world = World::<P>::ready();
+        limit_unsent(&mut world, max_unsent);
+        assert_eq!((0..10).take_while(|_| world.deliver(100_000)).count(), expected);
+    }
+}

@@ -2,13 +2,14 @@
 
 use std::time::Duration;
 
-use codec_common::session::{Progress, Session};
+use bmq_codec::session::client::Timeout;
+use codec_common::session::{Progress, Session, SessionLimits};
 use fila_codec::FrameEncoder;
 use fila_codec::message::{CancelConsume, Consume, ConsumeOk};
 use fila_codec::session::server::ServerEvent;
 
 use crate::network::Side::{Client, Server};
-use crate::protocols::{Fila, Outcome, Protocol};
+use crate::protocols::{Bmq, Fila, Outcome, Protocol};
 use crate::world::{ALL, End, SECOND, World};
 use crate::{MOMENT, NOTHING, owing};
 
@@ -152,4 +153,66 @@ fn a_late_event_arrives_if_close_came_during_a_last_chance_to_read() {
         assert!(world.close());
     });
     assert!(matches!(world.server.next_event(), Some((Ok(ServerEvent::Cancel(_)), _))));
+}
+
+pub fn a_congested_server_closes_although_a_timer_is_due<P: Protocol>() {
+    let mut world = World::<P>::ready();
+    assert!(world.produce(1000));
+    world.turn(Client, [0, 500]);
+    world.run_sides(&[Server], 5 * SECOND);
+    for number in 100..104 {
+        assert!(P::deliver(world.server.session_mut(), world.consumer.unwrap(), number, 900_000));
+        world.wait(Server, NOTHING);
+    }
+    world.server.session_mut().set_limits(SessionLimits::new().with_input_timeout(MOMENT));
+    assert!(world.close());
+    world.run_sides(&[Server], 31 * SECOND);
+    assert!(world.server_end.is_some());
+}
+
+pub fn a_server_is_closing_only_after_its_events<P: Protocol>() {
+    let mut world = World::<P>::ready();
+    assert!(world.produce(10));
+    world.turn(Client, ALL);
+    world.wait(Server, ALL);
+    assert!(world.close() && !world.server.is_closing());
+    while world.event(Server) {}
+    assert!(world.server.is_closing());
+}
+
+pub fn each_write_and_the_shutdown_start_the_closing_timeout_again<P: Protocol>() {
+    let mut world = World::<P>::ready();
+    assert!(world.deliver(50_000) && world.close());
+    while !world.network.down.is_shut_down {
+        world.now += 20 * SECOND;
+        world.turn(Server, [0, 20_000]);
+        assert_eq!(world.server_end, None);
+    }
+    // The client never closes, but it has got everything.
+    world.run_sides(&[Server], 29 * SECOND);
+    assert_eq!(world.server_end, None);
+    world.run_sides(&[Server], SECOND);
+    assert_eq!(world.server_end, Some(End::Clean));
+}
+
+pub fn answers_that_a_failed_socket_cannot_take_make_the_end_unclean<P: Protocol>() {
+    for closes in [true, false] {
+        let mut world = owing::<P>();
+        world.network.up.is_shut_down = !closes;
+        assert!(!closes || world.close());
+        world.run_sides(&[Server], Duration::ZERO);
+        world.server.lost(world.now);
+        while world.answer() {}
+        world.run_sides(&[Server], Duration::ZERO);
+        assert_eq!(world.server_end, Some(End::Lost));
+    }
+}
+
+#[test]
+fn a_blazingmq_broker_does_not_wait_for_acknowledgements_after_a_disconnect() {
+    let mut world = owing::<Bmq>();
+    world.client.session_mut().set_timeout(Timeout::Disconnect, SECOND);
+    Bmq::disconnect(world.client.session_mut());
+    world.run(2 * SECOND);
+    assert_eq!(world.server_end, Some(End::Clean));
 }

@@ -5,6 +5,8 @@ use std::time::Duration;
 use bmq_codec::session::client::Timeout;
 use bmq_codec::session::{Handle, Subscription};
 use codec_common::session::{Session, SessionLimits};
+use fila_codec::message::Pong;
+use fila_codec::{FrameEncoder, RequestId};
 
 use crate::MOMENT;
 use crate::network::Side::{Client, Server};
@@ -175,4 +177,19 @@ fn fila_notices_a_lost_renewal_although_its_upload_never_ends() {
     world.ignores_subscriptions = true;
     Fila::renew(world.client.session_mut());
     assert!(!fila_renews_during_an_upload(&mut world, 300));
+}
+
+#[test]
+fn fila_does_not_take_a_read_for_progress_of_its_upload() {
+    let mut world = World::<Fila>::ready();
+    Fila::renew(world.client.session_mut());
+    assert!(world.produce(300_000));
+    let mut pong = Vec::new();
+    FrameEncoder::default().encode(&Pong {}, RequestId(1), &mut pong).unwrap();
+    for _ in 0..45 {
+        world.now += SECOND;
+        world.network.down.bytes.extend(&pong);
+        (0..2).for_each(|_| _ = world.turn(Client, [usize::MAX, 0]));
+    }
+    assert_eq!(world.other_failures, 1);
 }

@@ -5,9 +5,9 @@ use std::time::Duration;
 use codec_common::session::{Progress, Session};
 
 use crate::network::Side::{Client, Server};
-use crate::protocols::{Fila, Protocol};
+use crate::protocols::{Bmq, Fila, Protocol};
 use crate::world::{ALL, End, SECOND, World};
-use crate::{MOMENT, NOTHING, answered};
+use crate::{MOMENT, NOTHING, answered, owing};
 
 pub fn received_results_survive_a_failure_during_a_pause_or_after_a_stall<P: Protocol>() {
     for is_paused in [true, false] {
@@ -141,4 +141,72 @@ fn a_failure_after_a_fila_disconnect_is_clean_for_both_sides() {
     world.network.is_cut = true;
     world.run_sides(&[Server], Duration::ZERO);
     assert_eq!(world.server_end, Some(End::Clean));
+}
+
+pub fn a_client_reads_after_a_failed_write_unless_it_is_paused_or_at_the_end<P: Protocol>() {
+    for (is_paused, is_at_end) in [(false, false), (true, false), (false, true)] {
+        let mut world = World::<P>::ready();
+        world.now += 2 * SECOND;
+        assert!(world.produce(10));
+        let mut wait = world.client.wait(world.now).unwrap().unwrap();
+        if is_at_end {
+            wait.report(Progress::Read(0), world.now);
+        }
+        wait.report(Progress::Failed, world.now);
+        assert!(wait.write.is_empty());
+        if is_paused {
+            world.client.session_mut().pause_reading();
+        }
+        let reads = matches!(world.client.wait(world.now), Ok(Some(wait)) if !wait.read.is_empty());
+        assert_eq!(reads, !is_paused && !is_at_end);
+    }
+}
+
+pub fn a_failure_in_the_same_wait_as_the_end_of_the_stream_is_clean_for_a_server<P: Protocol>() {
+    let mut world = World::<P>::ready();
+    let mut wait = world.server.wait(world.now).unwrap().unwrap();
+    wait.report(Progress::Read(0), world.now);
+    wait.report(Progress::Failed, world.now);
+    assert!(!world.event(Server) && !world.server.has_room());
+    assert!(matches!(world.server.wait(world.now), Ok(None)));
+}
+
+pub fn a_reconnect_that_has_waited_for_events_starts_at_the_current_time<P: Protocol>() {
+    let mut world = owing::<P>();
+    assert!(world.deliver(10));
+    world.turn(Server, ALL);
+    world.wait(Client, ALL);
+    assert!(world.reconnect());
+    while world.event(Client) {}
+    world.now += 100 * SECOND;
+    // The calls of the old connection may have their results now.
+    assert_eq!(world.wait(Client, NOTHING), Duration::from_millis(1));
+    world.run_sides(&[Client], SECOND);
+    assert_eq!(world.client_end, None);
+}
+
+#[test]
+fn a_client_that_has_disconnected_ends_at_once_after_a_failed_write_or_an_error() {
+    let mut world = World::<Fila>::ready();
+    Fila::disconnect(world.client.session_mut());
+    world.turn(Client, NOTHING);
+    world.client.wait(world.now).unwrap().unwrap().report(Progress::Failed, world.now);
+    assert!(matches!(world.client.wait(world.now), Ok(None)));
+
+    let mut world = owing::<Fila>();
+    Fila::disconnect(world.client.session_mut());
+    world.network.down.bytes.extend([0x7F; 8]);
+    world.turn(Client, ALL);
+    world.wait(Client, NOTHING);
+    assert_eq!(world.client_end, Some(End::Session));
+}
+
+#[test]
+fn blazingmq_does_not_repeat_the_confirmations_that_were_written() {
+    let mut world = World::<Bmq>::ready();
+    assert!(world.deliver(10));
+    world.turn(Server, ALL);
+    (0..2).for_each(|_| _ = world.turn(Client, ALL));
+    world.client.lost(world.now);
+    assert_eq!(world.client.session().held_confirmations(), 0);
 }

@@ -135,6 +135,7 @@ pub fn a_limit_that_is_lowered_ends_the_connection_at_once<P: Protocol>() {
     let mut world = unfinished::<P>();
     world.run_sides(&[Server], 5 * MOMENT);
     world.server.session_mut().set_limits(SessionLimits::new().with_input_timeout(MOMENT));
+    world.now += MILLISECOND;
     world.run_sides(&[Server], Duration::ZERO);
     assert!(world.server.is_closing());
 }
@@ -153,4 +154,35 @@ fn an_event_that_a_call_causes_needs_no_last_chance_if_no_time_has_passed() {
     let mut world = World::<Bmq>::new();
     Bmq::disconnect(world.client.session_mut());
     assert_eq!(world.wait(Client, NOTHING), MILLISECOND);
+}
+
+pub fn a_stall_between_a_read_and_its_events_costs_no_result<P: Protocol>() {
+    let mut world = answered::<P>();
+    world.wait(Client, [100, 0]);
+    world.now += 1000 * SECOND;
+    world.run_sides(&[Client], MOMENT);
+    assert!(world.has_stored_all());
+}
+
+pub fn a_pause_ends_the_reads_after_a_stall<P: Protocol>() {
+    let mut world = answered::<P>();
+    world.now += 1000 * SECOND;
+    world.wait(Client, [5000, 0]);
+    world.client.session_mut().pause_reading();
+    assert!(world.client.wait(world.now).unwrap().unwrap().read.is_empty());
+}
+
+#[test]
+fn a_paused_server_offers_its_heartbeat_at_once_and_keeps_the_time() {
+    let mut world = World::<Bmq>::ready();
+    assert!(world.produce(10));
+    world.turn(Client, ALL);
+    world.wait(Server, ALL);
+    world.server.session_mut().pause_reading();
+    world.run_sides(&[Server], Duration::ZERO);
+    let due = world.server.session().deadline().unwrap();
+    let wait = world.server.wait(due).unwrap().unwrap();
+    let timeout = wait.timeout;
+    assert!(!wait.write.is_empty());
+    assert_eq!(world.server.wait(world.now).unwrap().unwrap().timeout, timeout);
 }

@@ -171,6 +171,7 @@ impl<S: Session> Connection<S> {
         let now = now.max(self.session_time);
         let mut changes = 0_u8;
         let plan = loop {
+            // #[gamma::skip(stmt, reason = "only for the assertion")]
             changes = changes.saturating_add(1);
             debug_assert!(changes < 20, "the states of the connection go round in a circle");
             self.transmit();
@@ -293,6 +294,7 @@ impl<S: Session> Connection<S> {
     /// A server has room only when the last bytes are written, so its deliveries cannot keep an event waiting.
     #[cold]
     fn ends_congestion(&mut self) -> bool {
+        // #[gamma::skip(cond.always_true, reason = "only speed: `wait` would take the same bytes")]
         if self.session.is_congested() {
             self.transmit();
         }

@@ -80,6 +80,7 @@ impl Buffers {
     #[inline]
     pub fn release(&self, outgoing: &mut Vec<u8>) {
         let capacity = outgoing.capacity();
+        // #[gamma::skip(logical, reason = "only speed: shrinking keeps the bytes")]
         if capacity > LARGE && outgoing.is_empty() && capacity / 4 > self.expected_output() {
             outgoing.shrink_to(SMALL);
         }

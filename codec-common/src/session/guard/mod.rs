@@ -283,3 +283,39 @@ impl Guard {
         Fill { pending, stored_bytes, unsent_bytes, buffered_bytes: self.reading.buffered() }
     }
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    const SECOND: Duration = Duration::from_secs(1);
+
+    /// Lets a second pass, and returns true if the peer counts as dead.
+    fn is_dead_later(guard: &mut Guard, heartbeat: &mut Heartbeat) -> bool {
+        guard.set_time(guard.now().saturating_add(SECOND));
+        guard.ask(heartbeat);
+        heartbeat.is_dead()
+    }
+
+    #[test]
+    fn a_request_that_was_sent_during_a_pause_is_not_missed() {
+        let mut guard = Guard::new(Duration::ZERO);
+        let mut heartbeat = Heartbeat::new(SECOND, 1, Duration::ZERO);
+        guard.reading.set_paused(true);
+        assert!(!is_dead_later(&mut guard, &mut heartbeat));
+        guard.reading.set_paused(false);
+        assert!(!is_dead_later(&mut guard, &mut heartbeat));
+        assert!(is_dead_later(&mut guard, &mut heartbeat));
+    }
+
+    #[test]
+    fn a_client_lives_only_if_it_has_taken_the_last_transmission() {
+        for (unwritten, is_dead) in [(&[][..], false), (&[0], true)] {
+            let mut guard = Guard::new(Duration::ZERO);
+            let mut heartbeat = Heartbeat::new(SECOND, 1, Duration::ZERO);
+            assert!(!is_dead_later(&mut guard, &mut heartbeat));
+            guard.transmitting(2 << 20, unwritten, Some(&mut heartbeat));
+            assert_eq!(is_dead_later(&mut guard, &mut heartbeat), is_dead);
+        }
+    }
+}
