@@ -30,7 +30,6 @@ class Client:
         self.jobs = f"{name}-jobs"
         self.record = Record()
         self.has_jobs = False
-        self.has_ended = False
         self.process: Process | None = None
 
     async def start(self, program: Path, nodes: list[Node], folder: Path) -> None:
@@ -66,7 +65,7 @@ class Client:
                     self.has_jobs = True
                 case ["drained" | "unfinished" as result]:
                     self.record.has_drained = result == "drained"
-                    self.has_ended = True
+                    self.record.has_ended = True
 
     async def stop(self) -> None:
         if self.process:

@@ -54,7 +54,11 @@ async def play(scenario: Scenario, cluster: Cluster, clients: list[Client]) -> N
         with contextlib.suppress(Trouble):
             await until(lambda: not any(client.record.waiting for client in clients), RESULT_SECONDS, "a message had no result")
         tell(clients, "drain")
-    await until(lambda: all(client.has_ended for client in clients), RESULT_SECONDS, "a client did not end")
+    # If our client crashes or hangs, that is a fault, which a second run must not forgive.
+    with contextlib.suppress(Trouble):
+        await until(lambda: all(client.record.has_ended for client in clients), RESULT_SECONDS, "a client did not end")
+    if any(client.kind.is_official and not client.record.has_ended for client in clients):
+        raise Trouble("the official client did not end")
 
 
 async def run_once(scenario: Scenario, args: argparse.Namespace, folder: Path) -> tuple[Records, str]:

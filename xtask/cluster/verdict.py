@@ -40,6 +40,7 @@ class Record:
     stored: list[int] = field(default_factory=list)
     jobs_again: int = 0
     has_drained: bool = False
+    has_ended: bool = False
     # The time at which the last message was sent.
     last_send: float = 0
 
@@ -83,7 +84,7 @@ def faults(records: Records, *, is_healthy: bool) -> list[str]:
             continue
         name = f"{kind}, {kind.consistency} consistency,"
         official_lost = records[Kind(True, kind.consistency)].lost
-        if record.lost > (official_lost + MARGIN_MESSAGES if official_lost else 0):
+        if record.lost > (official_lost + MARGIN_MESSAGES if official_lost and not is_healthy else 0):
             found.append(f"{name} lost {record.lost} messages with Ok, and the official client {official_lost}")
         # Each time that a client leaves a node, it may repeat its oldest message under a new GUID. No trouble lasts for three timeouts.
         if record.stored_twice > (2 if kind.stall_seconds else 0):
@@ -95,6 +96,10 @@ def faults(records: Records, *, is_healthy: bool) -> list[str]:
             found.append(f"{name} gave {record.waiting} messages no result")
         if not record.has_recovered:
             found.append(f"{name} did not get Ok for its last {LAST_MESSAGES} messages")
+        if not record.has_ended:
+            found.append(f"{name} did not end")
+        if is_healthy and record.failed:
+            found.append(f"{name} failed {record.failed} sends")
         if is_healthy and not record.has_drained:
             found.append(f"{name} could not drain")
         if is_healthy and record.jobs_again:

@@ -69,7 +69,7 @@ fn files(ws: &Workspace, paths: &[String]) -> Result<Vec<String>> {
     for path in paths {
         let path = path.trim_start_matches("./").trim_end_matches('/');
         ensure!(
-            ws.root.join(path).exists(),
+            ws.root.join(path).exists() && !path.starts_with(['.', '/']),
             "cannot find {path}; expected a path from the root of the repository"
         );
         // The name of a mutant starts with its file and a colon.
@@ -87,6 +87,8 @@ mod tests {
         let ws = Workspace::open().unwrap();
         let options = files(&ws, &["./bmq-tokio/src/".into(), "xtask/src/main.rs".into()]).unwrap();
         assert_eq!(options, ["--re=^bmq-tokio/src[/:]", r"--re=^xtask/src/main\.rs[/:]"]);
-        assert!(files(&ws, &["driver.rs".into()]).is_err());
+        for wrong in ["driver.rs", ".", "/usr"] {
+            assert!(files(&ws, &[wrong.into()]).is_err(), "{wrong}");
+        }
     }
 }

@@ -20,7 +20,7 @@ SENT = 100
 def record(ok=range(SENT), stored=range(SENT)):
     """Returns the record of a client that sent ten messages a second. Those without `Ok` have failed."""
     times = {number: number / 10 for number in ok}
-    return Record(sent=SENT, failed=SENT - len(times), acknowledged=times, stored=list(stored), has_drained=True, last_send=(SENT - 1) / 10)
+    return Record(SENT, SENT - len(times), times, list(stored), has_drained=True, has_ended=True, last_send=(SENT - 1) / 10)
 
 
 def run_with(changes):
@@ -79,6 +79,15 @@ class Faults(unittest.TestCase):
             setattr(ours, field, value)
             self.assert_passes({OURS: ours})
             self.assert_fails({OURS: ours}, text, is_healthy=True)
+
+    def test_a_healthy_cluster_excuses_no_loss_and_no_failed_send(self):
+        self.assert_fails({OFFICIAL: record(stored=[]), OURS: record(stored=[])}, "lost 100 messages", is_healthy=True)
+        self.assert_fails({OURS: record(ok=range(1, SENT))}, "failed 1 sends", is_healthy=True)
+
+    def test_a_client_that_crashes_or_hangs_at_its_end_fails(self):
+        ours = record()
+        ours.has_ended = False
+        self.assert_fails({OURS: ours}, "did not end")
 
     def test_the_official_client_is_not_judged(self):
         self.assert_passes({OFFICIAL: record(ok=[], stored=[2, 1, 1])})

@@ -42,11 +42,17 @@ fn changed_files(patch: &str) -> Result<Vec<&str>> {
     for line in patch.lines() {
         if let Some(reason) = line.strip_prefix("Reason:") {
             has_reason = !reason.trim().is_empty();
-        } else if let Some(file) = line.strip_prefix("+++ b/") {
+        } else if let Some(names) = line.strip_prefix("diff --git ") {
+            let (_, file) =
+                names.split_once(" b/").with_context(|| format!("expected `a/FILE b/FILE` in `{line}`"))?;
             ensure!(has_reason, "the change of {file} needs a preceding line that starts with `Reason:`");
             has_reason = false;
             files.push(file);
         }
+        // A test that is removed would pass without running.
+        let is_no_change =
+            ["deleted file mode", "new file mode", "rename from"].iter().any(|start| line.starts_with(start));
+        ensure!(!is_no_change, "the patch may only change files, but it contains `{line}`");
     }
     Ok(files)
 }
@@ -64,6 +70,12 @@ mod tests {
         assert!(changed_files(DIFF).is_err());
         assert!(changed_files(&format!("Reason:\n{DIFF}")).is_err());
         assert!(changed_files(&format!("Reason: expects a loss.\n{DIFF}{DIFF}")).is_err());
+    }
+
+    #[test]
+    fn no_file_may_be_removed() {
+        let deletion = DIFF.replace("\n--- a", "\ndeleted file mode 100644\n--- a");
+        assert!(changed_files(&format!("Reason: it has moved.\n{deletion}")).is_err());
     }
 
     #[test]
