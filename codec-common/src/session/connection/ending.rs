@@ -85,7 +85,7 @@ impl<S: Session> Connection<S> {
     /// `disconnect` gives them their results at once. Their time limits run with the times that you pass here, so take the
     /// events after each attempt.
     pub fn lost(&mut self, now: Duration) {
-        self.give_up_socket();
+        self.fail_socket();
         if let Phase::Open { reconnects } = &mut self.phase {
             *reconnects = false;
             // Received results must become events before the session forgets its input.
@@ -144,11 +144,11 @@ impl<S: Session> Connection<S> {
                 deadline: Some(now.saturating_add(LAST_CHANCE)),
             });
         }
-        self.give_up_socket();
+        self.fail_socket();
         None
     }
 
-    fn give_up_socket(&mut self) {
+    fn fail_socket(&mut self) {
         self.socket.fail();
         self.apply_reports();
     }
@@ -255,20 +255,21 @@ impl<S: Session> Connection<S> {
         if self.session.has_ended() { self.session.next(&mut self.input).err() } else { None }
     }
 
-    /// Gives the socket up. A fatal error of the session is a better reason than `error`.
+    /// Enters the phase `Closed`. A fatal error of the session is a better reason than `error`.
     fn finish(&mut self, error: Option<ConnectionError<S::Error>>, now: Duration) {
         self.phase = Phase::Closed(self.fatal_error().map(ConnectionError::Session).or(error));
-        self.lose_socket(now);
+        self.end_for_session(now);
         self.has_events |= self.is_client() && !self.session.has_ended();
     }
 
-    fn lose_socket(&mut self, now: Duration) {
+    /// Tells the session that its connection has ended, and drops the socket with its unwritten bytes.
+    fn end_for_session(&mut self, now: Duration) {
         let unwritten = if self.is_written() { &[][..] } else { &self.transmission };
         self.session_time = self.session_time.max(now);
         self.session.end_connection(&mut self.input, unwritten, self.session_time);
         self.transmission = Vec::new();
         self.socket = Socket::default();
-        self.give_up_socket();
+        self.fail_socket();
     }
 
     fn may_reconnect(&self) -> bool {
@@ -276,7 +277,7 @@ impl<S: Session> Connection<S> {
     }
 
     fn restart(&mut self, now: Duration) {
-        self.lose_socket(now);
+        self.end_for_session(now);
         self.session.start_connection(&mut self.input, self.session_time);
         self.socket = Socket::default();
         self.phase = Phase::Open { reconnects: false };

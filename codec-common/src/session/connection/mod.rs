@@ -3,23 +3,26 @@
 //! # States
 //!
 //! ```text
-//!          a server ends, or a client has disconnected                 all is written, the time is up,
-//!   Open ──────────────────────────────────────────────► Closing(cause) ── or the socket fails ──► Closed(error)
-//!    ▲ │                                                                                            │    ▲
-//!    │ └──────────────────────────────── a client ends in any other way ────────────────────────────┼────┘
-//!    └────────────────────────────────── a client reconnects ───────────────────────────────────────┘
+//!          a server ends, or a client's disconnect is complete
+//!   Open ──────────────────────────────────────────────────────► Closing(cause)
+//!   │ ▲ │                                                             │ writing is shut down (and a server's client has
+//!   │ │ │                                                             ▼ closed), the time is up, or the socket fails
+//!   │ │ └────── a client ends in any other way ────────────────► Closed(error)
+//!   │ ├──────── a client reconnects ──────────────────────────────────┘
+//!   └─┘ a client reconnects before the events of its old connection are taken
 //! ```
 //!
 //! `ending` has these transitions. `socket` has the state of each direction, and `timers` says whether the session's timers
-//! run or wait for a read. Each `plan_` method returns what to offer the loop, or `None` after it has changed a state.
+//! run or wait for a read. The connection's own time limits are deadlines of a `Plan`.
+//! Each `plan_` method returns what to offer the loop, or `None` after it has changed a state.
 //!
 //! # Invariants
 //!
 //! - The application may call in any order, so no result may depend on whether it has taken its events yet.
-//! - The session gets input and time only while the phase is `Open`. A client also gets the time while it is `Closed`.
+//! - The session gets input only while the phase is `Open`. It gets the time only then too, unless it is a client without a socket.
 //! - All events come before the end: `wait` returns its result only when `has_events` is false.
 //! - The next transmission is taken only when the last one is written. Until then, each `Wait` offers the same bytes.
-//! - A reconnect replaces the socket, the transmission and the deadline. Keep a field that belongs to one socket in `Socket`.
+//! - Each end and each reconnect replace the socket and the transmission. Keep a field that belongs to one socket in `Socket`.
 //!
 //! # The way of a message
 //!
@@ -123,7 +126,7 @@ pub struct Connection<S: Session> {
     has_events: bool,
     /// The latest time that the session was given.
     session_time: Duration,
-    /// The session's deadline when the loop was last told to read.
+    /// The session's deadline when the loop was last told to read. A read that comes long after it shows a stall.
     deadline: Option<Duration>,
     timers: Timers,
     closing_timeout: Duration,
@@ -133,7 +136,7 @@ pub struct Connection<S: Session> {
 enum Phase<E> {
     /// `reconnects` is true if a client's `reconnect` waits for the events of the old connection.
     Open { reconnects: bool },
-    /// The session gets no more input and no time. The last bytes are written.
+    /// The session gets no more input. The last bytes are written.
     Closing(Cause),
     /// The error is the one that `wait` returns next.
     Closed(Option<ConnectionError<E>>),

@@ -8,6 +8,8 @@
 //!            └─────────────────────────┴──► Failed                        any failure
 //! ```
 //!
+//! If one `Wait` reports both a failure and the end of the stream, reading has `Ended`, in either order.
+//!
 //! A [`Wait`](super::Wait) records the reports here, because it cannot borrow the session. The next call of the
 //! connection takes the [`News`], and passes them on.
 

@@ -1,13 +1,14 @@
 //! Passes the time to the session, so that no timer overtakes bytes that have already arrived.
 //!
 //! After a stall of the program, an answer may wait in the socket while its timeout is due. A loop that finds both ready,
-//! as `select!` does, could choose either. So a timer that is due waits for a last chance to read:
+//! as `select!` does, could choose either. So if time has passed and the session wants input, a timer that is due waits for a
+//! last chance to read:
 //!
 //! ```text
 //!           a timer is due                  a long read of a client after a stall
 //! Running ──────────────────► LastChance ──────────────────────────────────────► CatchingUp ◄─┐ each long read
 //!    │ ▲                          │                                                  │ │      │
-//!    │ └──────────────────────────┴── a short read, no read in time, or a limit ─────┘ └──────┘
+//!    │ └──────────────────────────┴── any other read, no read in time, or a limit ───┘ └──────┘
 //!    └── a long read of a client after a stall, if the loop was waiting ─► CatchingUp
 //! ```
 //!

@@ -3,11 +3,12 @@
 //! | part | job | after a reconnect |
 //! |---|---|---|
 //! | `limits` | the limits that apply | remains |
-//! | `reading` | whether the session wants input, and the time for an unfinished frame | only a pause remains |
+//! | `reading` | whether the session wants input, and the time for an unfinished frame | starts again, but a pause remains |
 //! | `buffers` | the size of recent traffic, for which the session keeps memory | starts again |
 //! | `transfer` | whether an overdue answer may still be in line | starts again |
 //!
-//! Sessions call a part directly. The `Guard` itself has the time, and the methods that need several parts.
+//! Sessions call the first three parts directly. The `Guard` itself has the time, and the methods that need the time or
+//! several parts. `reset` and `close` start the parts again, so a new field for one connection belongs into a part.
 
 mod buffers;
 mod limits;
