@@ -96,7 +96,7 @@ impl Clients {
     }
 
     /// Returns the time that all captures cover, unless there is only one. It is empty if `from` is after `until`.
-    /// A capture does not count if it only repeats the bytes of another, or has none of a broker.
+    /// A capture does not count if it only repeats the bytes of another, or contains no connection to a broker.
     pub(super) fn common_period(&self) -> Option<Period> {
         let originals = self.all.iter().filter(|client| !client.is_copy);
         let mut periods = originals.filter_map(|client| client.coverage.last_capture);

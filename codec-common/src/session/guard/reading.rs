@@ -44,7 +44,7 @@ impl Reading {
         unfinished: None,
     };
 
-    /// Forgets the input of a connection. If it `is_closed`, no new one follows yet.
+    /// Forgets the input of a connection. With `is_closed`, the session wants no input until the next reset.
     pub(super) const fn reset(&mut self, is_closed: bool) {
         *self = Self { is_paused: self.is_paused, was_stopped: self.was_stopped, is_closed, ..Self::START };
     }
