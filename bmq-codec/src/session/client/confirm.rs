@@ -3,27 +3,12 @@
 use super::Unconfirmed;
 use super::errors::{DISCONNECTED, NOT_OPEN};
 use super::output::Output;
-use super::queue::{Goal, Queue, Stage};
+use super::state::{Goal, Queue, Stage};
 use crate::schema::QueueFlags;
 use crate::session::{Error, Handle};
 use crate::{ConfirmMessage, MessageGuid};
 use alloc::collections::BTreeSet;
 use core::mem;
-
-/// The confirmations of one queue that concern more than one connection.
-#[derive(Debug, Default)]
-pub(super) struct Confirmations {
-    /// Those that wait until the queue is open again.
-    pub(super) held: BTreeSet<MessageGuid>,
-    /// Those that were sent for messages of an earlier connection. The broker may already have sent a copy.
-    pub(super) late: BTreeSet<MessageGuid>,
-}
-
-impl Confirmations {
-    pub(super) fn contains(&self, guid: &MessageGuid) -> bool {
-        self.late.contains(guid) || self.held.contains(guid)
-    }
-}
 
 /// # Settling
 impl Output {

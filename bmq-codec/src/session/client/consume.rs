@@ -1,51 +1,9 @@
 //! Receiving messages.
 
 use super::Unconfirmed;
-use super::copies::Copies;
-use super::fill::KEPT;
 use super::output::Output;
-use crate::message::cursor::Cursor;
+use crate::DecodeError;
 use crate::session::Handle;
-use crate::{DecodeError, MessageOption, Options, Push};
-use alloc::collections::VecDeque;
-
-/// The PUSH event that is being delivered. The broker sends a message once for all applications of a connection.
-#[derive(Debug, Default)]
-pub(super) struct Delivering {
-    pub(super) messages: Cursor,
-    /// The subscriptions that have yet to get the current message.
-    wire_ids: VecDeque<u32>,
-    pub(super) copies: Copies,
-}
-
-impl Delivering {
-    #[inline]
-    pub(super) fn release_memory(&mut self, is_busy: bool) {
-        if self.wire_ids.capacity() > KEPT {
-            self.wire_ids.shrink_to(KEPT);
-        }
-        if !is_busy {
-            self.copies.release();
-        }
-    }
-
-    /// Returns the first subscription of a message, and keeps the others.
-    #[inline(never)]
-    fn subscriptions(&mut self, options: Options<'_>) -> Result<u32, DecodeError> {
-        let first = options.clone().sub_queue_info().inspect_err(|_| self.messages.stop())?.id;
-        let mut list = None;
-        for option in options {
-            match option?.value()? {
-                MessageOption::SubQueueInfosPacked(_) => return Ok(first),
-                MessageOption::SubQueueInfos(infos) => list = Some(infos),
-                MessageOption::SubQueueIdsOld(infos) => list = list.or(Some(infos)),
-                _ => {}
-            }
-        }
-        self.wire_ids.extend(list.iter().flat_map(|list| list.iter().skip(1)).map(|info| info.id));
-        Ok(first)
-    }
-}
 
 /// # Receiving
 impl Output {
@@ -58,18 +16,7 @@ impl Output {
     /// Finds the next consumer of the current message, or of a later one in its event.
     #[inline(always)]
     pub(super) fn next_delivery(&mut self, event: &[u8]) -> Result<Option<Unconfirmed>, DecodeError> {
-        loop {
-            let delivering = &mut self.delivering;
-            let (message, wire_id) = match delivering.wire_ids.pop_front() {
-                Some(wire_id) => (delivering.messages.current(event), wire_id),
-                None => {
-                    let Some(message) = delivering.messages.next::<Push>(event)? else { return Ok(None) };
-                    match message.options().only_sub_queue_info() {
-                        Some(info) => (message, info.id),
-                        None => (message, delivering.subscriptions(message.options())?),
-                    }
-                }
-            };
+        while let Some((message, wire_id)) = self.delivering.next(event)? {
             if let Some((handle, subscription)) = self.routes.get(message.queue_id(), wire_id) {
                 self.note_delivery(handle);
                 let guid = message.guid();
@@ -83,5 +30,6 @@ impl Output {
                 }
             }
         }
+        Ok(None)
     }
 }

@@ -1,20 +1,10 @@
 //! The fill level of the session, and its limits.
 
 use super::output::CONGESTED;
+use super::state::KEPT_ENTRIES;
 use super::{Output, Timeout};
 use codec_common::session::{Fill, IdMap, Pending};
-use core::hash::Hash;
 use core::time::Duration;
-
-/// The number of entries for which an idle session keeps room in each collection.
-pub(super) const KEPT: usize = 1024;
-
-/// Shrinks a large map that is mostly empty.
-pub(super) fn release<K: Eq + Hash, V>(map: &mut IdMap<K, V>) {
-    if map.capacity() / 8 > map.len().max(16) {
-        map.shrink_to_fit();
-    }
-}
 
 /// # Limits
 impl Output {
@@ -49,13 +39,13 @@ impl Output {
     /// Gives back the memory of a burst. Call this when all events are taken.
     #[inline]
     pub(super) fn release_memory(&mut self) {
-        if self.events.capacity() > KEPT {
-            self.events.shrink_to(KEPT);
+        if self.events.capacity() > KEPT_ENTRIES {
+            self.events.shrink_to(KEPT_ENTRIES);
         }
         self.outgoing.release(&self.guard);
         self.delivering.release_memory(self.guard.buffers.expected_input() > 0);
         self.unacknowledged.release_memory();
-        if self.requests.is_empty() && self.requests.capacity() > KEPT && self.timers.is_empty() {
+        if self.requests.is_empty() && self.requests.capacity() > KEPT_ENTRIES && self.timers.is_empty() {
             self.requests = IdMap::default();
             self.timers = Pending::default();
         }

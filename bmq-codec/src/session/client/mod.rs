@@ -95,16 +95,12 @@
 //! | `max_requests` | `put`, `open` and `configure` fail with [`Error::Full`]. By default, that happens only at 4,194,304 messages |
 //! | `max_subscriptions` | `open` and `configure` fail with [`Error::Usage`] |
 
-mod copies;
 mod errors;
 mod events;
 mod options;
 mod proof;
-mod queue;
-mod queues;
 mod requests;
-mod routes;
-mod unacknowledged;
+mod state;
 
 // Rustdoc lists methods in the order of these modules. The empty lines keep rustfmt from sorting them.
 mod produce;
@@ -132,14 +128,14 @@ mod recall;
 pub use events::{Ack, ClientEvent, PutError, Refusal, Unconfirmed};
 pub use options::{PutOptions, Timeout};
 pub use output::Output;
-pub use queue::{QueueState, QueueStatus};
+pub use state::{QueueState, QueueStatus};
 
 use super::incoming::Incoming;
 use super::{Credentials, Error, Identity};
 use crate::names::message as at;
 use crate::{DecodeError, EncodingType, limits};
-use connection::Link;
 use core::time::Duration;
+use state::Link;
 
 /// The settings of a client.
 #[derive(Clone, Debug)]

@@ -1,8 +1,7 @@
 //! Sending messages, and reporting their results.
 
 use super::output::{CONGESTED, Output};
-use super::queue::{Goal, Queue, Stage};
-use super::unacknowledged::Message;
+use super::state::{Goal, Message, Queue, Stage};
 use super::{Ack, ClientEvent, PutError, PutOptions};
 use crate::schema::QueueFlags;
 use crate::session::outgoing::PutEvent;

@@ -1,8 +1,7 @@
 //! Leaving a node that is alive but makes no progress, as one does that is cut off from its cluster.
 
-use super::connection::Link;
 use super::output::Output;
-use super::queue::{Goal, Queue, Stage};
+use super::state::{Goal, Link, Queue, Stage};
 use crate::session::Handle;
 use core::mem;
 use core::time::Duration;

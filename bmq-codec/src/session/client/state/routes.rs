@@ -1,12 +1,12 @@
 //! The subscription ids that the broker puts into messages, and their consumers.
 
-use super::fill::release;
+use super::release;
 use crate::session::Handle;
 use alloc::vec::Vec;
 use codec_common::session::IdMap;
 
 #[derive(Debug, Default)]
-pub(super) struct Routes {
+pub(crate) struct Routes {
     /// The sub-queue id of the consumer and its own id of the subscription, by queue id and the id on the wire.
     targets: IdMap<(u32, u32), (u32, u32)>,
     /// The configurations of each consumer for which messages can arrive, oldest first.
@@ -22,19 +22,19 @@ struct Configuration {
 
 impl Routes {
     #[inline]
-    pub(super) fn get(&self, queue_id: u32, wire_id: u32) -> Option<(Handle, u32)> {
+    pub(crate) fn get(&self, queue_id: u32, wire_id: u32) -> Option<(Handle, u32)> {
         self.targets
             .get(&(queue_id, wire_id))
             .map(|&(sub_queue_id, id)| (Handle { queue_id, sub_queue_id }, id))
     }
 
     /// Adds the ids of a request. Messages can overtake its answer.
-    pub(super) fn propose(&mut self, handle: Handle, ids: Vec<(u32, u32)>) {
+    pub(crate) fn propose(&mut self, handle: Handle, ids: Vec<(u32, u32)>) {
         self.edit(handle, |all| all.push(Configuration { ids, is_accepted: false }));
     }
 
     /// Accepts the last request. The ids that it replaces remain until the next one, for messages under way.
-    pub(super) fn accept(&mut self, handle: Handle) {
+    pub(crate) fn accept(&mut self, handle: Handle) {
         self.edit(handle, |all| {
             all.drain(..all.iter().rposition(|old| old.is_accepted).unwrap_or(0));
             if let Some(last) = all.last_mut() {
@@ -44,11 +44,11 @@ impl Routes {
     }
 
     /// Removes the ids of the last request.
-    pub(super) fn reject(&mut self, handle: Handle) {
+    pub(crate) fn reject(&mut self, handle: Handle) {
         self.edit(handle, |all| drop(all.pop()));
     }
 
-    pub(super) fn remove(&mut self, handle: Handle) {
+    pub(crate) fn remove(&mut self, handle: Handle) {
         self.edit(handle, Vec::clear);
         self.configurations.remove(&handle);
         release(&mut self.configurations);

@@ -10,7 +10,7 @@ use codec_common::Secret;
 /// fault. Slices of the receive buffer would need no copy, but one message would keep its whole event alive, and
 /// the official broker fills events to 1 MiB.
 #[derive(Debug, Default)]
-pub(super) struct Copies {
+pub(crate) struct Copies {
     blocks: VecDeque<Block>,
     bytes: usize,
 }
@@ -32,7 +32,7 @@ impl Block {
 impl Copies {
     /// Copies bytes, and keeps blocks of at most `kept` bytes in all.
     #[inline]
-    pub(super) fn copy(&mut self, bytes: &[u8], kept: usize) -> Bytes {
+    pub(crate) fn copy(&mut self, bytes: &[u8], kept: usize) -> Bytes {
         let len = bytes.len();
         // A short message must not keep the memory of a long one alive.
         let fitting = self.reclaim().filter(|block| (len..=len.saturating_mul(2)).contains(&block.capacity));
@@ -48,7 +48,7 @@ impl Copies {
 
     /// Drops all blocks.
     #[inline]
-    pub(super) fn release(&mut self) {
+    pub(crate) fn release(&mut self) {
         if !self.blocks.is_empty() {
             *self = Self::default();
         }

@@ -1,8 +1,8 @@
 //! The table of queues, and the ids under which the broker knows them.
 
-use super::errors::{ALREADY_OPEN, CLOSING, NOT_OPEN};
-use super::fill::release;
 use super::queue::{Goal, Queue, Stage};
+use super::release;
+use crate::session::client::errors::{ALREADY_OPEN, CLOSING, NOT_OPEN};
 use crate::session::{Error, Handle};
 use alloc::collections::BTreeMap;
 use alloc::string::String;
@@ -11,7 +11,7 @@ use codec_common::session::IdMap;
 use core::mem;
 
 #[derive(Debug, Default)]
-pub(super) struct Queues {
+pub(crate) struct Queues {
     queues: IdMap<Handle, Queue>,
     /// The newest handle of each URI.
     handles: BTreeMap<String, Handle>,
@@ -26,34 +26,34 @@ pub(super) struct Queues {
 
 impl Queues {
     #[inline]
-    pub(super) fn get(&self, handle: Handle) -> Option<&Queue> {
+    pub(crate) fn get(&self, handle: Handle) -> Option<&Queue> {
         self.queues.get(&handle)
     }
 
     #[inline]
-    pub(super) fn get_mut(&mut self, handle: Handle) -> Option<&mut Queue> {
+    pub(crate) fn get_mut(&mut self, handle: Handle) -> Option<&mut Queue> {
         self.queues.get_mut(&handle)
     }
 
     /// Returns a queue that the application has not closed.
     #[inline]
-    pub(super) fn wanted(&mut self, handle: Handle) -> Result<&mut Queue, Error> {
+    pub(crate) fn wanted(&mut self, handle: Handle) -> Result<&mut Queue, Error> {
         let queue = self.get_mut(handle).filter(|queue| queue.goal == Goal::Open);
         queue.ok_or(NOT_OPEN)
     }
 
-    pub(super) fn is_any_closing(&self) -> bool {
+    pub(crate) fn is_any_closing(&self) -> bool {
         self.queues.values().any(Queue::is_closing)
     }
 
     /// Returns all handles in order.
-    pub(super) fn handles(&self) -> Vec<Handle> {
+    pub(crate) fn handles(&self) -> Vec<Handle> {
         let mut handles: Vec<_> = self.queues.keys().copied().collect();
         handles.sort_unstable();
         handles
     }
 
-    pub(super) fn insert(&mut self, queue: Queue) -> Result<Handle, Error> {
+    pub(crate) fn insert(&mut self, queue: Queue) -> Result<Handle, Error> {
         let shared_id = match self.handles.get(&queue.uri).and_then(|handle| self.get(*handle)) {
             None => self.shared_ids.get(queue.name()).copied(),
             // The broker may still have the old handle, and closing that must not affect the new one.
@@ -75,7 +75,7 @@ impl Queues {
     }
 
     /// Checks that a queue, or a new one, may have `count` subscriptions.
-    pub(super) fn check_room(&self, handle: Option<Handle>, count: usize, max: usize) -> Result<(), Error> {
+    pub(crate) fn check_room(&self, handle: Option<Handle>, count: usize, max: usize) -> Result<(), Error> {
         let counted = handle.and_then(|handle| self.get(handle)).map_or(0, |queue| queue.counted);
         if handle.is_none() && self.queues.len() >= max {
             return Err(Error::Usage("too many queues are open"));
@@ -87,7 +87,7 @@ impl Queues {
     }
 
     /// Updates the total after the subscriptions of a queue, or its pending change, were replaced.
-    pub(super) fn recount(&mut self, handle: Handle) {
+    pub(crate) fn recount(&mut self, handle: Handle) {
         let Some(queue) = self.queues.get_mut(&handle) else { return };
         let count = queue.subscriptions.len().max(queue.change.as_ref().map_or(0, Vec::len));
         let old = mem::replace(&mut queue.counted, count);
@@ -103,7 +103,7 @@ impl Queues {
     }
 
     /// Ends a handle's use of its queue id. Returns true if it was the last user.
-    pub(super) fn release(&mut self, handle: Handle) -> bool {
+    pub(crate) fn release(&mut self, handle: Handle) -> bool {
         let queue = self.queues.get_mut(&handle).filter(|queue| queue.remote.stage != Stage::Released);
         let (Some(queue), Some(users)) = (queue, self.users.get_mut(&handle.queue_id)) else { return false };
         queue.remote.stage = Stage::Released;
@@ -118,7 +118,7 @@ impl Queues {
         true
     }
 
-    pub(super) fn remove(&mut self, handle: Handle) {
+    pub(crate) fn remove(&mut self, handle: Handle) {
         self.release(handle);
         let Some(queue) = self.queues.remove(&handle) else { return };
         self.subscriptions = self.subscriptions.saturating_sub(queue.counted);

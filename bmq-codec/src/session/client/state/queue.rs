@@ -1,16 +1,16 @@
 //! One queue: what the application wants, what the broker has confirmed, and the step between the two.
 
-use super::Refusal;
-use super::confirm::Confirmations;
+use super::confirmations::Confirmations;
 use super::unacknowledged::Backlog;
 use crate::schema::QueueFlags;
 use crate::session::Subscription;
+use crate::session::client::Refusal;
 use alloc::string::String;
 use alloc::vec::Vec;
 use codec_common::session::FirstProbe;
 use core::time::Duration;
 
-/// The state of a queue, from [`Output::queue_state`](super::Output::queue_state).
+/// The state of a queue, from [`Output::queue_state`](crate::session::client::Output::queue_state).
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum QueueState {
@@ -24,7 +24,7 @@ pub enum QueueState {
     Closing,
 }
 
-/// Details of a queue, from [`Output::queue_status`](super::Output::queue_status).
+/// Details of a queue, from [`Output::queue_status`](crate::session::client::Output::queue_status).
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct QueueStatus<'o> {
@@ -43,33 +43,33 @@ pub struct QueueStatus<'o> {
 /// Each message reads the last fields, from `remote.stage` on. Keeping them together saves cache misses.
 #[derive(Debug, Default)]
 #[repr(C)]
-pub(super) struct Queue {
-    pub(super) uri: String,
+pub(crate) struct Queue {
+    pub(crate) uri: String,
     /// The subscriptions of `open`, or of the last successful `configure`.
-    pub(super) subscriptions: Vec<Subscription>,
+    pub(crate) subscriptions: Vec<Subscription>,
     /// The subscriptions of a `configure` that waits for its result.
-    pub(super) change: Option<Vec<Subscription>>,
+    pub(crate) change: Option<Vec<Subscription>>,
     /// True after `open` has succeeded. From then on, only a refusal takes the queue from the application.
-    pub(super) was_open: bool,
+    pub(crate) was_open: bool,
     /// True if the broker has had the queue on an earlier connection, which may have delivered messages.
-    pub(super) had_connection: bool,
+    pub(crate) had_connection: bool,
     /// True from leaving a node until a node has stored a message that it did not know.
-    pub(super) needs_proof: bool,
-    pub(super) confirmations: Confirmations,
+    pub(crate) needs_proof: bool,
+    pub(crate) confirmations: Confirmations,
     /// The number of subscriptions that count towards the limit.
-    pub(super) counted: usize,
-    pub(super) remote: Remote,
-    pub(super) flags: QueueFlags,
-    pub(super) goal: Goal,
-    pub(super) is_broadcast: bool,
+    pub(crate) counted: usize,
+    pub(crate) remote: Remote,
+    pub(crate) flags: QueueFlags,
+    pub(crate) goal: Goal,
+    pub(crate) is_broadcast: bool,
     /// The time for which the broker recognises a repeated message.
-    pub(super) deduplication: Duration,
-    pub(super) backlog: Backlog,
+    pub(crate) deduplication: Duration,
+    pub(crate) backlog: Backlog,
 }
 
 /// The wish of the application.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub(super) enum Goal {
+pub(crate) enum Goal {
     #[default]
     Open,
     Close,
@@ -80,28 +80,28 @@ pub(super) enum Goal {
 /// The broker's side of a queue. It ends with the connection.
 #[derive(Debug, Default)]
 #[repr(C)]
-pub(super) struct Remote {
-    pub(super) stream: Stream,
+pub(crate) struct Remote {
+    pub(crate) stream: Stream,
     /// The request whose answer counts, with its id.
-    pub(super) request: Option<(i32, Request)>,
+    pub(crate) request: Option<(i32, Request)>,
     /// The first heartbeat request after its timeout.
-    pub(super) first_probe: FirstProbe,
+    pub(crate) first_probe: FirstProbe,
     /// True while the queue waits to ask again after a refusal.
-    pub(super) is_paused: bool,
+    pub(crate) is_paused: bool,
     /// The last reason why the queue is not restored.
-    pub(super) refusal: Option<Refusal>,
+    pub(crate) refusal: Option<Refusal>,
     /// The time of the first refusal that can end the queue.
-    pub(super) refused_since: Option<Duration>,
-    pub(super) stage: Stage,
+    pub(crate) refused_since: Option<Duration>,
+    pub(crate) stage: Stage,
     /// True if the broker has given a message an answer for which it needs its cluster.
-    pub(super) has_ack: bool,
+    pub(crate) has_ack: bool,
     /// The number of repeated messages that depend on the answer to a probe, with the probe. Unless it is 0, the
     /// queue sends nothing.
-    pub(super) unproven: usize,
+    pub(crate) unproven: usize,
 }
 
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub(super) enum Stage {
+pub(crate) enum Stage {
     #[default]
     Closed,
     /// The broker has accepted `openQueue`.
@@ -114,7 +114,7 @@ pub(super) enum Stage {
 
 /// The subscriptions that the broker has.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub(super) enum Stream {
+pub(crate) enum Stream {
     #[default]
     None,
     /// Those of [`Queue::subscriptions`].
@@ -126,7 +126,7 @@ pub(super) enum Stream {
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Request {
+pub(crate) enum Request {
     Open,
     /// Sends [`Queue::subscriptions`].
     Subscribe,
@@ -139,7 +139,7 @@ pub(super) enum Request {
     Close,
 }
 
-pub(super) enum Step {
+pub(crate) enum Step {
     Send(Request),
     /// Report the queue as open, and send its messages.
     Announce,
@@ -148,7 +148,7 @@ pub(super) enum Step {
 
 impl Queue {
     /// Returns the step that brings the broker closer to the goal; `None` to wait.
-    pub(super) fn next_step(&self) -> Option<Step> {
+    pub(crate) fn next_step(&self) -> Option<Step> {
         let Remote { stage, stream, request, is_paused, .. } = self.remote;
         let stays = self.goal == Goal::Open;
         let may_send = match request {
@@ -177,7 +177,7 @@ impl Queue {
     }
 
     /// Marks a pending configuration as no longer wanted.
-    pub(super) const fn give_up_configuration(&mut self) {
+    pub(crate) const fn give_up_configuration(&mut self) {
         if let Some((_, request @ (Request::Subscribe | Request::Change))) = &mut self.remote.request {
             *request = Request::Obsolete;
             self.remote.stream = Stream::Stale;
@@ -185,22 +185,22 @@ impl Queue {
     }
 
     /// Returns true if the broker was asked to change the subscriptions of the open queue.
-    pub(super) const fn is_changing(&self) -> bool {
+    pub(crate) const fn is_changing(&self) -> bool {
         matches!(self.remote, Remote { stage: Stage::Ready, request: Some((_, Request::Change)), .. })
     }
 
     /// Returns true while the broker owes an answer to a step of closing.
-    pub(super) const fn is_closing(&self) -> bool {
+    pub(crate) const fn is_closing(&self) -> bool {
         matches!(self.remote.request, Some((_, Request::Stop | Request::Close)))
     }
 
     /// Returns true if the application has had the queue, and waits until it is open again.
-    pub(super) fn is_restoring(&self) -> bool {
+    pub(crate) fn is_restoring(&self) -> bool {
         self.was_open && self.goal == Goal::Open && self.remote.stage != Stage::Ready
     }
 
     /// Returns true while a consumer opens again. A replica discards its confirmations until it has subscribed.
-    pub(super) fn must_subscribe_to_confirm(&self) -> bool {
+    pub(crate) fn must_subscribe_to_confirm(&self) -> bool {
         self.had_connection
             && self.remote.stage == Stage::Accepted
             && self.flags.contains(QueueFlags::READ)
@@ -208,11 +208,11 @@ impl Queue {
     }
 
     /// Returns the URI without the application.
-    pub(super) fn name(&self) -> &str {
+    pub(crate) fn name(&self) -> &str {
         self.uri.split_once('?').map_or(&self.uri, |(name, _)| name)
     }
 
-    pub(super) fn app(&self) -> Option<&str> {
+    pub(crate) fn app(&self) -> Option<&str> {
         self.uri.split_once("?id=").map(|(_, app)| app)
     }
 }

@@ -1,6 +1,6 @@
 //! The store of messages that wait for their result.
 
-use super::fill::KEPT;
+use super::KEPT_ENTRIES;
 use crate::session::outgoing::PutEvent;
 use crate::session::{Guids, Handle};
 use crate::{CorrelationId, MessageGuid};
@@ -24,10 +24,10 @@ const MAX_SPARE_BYTES: usize = 256 * 1024;
 
 /// Messages by their id on the wire: a GUID or a correlation id.
 #[derive(Debug, Default)]
-pub(super) struct Unacknowledged {
-    pub(super) messages: Pending<MessageGuid, Message>,
+pub(crate) struct Unacknowledged {
+    pub(crate) messages: Pending<MessageGuid, Message>,
     /// The messages that have a timeout of their own.
-    pub(super) time_limits: Pending<MessageGuid, ()>,
+    pub(crate) time_limits: Pending<MessageGuid, ()>,
     bytes: usize,
     /// The part of `bytes` that was accepted beyond the limit.
     extra_bytes: usize,
@@ -47,45 +47,45 @@ pub(super) struct Unacknowledged {
 }
 
 #[derive(Debug)]
-pub(super) struct Message {
-    pub(super) handle: Handle,
-    pub(super) number: u64,
-    pub(super) event: PutEvent,
-    pub(super) wants_ack: bool,
+pub(crate) struct Message {
+    pub(crate) handle: Handle,
+    pub(crate) number: u64,
+    pub(crate) event: PutEvent,
+    pub(crate) wants_ack: bool,
     /// True if the message was accepted beyond the limit, as the only one of its queue.
-    pub(super) is_extra: bool,
-    pub(super) has_new_properties: bool,
+    pub(crate) is_extra: bool,
+    pub(crate) has_new_properties: bool,
     /// The number of the transmission that first contained the message.
-    pub(super) transmission: Option<u64>,
+    pub(crate) transmission: Option<u64>,
 }
 
 impl Message {
-    pub(super) const fn was_sent(&self) -> bool {
+    pub(crate) const fn was_sent(&self) -> bool {
         self.transmission.is_some()
     }
 }
 
 impl Unacknowledged {
-    pub(super) fn new(guids: Option<Guids>) -> Self {
+    pub(crate) fn new(guids: Option<Guids>) -> Self {
         Self { guids, ..Self::default() }
     }
 
-    pub(super) const fn has_guids(&self) -> bool {
+    pub(crate) const fn has_guids(&self) -> bool {
         self.guids.is_some()
     }
 
-    pub(super) const fn bytes(&self) -> usize {
+    pub(crate) const fn bytes(&self) -> usize {
         self.bytes
     }
 
     /// Returns true if an event of `len` bytes fits. The first one always fits.
     #[inline]
-    pub(super) fn has_room(&self, len: usize, max_bytes: usize) -> bool {
+    pub(crate) fn has_room(&self, len: usize, max_bytes: usize) -> bool {
         self.messages.len() < MAX_MESSAGES && (self.bytes == 0 || self.bytes.saturating_add(len) <= max_bytes)
     }
 
     /// Returns true if an event of `len` bytes fits beyond the limit. The first one always fits.
-    pub(super) fn has_extra_room(&self, len: usize, max_bytes: usize) -> bool {
+    pub(crate) fn has_extra_room(&self, len: usize, max_bytes: usize) -> bool {
         self.messages.len() < MAX_MESSAGES
             && (self.extra_bytes == 0
                 || self.extra_bytes.saturating_add(len) <= max_bytes.max(MIN_EXTRA_BYTES))
@@ -93,7 +93,7 @@ impl Unacknowledged {
 
     /// Returns the id of the next message.
     #[inline]
-    pub(super) fn next_id(&mut self, now: Duration) -> MessageGuid {
+    pub(crate) fn next_id(&mut self, now: Duration) -> MessageGuid {
         if let Some(guids) = &self.guids {
             return guids.make(self.next_number, now);
         }
@@ -109,7 +109,7 @@ impl Unacknowledged {
     }
 
     /// Uses up the id from [`next_id`](Self::next_id), and returns the number of its message.
-    pub(super) fn take_number(&mut self) -> u64 {
+    pub(crate) fn take_number(&mut self) -> u64 {
         let id = CorrelationId::new(self.last_correlation_id.wrapping_add(1));
         self.last_correlation_id = id.unwrap_or(CorrelationId::MIN).get();
         let number = self.next_number;
@@ -119,7 +119,7 @@ impl Unacknowledged {
 
     /// Stores a message. It never expires if the timeout is 0.
     #[inline]
-    pub(super) fn insert(&mut self, id: MessageGuid, mut message: Message, timeout: Duration) {
+    pub(crate) fn insert(&mut self, id: MessageGuid, mut message: Message, timeout: Duration) {
         let len = message.event.len();
         // A small message must not occupy the buffer of a large one, which the limit would not count.
         let Secret(buffer) = &mut message.event.bytes;
@@ -129,7 +129,7 @@ impl Unacknowledged {
             self.extra_bytes = self.extra_bytes.saturating_add(len);
         }
         self.messages.insert(id, message, timeout);
-        self.is_large |= self.messages.len() > KEPT;
+        self.is_large |= self.messages.len() > KEPT_ENTRIES;
     }
 
     /// Gives a message a new GUID, and returns that with its event. The timers of the message keep running.
@@ -144,7 +144,7 @@ impl Unacknowledged {
     }
 
     #[inline]
-    pub(super) fn release_memory(&mut self) {
+    pub(crate) fn release_memory(&mut self) {
         if self.is_large && self.messages.is_empty() {
             self.messages = Pending::default();
             self.time_limits = Pending::default();
@@ -153,17 +153,17 @@ impl Unacknowledged {
     }
 
     /// Forgets the messages without an acknowledgement, whose refusal cannot come on another connection.
-    pub(super) fn clear_untracked(&mut self) {
+    pub(crate) fn clear_untracked(&mut self) {
         self.untracked = IdMap::default();
         self.untracked_order = VecDeque::new();
     }
 
     #[inline]
-    pub(super) fn remove(&mut self, id: MessageGuid) -> Option<Message> {
+    pub(crate) fn remove(&mut self, id: MessageGuid) -> Option<Message> {
         self.messages.remove(id).inspect(|message| self.subtract(message))
     }
 
-    pub(super) fn expire(&mut self, now: Duration) -> Option<(MessageGuid, Message)> {
+    pub(crate) fn expire(&mut self, now: Duration) -> Option<(MessageGuid, Message)> {
         if let Some((id, ())) = self.time_limits.expire(now) {
             return Some((id, self.remove(id)?));
         }
@@ -175,7 +175,7 @@ impl Unacknowledged {
 
     /// Removes a message for good.
     #[inline]
-    pub(super) fn finish(&mut self, id: MessageGuid) -> Option<Message> {
+    pub(crate) fn finish(&mut self, id: MessageGuid) -> Option<Message> {
         self.stop_time_limit(id);
         self.remove(id)
     }
@@ -197,7 +197,7 @@ impl Unacknowledged {
     }
 
     /// Keeps only the identity of a message, because the broker reports a refusal without being asked.
-    pub(super) fn untrack(&mut self, id: MessageGuid, message: Message) {
+    pub(crate) fn untrack(&mut self, id: MessageGuid, message: Message) {
         if self.untracked_order.len() == MAX_UNTRACKED
             && let Some(oldest) = self.untracked_order.pop_front()
         {
@@ -209,20 +209,20 @@ impl Unacknowledged {
         self.recycle(message.event);
     }
 
-    pub(super) fn remove_untracked(&mut self, id: MessageGuid) -> Option<(Handle, u64)> {
+    pub(crate) fn remove_untracked(&mut self, id: MessageGuid) -> Option<(Handle, u64)> {
         self.untracked.remove(&id)
     }
 
     /// Returns an empty buffer for an event.
     #[inline]
-    pub(super) fn buffer(&mut self) -> Vec<u8> {
+    pub(crate) fn buffer(&mut self) -> Vec<u8> {
         let Secret(buffer) = self.spare.pop().unwrap_or_default();
         self.spare_bytes = self.spare_bytes.saturating_sub(buffer.capacity());
         buffer
     }
 
     #[inline]
-    pub(super) fn recycle(&mut self, event: PutEvent) {
+    pub(crate) fn recycle(&mut self, event: PutEvent) {
         let Secret(mut buffer) = event.bytes;
         let bytes = self.spare_bytes.saturating_add(buffer.capacity());
         if bytes <= MAX_SPARE_BYTES {
@@ -235,23 +235,23 @@ impl Unacknowledged {
 
 /// The stored messages of one queue, in order.
 #[derive(Debug, Default)]
-pub(super) struct Backlog {
+pub(crate) struct Backlog {
     /// Ids and numbers. Those of removed messages remain until they are the majority.
     entries: Vec<(MessageGuid, u64)>,
     len: usize,
 }
 
 impl Backlog {
-    pub(super) const fn len(&self) -> usize {
+    pub(crate) const fn len(&self) -> usize {
         self.len
     }
 
-    pub(super) const fn is_empty(&self) -> bool {
+    pub(crate) const fn is_empty(&self) -> bool {
         self.len == 0
     }
 
     #[inline]
-    pub(super) fn push(&mut self, id: MessageGuid, number: u64, store: &Unacknowledged) {
+    pub(crate) fn push(&mut self, id: MessageGuid, number: u64, store: &Unacknowledged) {
         if self.entries.len() / 4 > self.len {
             self.clean(store);
         }
@@ -261,7 +261,7 @@ impl Backlog {
 
     /// Records that one of the messages has left the store.
     #[inline]
-    pub(super) fn removed(&mut self) {
+    pub(crate) fn removed(&mut self) {
         debug_assert!(self.len > 0);
         self.len = self.len.saturating_sub(1);
         if self.len == 0 {
@@ -270,19 +270,19 @@ impl Backlog {
         }
     }
 
-    pub(super) fn ids(&mut self, store: &Unacknowledged) -> Vec<MessageGuid> {
+    pub(crate) fn ids(&mut self, store: &Unacknowledged) -> Vec<MessageGuid> {
         self.clean(store);
         self.entries.iter().map(|(id, _)| *id).collect()
     }
 
     /// Returns the number of messages that were sent. They precede the others.
-    pub(super) fn count_sent(&mut self, store: &Unacknowledged) -> usize {
+    pub(crate) fn count_sent(&mut self, store: &Unacknowledged) -> usize {
         self.clean(store);
         self.entries.partition_point(|(id, _)| store.messages.get(*id).is_some_and(Message::was_sent))
     }
 
     /// Gives the oldest message a new GUID, and returns its event.
-    pub(super) fn rename_oldest<'s>(
+    pub(crate) fn rename_oldest<'s>(
         &mut self,
         store: &'s mut Unacknowledged,
         now: Duration,

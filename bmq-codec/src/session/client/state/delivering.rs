@@ -1,0 +1,62 @@
+//! The position in the PUSH event whose messages become events.
+
+use super::KEPT_ENTRIES;
+use super::copies::Copies;
+use crate::message::cursor::Cursor;
+use crate::{DecodeError, MessageOption, Options, Push, PushMessage};
+use alloc::collections::VecDeque;
+
+/// The PUSH event that is being delivered. The broker sends a message once for all applications of a connection.
+#[derive(Debug, Default)]
+pub(crate) struct Delivering {
+    pub(crate) messages: Cursor,
+    /// The subscriptions that have yet to get the current message.
+    wire_ids: VecDeque<u32>,
+    pub(crate) copies: Copies,
+}
+
+impl Delivering {
+    /// Returns the next delivery of `event`: a message, and the id on the wire of one of its subscriptions.
+    #[inline(always)]
+    pub(crate) fn next<'e>(
+        &mut self,
+        event: &'e [u8],
+    ) -> Result<Option<(PushMessage<'e>, u32)>, DecodeError> {
+        if let Some(wire_id) = self.wire_ids.pop_front() {
+            return Ok(Some((self.messages.current(event), wire_id)));
+        }
+        let Some(message) = self.messages.next::<Push>(event)? else { return Ok(None) };
+        let wire_id = match message.options().only_sub_queue_info() {
+            Some(info) => info.id,
+            None => self.subscriptions(message.options())?,
+        };
+        Ok(Some((message, wire_id)))
+    }
+
+    #[inline]
+    pub(crate) fn release_memory(&mut self, is_busy: bool) {
+        if self.wire_ids.capacity() > KEPT_ENTRIES {
+            self.wire_ids.shrink_to(KEPT_ENTRIES);
+        }
+        if !is_busy {
+            self.copies.release();
+        }
+    }
+
+    /// Returns the first subscription of a message, and keeps the others.
+    #[inline(never)]
+    fn subscriptions(&mut self, options: Options<'_>) -> Result<u32, DecodeError> {
+        let first = options.clone().sub_queue_info().inspect_err(|_| self.messages.stop())?.id;
+        let mut list = None;
+        for option in options {
+            match option?.value()? {
+                MessageOption::SubQueueInfosPacked(_) => return Ok(first),
+                MessageOption::SubQueueInfos(infos) => list = Some(infos),
+                MessageOption::SubQueueIdsOld(infos) => list = list.or(Some(infos)),
+                _ => {}
+            }
+        }
+        self.wire_ids.extend(list.iter().flat_map(|list| list.iter().skip(1)).map(|info| info.id));
+        Ok(first)
+    }
+}

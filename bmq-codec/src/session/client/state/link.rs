@@ -1,0 +1,71 @@
+//! The steps of a connection, from the login to its end. `output` has their diagram.
+
+use crate::session::Error;
+use crate::session::client::errors::{DISCONNECTED, REFUSED};
+
+/// The state of the connection.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Link {
+    /// There is no connection. Calls are kept for the next one.
+    Offline,
+    Authenticating,
+    Negotiating,
+    Open,
+    /// `disconnect` waits for acknowledgements, which the broker would drop, and for closing queues.
+    Draining,
+    /// The request with this id was sent. The broker ignores later requests and messages.
+    Disconnecting(i32),
+    /// The session has sent that request by itself, and then fails for this reason. Calls are kept.
+    Abandoning(i32, &'static str),
+    Disconnected,
+    Refused,
+    /// The connection is unusable. Calls are kept for the next one.
+    Failed {
+        error: Error,
+        is_reported: bool,
+    },
+}
+
+impl Link {
+    /// Returns true if requests and messages can be sent.
+    pub(crate) const fn is_up(&self) -> bool {
+        matches!(self, Self::Open | Self::Draining)
+    }
+
+    pub(crate) const fn is_starting(&self) -> bool {
+        matches!(self, Self::Authenticating | Self::Negotiating)
+    }
+
+    pub(crate) const fn is_leaving(&self) -> bool {
+        matches!(self, Self::Draining | Self::Disconnecting(_))
+    }
+
+    /// Returns true if nothing more happens on this connection.
+    pub(crate) const fn is_over(&self) -> bool {
+        matches!(self, Self::Disconnected | Self::Refused | Self::Failed { .. })
+    }
+
+    /// Returns true if received bytes are handled.
+    #[inline]
+    pub(crate) const fn reads(&self) -> bool {
+        !self.is_over() && !matches!(self, Self::Offline)
+    }
+
+    /// Returns true if `disconnect` has reached the point from which nothing more is sent.
+    pub(crate) const fn has_left(&self) -> bool {
+        matches!(self, Self::Disconnecting(_) | Self::Disconnected)
+    }
+
+    pub(crate) const fn check_call(&self) -> Result<(), Error> {
+        match self {
+            Self::Offline
+            | Self::Authenticating
+            | Self::Negotiating
+            | Self::Open
+            | Self::Abandoning(..)
+            | Self::Failed { .. } => Ok(()),
+            Self::Refused => Err(REFUSED),
+            _ => Err(DISCONNECTED),
+        }
+    }
+}
