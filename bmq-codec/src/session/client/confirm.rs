@@ -31,7 +31,7 @@ impl Output {
         let Unconfirmed { handle, guid, connection, .. } = message;
         match self.listening_queue(&message) {
             Some(queue) if queue.is_broadcast => {}
-            Some(_) if connection == self.connection => self.send_confirmation(handle, guid),
+            Some(_) if connection == self.channel.number => self.send_confirmation(handle, guid),
             Some(_) => self.send_late_confirmation(handle, guid),
             None => return self.hold_confirmation(handle, guid),
         }
@@ -63,14 +63,14 @@ impl Output {
         let queue = self.queues.get(message.handle).filter(|queue| queue.flags.contains(QueueFlags::READ))?;
         // A replica forwards confirmations only after a subscription. A delivery on this connection proves one.
         let has_subscription = queue.remote.stage == Stage::Ready
-            || (queue.remote.stage == Stage::Accepted && message.connection == self.connection);
+            || (queue.remote.stage == Stage::Accepted && message.connection == self.channel.number);
         (self.link.is_up() && has_subscription).then_some(queue)
     }
 
     #[inline(always)]
     pub(super) fn send_confirmation(&mut self, handle: Handle, guid: MessageGuid) {
         let confirm = ConfirmMessage { queue_id: handle.queue_id, sub_queue_id: handle.sub_queue_id, guid };
-        let result = self.outgoing.messages::<ConfirmMessage>().push(&confirm);
+        let result = self.channel.outgoing.messages::<ConfirmMessage>().push(&confirm);
         debug_assert!(result.is_ok(), "all values can be written, and a long event is not continued");
     }
 

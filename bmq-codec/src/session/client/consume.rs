@@ -16,11 +16,11 @@ impl Output {
     /// Finds the next consumer of the current message, or of a later one in its event.
     #[inline(always)]
     pub(super) fn next_delivery(&mut self, event: &[u8]) -> Result<Option<Unconfirmed>, DecodeError> {
-        while let Some((message, wire_id)) = self.delivering.next(event)? {
-            if let Some((handle, subscription)) = self.routes.get(message.queue_id(), wire_id) {
+        while let Some((message, wire_id)) = self.channel.delivering.next(event)? {
+            if let Some((handle, subscription)) = self.channel.routes.get(message.queue_id(), wire_id) {
                 self.note_delivery(handle);
                 let guid = message.guid();
-                let unconfirmed = Unconfirmed { handle, guid, subscription, connection: self.connection };
+                let unconfirmed = Unconfirmed { handle, guid, subscription, connection: self.channel.number };
                 if !self.is_confirmed(&unconfirmed) {
                     return Ok(Some(unconfirmed));
                 }

@@ -1,9 +1,8 @@
 //! The fill level of the session, and its limits.
 
-use super::output::CONGESTED;
-use super::state::KEPT_ENTRIES;
+use super::state::{CONGESTED_BYTES, KEPT_ENTRIES};
 use super::{Output, Timeout};
-use codec_common::session::{Fill, IdMap, Pending};
+use codec_common::session::Fill;
 use core::time::Duration;
 
 /// # Limits
@@ -11,7 +10,11 @@ impl Output {
     /// Returns how many messages wait for their [`Ack`](super::Ack), and their size.
     #[must_use]
     pub fn fill(&self) -> Fill {
-        self.guard.fill(self.unacknowledged.messages.len(), self.unacknowledged.bytes(), self.outgoing.len())
+        self.guard.fill(
+            self.unacknowledged.messages.len(),
+            self.unacknowledged.bytes(),
+            self.channel.outgoing.len(),
+        )
     }
 
     /// Returns true if the limit is reached, or if the last message that got [`Error::Full`](crate::session::Error::Full)
@@ -32,7 +35,7 @@ impl Output {
         let max_bytes = self.settings.max_unacknowledged_bytes;
         let limits = self.guard.limits.get();
         // Messages without an acknowledgement occupy only the send buffer.
-        self.outgoing.len() <= max_bytes.saturating_add(CONGESTED).min(limits.max_unsent())
+        self.channel.outgoing.len() <= max_bytes.saturating_add(CONGESTED_BYTES).min(limits.max_unsent())
             && self.unacknowledged.messages.len() < limits.max_requests()
     }
 
@@ -42,13 +45,8 @@ impl Output {
         if self.events.capacity() > KEPT_ENTRIES {
             self.events.shrink_to(KEPT_ENTRIES);
         }
-        self.outgoing.release(&self.guard);
-        self.delivering.release_memory(self.guard.buffers.expected_input() > 0);
+        self.channel.release_memory(&self.guard);
         self.unacknowledged.release_memory();
-        if self.requests.is_empty() && self.requests.capacity() > KEPT_ENTRIES && self.timers.is_empty() {
-            self.requests = IdMap::default();
-            self.timers = Pending::default();
-        }
         if self.has_deflated_much {
             self.deflater = None;
             self.has_deflated_much = false;
@@ -59,7 +57,7 @@ impl Output {
     /// messages remain.
     pub const fn set_max_stored_bytes(&mut self, max: usize) {
         self.settings.max_unacknowledged_bytes = max;
-        self.guard.limits.allow_stored(max.saturating_add(CONGESTED));
+        self.guard.limits.allow_stored(max.saturating_add(CONGESTED_BYTES));
     }
 
     /// Replaces [`Settings::timeout`](super::Settings::timeout) for later operations of one kind, and for the
@@ -73,7 +71,7 @@ impl Output {
             Timeout::Disconnect => self.timeouts.disconnect = time,
         }
         if self.link.is_starting() {
-            self.heartbeat.restart(self.timeouts.connect, 0);
+            self.channel.heartbeat.restart(self.timeouts.connect, 0);
         }
     }
 }

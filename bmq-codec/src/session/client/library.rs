@@ -1,5 +1,6 @@
 //! The methods that only a library on top of the session needs.
 
+use super::state::Link;
 use super::{Output, Unconfirmed};
 use crate::PushMessage;
 use crate::session::Handle;
@@ -35,7 +36,7 @@ impl Output {
         let batch = self.guard.buffers.expected_input();
         // A consumer on another thread is a few batches late.
         let kept = batch.saturating_mul(4).min(batch.saturating_add(16 << 20));
-        self.delivering.copies.copy(message.bytes(), kept)
+        self.channel.delivering.copies.copy(message.bytes(), kept)
     }
 
     /// Returns true if this is a copy of a message from an earlier connection that you have confirmed since.
@@ -60,18 +61,18 @@ impl Output {
     /// Returns the time at which the session authenticates again: after 80 % of the credentials' lifetime.
     #[must_use]
     pub const fn renews_at(&self) -> Option<Duration> {
-        self.renews_at
+        self.channel.renews_at
     }
 
     /// Moves the next [renewal](Self::renews_at) of the credentials forward. Call this if you have passed the broker's
     /// answer to the login to the session `delay` after it arrived, as when you [leave a node](Self::leave_node).
     pub fn renew_earlier(&mut self, delay: Duration) {
-        self.renews_at = self.renews_at.map(|at| at.saturating_sub(delay));
+        self.channel.renews_at = self.channel.renews_at.map(|at| at.saturating_sub(delay));
     }
 
     /// Returns true if the broker has answered [`disconnect`](Self::disconnect), so that it has read all confirmations.
     #[must_use]
     pub const fn is_disconnect_answered(&self) -> bool {
-        self.broker.has_answered_disconnect
+        matches!(self.link, Link::Disconnected { is_answered: true })
     }
 }

@@ -228,7 +228,7 @@ impl Input {
             if output.link.reads()
                 && let Some(unconfirmed) = output.next_delivery(self.incoming.bytes())?
             {
-                let message = output.delivering.messages.current(self.incoming.bytes());
+                let message = output.channel.delivering.messages.current(self.incoming.bytes());
                 let len = message.app_data().len();
                 let max = output.guard.limits.get().max_message();
                 if len > max {

@@ -1,7 +1,7 @@
 //! Sending messages, and reporting their results.
 
-use super::output::{CONGESTED, Output};
-use super::state::{Goal, Message, Queue, Stage};
+use super::output::Output;
+use super::state::{CONGESTED_BYTES, Goal, Message, Queue, Stage};
 use super::{Ack, ClientEvent, PutError, PutOptions};
 use crate::schema::QueueFlags;
 use crate::session::outgoing::PutEvent;
@@ -68,7 +68,7 @@ impl Output {
         payload: &Bytes,
         options: PutOptions,
     ) -> Result<u64, Error> {
-        let min = if self.outgoing.len() < BACKLOG { SHARED } else { SHARED_IN_BACKLOG };
+        let min = if self.channel.outgoing.len() < BACKLOG { SHARED } else { SHARED_IN_BACKLOG };
         self.accept(handle, properties, payload, (payload.len() >= min).then_some(payload), options)
     }
 
@@ -89,7 +89,7 @@ impl Output {
         let is_ready = queue.remote.stage == Stage::Ready && queue.remote.unproven == 0 && self.link.is_up();
         let (deduplication, store) = (queue.deduplication, &mut self.unacknowledged);
         let (id, wants_ack) = (store.next_id(self.guard.now()), !options.is_without_ack);
-        let has_new_properties = self.broker.reads_new_properties && !properties.is_empty();
+        let has_new_properties = self.channel.broker.reads_new_properties && !properties.is_empty();
         let put = NewPut {
             queue_id: handle.queue_id,
             guid: id,
@@ -101,7 +101,7 @@ impl Output {
         };
         let mut event = PutBuilder::new(store.buffer());
         if options.compresses.unwrap_or(self.settings.compresses) {
-            self.has_deflated_much |= payload.len() > CONGESTED;
+            self.has_deflated_much |= payload.len() > CONGESTED_BYTES;
             event.push_compressed(&put, self.deflater.get_or_insert_default())?;
             shared = None;
         } else if shared.is_some() {
@@ -153,7 +153,7 @@ impl Output {
 
     #[inline]
     fn send_first_time(&mut self, id: MessageGuid, mut message: Message, deduplication: Duration) {
-        self.outgoing.put(&message.event);
+        self.channel.outgoing.put(&message.event);
         message.transmission = Some(self.transmission);
         if message.wants_ack {
             let timeout = if deduplication.is_zero() { self.settings.timeout } else { deduplication };
@@ -170,7 +170,7 @@ impl Output {
         let Some(deduplication) = queue.map(|queue| queue.deduplication) else { return };
         // The timers run after the received events, which is too late to prevent a repetition.
         self.expire_messages();
-        if !self.broker.reads_new_properties {
+        if !self.channel.broker.reads_new_properties {
             self.fail_messages(handle, |message| message.has_new_properties);
         }
         if self.send_probe(handle) {
@@ -178,7 +178,7 @@ impl Output {
         }
         for id in self.backlog(handle) {
             if let Some(message) = self.unacknowledged.messages.get(id).filter(|message| message.was_sent()) {
-                self.outgoing.put(&message.event);
+                self.channel.outgoing.put(&message.event);
             } else if let Some(message) = self.unacknowledged.remove(id) {
                 self.send_first_time(id, message, deduplication);
             }

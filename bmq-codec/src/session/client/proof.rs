@@ -31,7 +31,7 @@ impl Output {
             return false;
         }
         if let Some(event) = queue.backlog.rename_oldest(&mut self.unacknowledged, self.guard.now()) {
-            self.outgoing.put(event);
+            self.channel.outgoing.put(event);
         }
         true
     }

@@ -1,6 +1,7 @@
 //! Queues that do not open again after a reconnect. Their trouble must not reach the other queues.
 
-use super::output::{Output, Timer};
+use super::output::Output;
+use super::state::Timer;
 use super::{QueueStatus, Refusal};
 use crate::schema::StatusCategory;
 use crate::session::Handle;
@@ -53,7 +54,7 @@ impl Output {
         queue.remote.is_paused = true;
         queue.remote.refusal = Some(refusal.clone());
         self.failed_reopens = self.failed_reopens.saturating_add(1);
-        self.timers.insert(Timer::Retry(handle), (), wait);
+        self.channel.timers.insert(Timer::Retry(handle), (), wait);
         true
     }
 
@@ -66,6 +67,6 @@ impl Output {
         self.failed_reopens = self.failed_reopens.saturating_add(1);
         self.fail_change(handle, &Refusal::timeout());
         // This also limits the wait of a later `configure`.
-        self.timers.insert(Timer::Request(handle), (), self.timeouts.open);
+        self.channel.timers.insert(Timer::Request(handle), (), self.timeouts.open);
     }
 }

@@ -137,7 +137,7 @@ impl Output {
 
     /// Runs the checks that are due. This must precede the heartbeat, which resets the progress of a write.
     pub(super) fn watch_node(&mut self) {
-        let timeout = self.stalls.timeout.unwrap_or(self.broker.heartbeat_limit);
+        let timeout = self.stalls.timeout.unwrap_or(self.channel.broker.heartbeat_limit);
         if self.stalls.nodes == 0
             || timeout.is_zero()
             || self.link != Link::Open
@@ -158,7 +158,7 @@ impl Output {
             self.check_node();
         }
         let silence = &mut self.stalls.silence;
-        if !self.unacknowledged.messages.is_empty() || !self.requests.is_empty() {
+        if !self.unacknowledged.messages.is_empty() || !self.channel.requests.is_empty() {
             // The floor keeps a tiny timeout from making the deadline due forever.
             let step = timeout.checked_div(CHECKS).unwrap_or(timeout).max(Duration::from_millis(1));
             silence.next_check.get_or_insert(now.saturating_add(step));

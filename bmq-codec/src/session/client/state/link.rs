@@ -17,7 +17,12 @@ pub(crate) enum Link {
     Disconnecting(i32),
     /// The session has sent that request by itself, and then fails for this reason. Calls are kept.
     Abandoning(i32, &'static str),
-    Disconnected,
+    /// `disconnect` is complete, and every call has its result.
+    Disconnected {
+        /// True if the broker has answered, so that it has read all confirmations.
+        is_answered: bool,
+    },
+    /// The broker has refused the login.
     Refused,
     /// The connection is unusable. Calls are kept for the next one.
     Failed {
@@ -40,9 +45,13 @@ impl Link {
         matches!(self, Self::Draining | Self::Disconnecting(_))
     }
 
+    pub(crate) const fn is_disconnected(&self) -> bool {
+        matches!(self, Self::Disconnected { .. })
+    }
+
     /// Returns true if nothing more happens on this connection.
     pub(crate) const fn is_over(&self) -> bool {
-        matches!(self, Self::Disconnected | Self::Refused | Self::Failed { .. })
+        matches!(self, Self::Disconnected { .. } | Self::Refused | Self::Failed { .. })
     }
 
     /// Returns true if received bytes are handled.
@@ -53,7 +62,7 @@ impl Link {
 
     /// Returns true if `disconnect` has reached the point from which nothing more is sent.
     pub(crate) const fn has_left(&self) -> bool {
-        matches!(self, Self::Disconnecting(_) | Self::Disconnected)
+        matches!(self, Self::Disconnecting(_) | Self::Disconnected { .. })
     }
 
     pub(crate) const fn check_call(&self) -> Result<(), Error> {

@@ -1,5 +1,6 @@
 //! The parts of a session's state. None of them knows `Output`, which combines them.
 
+mod channel;
 mod confirmations;
 mod copies;
 mod delivering;
@@ -9,12 +10,11 @@ mod queues;
 mod routes;
 mod unacknowledged;
 
-pub(super) use delivering::Delivering;
+pub(super) use channel::{Broker, CONGESTED_BYTES, Channel, Timer};
 pub(super) use link::Link;
 pub(super) use queue::{Goal, Queue, Request, Stage, Step, Stream};
 pub use queue::{QueueState, QueueStatus};
 pub(super) use queues::Queues;
-pub(super) use routes::Routes;
 pub(super) use unacknowledged::{Message, Unacknowledged};
 
 use codec_common::session::IdMap;
