@@ -205,7 +205,7 @@ impl Input {
     pub fn received(&mut self, len: usize, now: Duration, output: &mut Output) {
         output.received(len, now);
         if output.link.reads() {
-            output.stalls.silence.received(len);
+            output.channel.silence.received(len);
             self.incoming.received(len);
             if let Err(overrun) = output.guard.received(len, self.incoming.frames()) {
                 output.fail(Error::Ended(overrun.text()));
@@ -273,7 +273,7 @@ impl Input {
                 let frames = self.incoming.frames();
                 let unfinished = (frames.buffered() > 0).then(|| frames.offset());
                 output.guard.drained(frames.buffered(), unfinished);
-                output.stalls.silence.unfinished = unfinished;
+                output.channel.silence.set_unfinished(unfinished);
                 return Ok(false);
             }
             Err(error) if error.is_fatal() => output.fail(error),

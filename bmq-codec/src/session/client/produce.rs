@@ -1,7 +1,7 @@
 //! Sending messages, and reporting their results.
 
 use super::output::Output;
-use super::state::{CONGESTED_BYTES, Goal, Message, Queue, Stage};
+use super::state::{CONGESTED_BYTES, Goal, Message, Stage};
 use super::{Ack, ClientEvent, PutError, PutOptions};
 use crate::schema::QueueFlags;
 use crate::session::outgoing::PutEvent;
@@ -197,18 +197,13 @@ impl Output {
         }
     }
 
-    /// Returns true if the broker would recognise a message of this queue that is sent again.
-    pub(super) const fn can_repeat(&self, queue: &Queue) -> bool {
-        !queue.is_broadcast && !queue.deduplication.is_zero() && self.unacknowledged.has_guids()
-    }
-
     pub(super) fn backlog(&mut self, handle: Handle) -> Vec<MessageGuid> {
         self.queues.get_mut(handle).map_or_else(Vec::new, |queue| queue.backlog.ids(&self.unacknowledged))
     }
 
     #[inline]
     pub(super) fn acknowledged(&mut self, ack: &AckMessage) {
-        if self.stalls.has_left { self.acknowledged_after_leaving(ack) } else { self.finish_message(ack) }
+        if self.stalls.has_left() { self.acknowledged_after_leaving(ack) } else { self.finish_message(ack) }
     }
 
     #[inline(always)]
@@ -231,8 +226,7 @@ impl Output {
         let mut unblocked = Vec::new();
         while let Some((id, message)) = self.unacknowledged.expire(self.guard.now()) {
             if message.was_sent() {
-                self.stalls.silence.has_timeout = true;
-                self.stalls.silence.lost_message = Some(message.handle);
+                self.channel.silence.message_expired(message.handle);
                 if self.forget_repetition(message.handle) {
                     unblocked.push(message.handle);
                 }
@@ -273,7 +267,7 @@ impl Output {
         // A node that is cut off acknowledges a broadcast, and answers `UNKNOWN` when a message expires.
         if !queue.is_broadcast && status.is_some_and(|status| status != AckStatus::UNKNOWN) {
             queue.remote.has_ack = true;
-            self.stalls.silence.is_broken = true;
+            self.channel.silence.note_progress();
         }
         (queue.goal == Goal::Close && queue.backlog.is_empty()).then_some(handle)
     }

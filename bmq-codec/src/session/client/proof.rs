@@ -15,7 +15,6 @@ use core::mem;
 impl Output {
     /// Makes each queue prove the quorum before it repeats messages, on any later connection.
     pub(super) fn demand_proof(&mut self) {
-        self.stalls.has_left = true;
         for handle in self.queues.handles() {
             if let Some(queue) = self.queues.get_mut(handle) {
                 queue.needs_proof = true;

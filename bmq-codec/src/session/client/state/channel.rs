@@ -3,6 +3,7 @@
 use super::KEPT_ENTRIES;
 use super::delivering::Delivering;
 use super::routes::Routes;
+use super::stalls::Silence;
 use crate::build::{HEARTBEAT_REQ, HEARTBEAT_RSP};
 use crate::session::Handle;
 use crate::session::outgoing::Outgoing;
@@ -30,6 +31,7 @@ pub(crate) struct Channel {
     pub(crate) renews_at: Option<Duration>,
     pub(crate) routes: Routes,
     pub(crate) delivering: Delivering,
+    pub(crate) silence: Silence,
     /// The number of heartbeat requests that the broker was sent, and that it has answered. Heartbeats have no ids, so
     /// only counting tells which request a response belongs to.
     heartbeats_asked: u64,
@@ -71,6 +73,7 @@ impl Channel {
             renews_at: None,
             routes: Routes::default(),
             delivering: Delivering::default(),
+            silence: Silence::default(),
             heartbeats_asked: 0,
             heartbeats_answered: 0,
         }

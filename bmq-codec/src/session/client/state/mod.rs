@@ -8,6 +8,7 @@ mod link;
 mod queue;
 mod queues;
 mod routes;
+mod stalls;
 mod unacknowledged;
 
 pub(super) use channel::{Broker, CONGESTED_BYTES, Channel, Timer};
@@ -15,6 +16,7 @@ pub(super) use link::Link;
 pub(super) use queue::{Goal, Queue, Request, Stage, Step, Stream};
 pub use queue::{QueueState, QueueStatus};
 pub(super) use queues::Queues;
+pub(super) use stalls::{Observation, Silence, Stalls};
 pub(super) use unacknowledged::{Message, Unacknowledged};
 
 use codec_common::session::IdMap;

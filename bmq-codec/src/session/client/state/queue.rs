@@ -62,6 +62,8 @@ pub(crate) struct Queue {
     pub(crate) flags: QueueFlags,
     pub(crate) goal: Goal,
     pub(crate) is_broadcast: bool,
+    /// True if the broker would recognise a message that is sent again.
+    pub(crate) can_repeat: bool,
     /// The time for which the broker recognises a repeated message.
     pub(crate) deduplication: Duration,
     pub(crate) backlog: Backlog,

@@ -42,8 +42,8 @@ impl Queues {
         queue.ok_or(NOT_OPEN)
     }
 
-    pub(crate) fn is_any_closing(&self) -> bool {
-        self.queues.values().any(Queue::is_closing)
+    pub(crate) fn any(&self, condition: impl FnMut(&Queue) -> bool) -> bool {
+        self.queues.values().any(condition)
     }
 
     /// Returns all handles in order.
