@@ -7,8 +7,6 @@ use super::state::{Goal, Queue, Stage};
 use crate::schema::QueueFlags;
 use crate::session::{Error, Handle};
 use crate::{ConfirmMessage, MessageGuid};
-use alloc::collections::BTreeSet;
-use core::mem;
 
 /// # Settling
 impl Output {
@@ -49,13 +47,13 @@ impl Output {
     /// Returns the number of confirmations that wait for their queue to open again.
     #[must_use]
     pub const fn held_confirmations(&self) -> usize {
-        self.held_confirmations
+        self.confirmations.held()
     }
 
     /// Returns the number of confirmations that were never sent, because their queue or the session ended first.
     #[must_use]
     pub const fn lost_confirmations(&self) -> u64 {
-        self.lost_confirmations
+        self.confirmations.lost()
     }
 
     #[inline]
@@ -77,8 +75,7 @@ impl Output {
     #[cold]
     fn send_late_confirmation(&mut self, handle: Handle, guid: MessageGuid) {
         if let Some(queue) = self.queues.get_mut(handle) {
-            queue.confirmations.late.insert(guid);
-            self.has_late_confirmations = true;
+            self.confirmations.sent_late(&mut queue.confirmations, guid);
         }
         self.send_confirmation(handle, guid);
     }
@@ -89,37 +86,32 @@ impl Output {
             Some(queue) if queue.is_broadcast => return Ok(()),
             _ if self.link.has_left() => DISCONNECTED,
             Some(queue) if queue.goal != Goal::Forget && queue.remote.stage != Stage::Released => {
-                let is_new = queue.confirmations.held.insert(guid);
-                self.has_late_confirmations = true;
-                self.held_confirmations = self.held_confirmations.saturating_add(is_new.into());
+                self.confirmations.hold(&mut queue.confirmations, guid);
                 return Ok(());
             }
             _ => NOT_OPEN,
         };
-        self.lost_confirmations = self.lost_confirmations.saturating_add(1);
+        self.confirmations.lose(1);
         Err(error)
-    }
-
-    fn take_held_confirmations(&mut self, handle: Handle) -> BTreeSet<MessageGuid> {
-        let Some(queue) = self.queues.get_mut(handle) else { return BTreeSet::new() };
-        let held = mem::take(&mut queue.confirmations.held);
-        self.held_confirmations = self.held_confirmations.saturating_sub(held.len());
-        held
     }
 
     /// Sends the held confirmations of a queue that has its subscriptions again.
     pub(super) fn send_held_confirmations(&mut self, handle: Handle) {
-        if !self.link.is_up() {
-            return;
-        }
-        let held = self.take_held_confirmations(handle);
-        if !self.is_broadcast(handle) {
-            held.into_iter().for_each(|guid| self.send_late_confirmation(handle, guid));
+        if self.link.is_up()
+            && let Some(queue) = self.queues.get_mut(handle)
+        {
+            let held = self.confirmations.take_held(&mut queue.confirmations);
+            // The domain may have become a broadcast domain during the outage.
+            if !queue.is_broadcast {
+                held.into_iter().for_each(|guid| self.send_late_confirmation(handle, guid));
+            }
         }
     }
 
     pub(super) fn lose_held_confirmations(&mut self, handle: Handle) {
-        let lost = codec_common::invariant::lossless(self.take_held_confirmations(handle).len());
-        self.lost_confirmations = self.lost_confirmations.saturating_add(lost);
+        if let Some(queue) = self.queues.get_mut(handle) {
+            let held = self.confirmations.take_held(&mut queue.confirmations);
+            self.confirmations.lose(held.len());
+        }
     }
 }

@@ -44,7 +44,7 @@ impl Output {
     #[inline]
     #[must_use]
     pub fn is_confirmed(&self, message: &Unconfirmed) -> bool {
-        self.has_late_confirmations
+        self.confirmations.has_late()
             && self
                 .queues
                 .get(message.handle)

@@ -27,7 +27,7 @@ impl Output {
             refusal: queue.remote.refusal.as_ref(),
             subscriptions: &queue.subscriptions,
             pending_messages: queue.backlog.len(),
-            held_confirmations: queue.confirmations.held.len(),
+            held_confirmations: queue.confirmations.held(),
         })
     }
 

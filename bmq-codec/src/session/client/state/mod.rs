@@ -12,6 +12,7 @@ mod stalls;
 mod unacknowledged;
 
 pub(super) use channel::{Broker, CONGESTED_BYTES, Channel, Timer};
+pub(super) use confirmations::ConfirmationTotals;
 pub(super) use link::Link;
 pub(super) use queue::{Goal, Queue, Request, Stage, Step, Stream};
 pub use queue::{QueueState, QueueStatus};
