@@ -10,11 +10,7 @@ impl Output {
     /// Returns how many messages wait for their [`Ack`](super::Ack), and their size.
     #[must_use]
     pub fn fill(&self) -> Fill {
-        self.guard.fill(
-            self.unacknowledged.messages.len(),
-            self.unacknowledged.bytes(),
-            self.channel.outgoing.len(),
-        )
+        self.guard.fill(self.unacknowledged.len(), self.unacknowledged.bytes(), self.channel.outgoing.len())
     }
 
     /// Returns true if the limit is reached, or if the last message that got [`Error::Full`](crate::session::Error::Full)
@@ -36,7 +32,7 @@ impl Output {
         let limits = self.guard.limits.get();
         // Messages without an acknowledgement occupy only the send buffer.
         self.channel.outgoing.len() <= max_bytes.saturating_add(CONGESTED_BYTES).min(limits.max_unsent())
-            && self.unacknowledged.messages.len() < limits.max_requests()
+            && self.unacknowledged.len() < limits.max_requests()
     }
 
     /// Gives back the memory of a burst. Call this when all events are taken.

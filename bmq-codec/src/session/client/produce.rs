@@ -121,9 +121,7 @@ impl Output {
         self.queues.wanted(handle)?.backlog.push(id, number, &self.unacknowledged);
         let message =
             Message { handle, number, event, wants_ack, is_extra, has_new_properties, transmission: None };
-        if !options.timeout.is_zero() {
-            self.unacknowledged.time_limits.insert(id, (), options.timeout);
-        }
+        self.unacknowledged.set_time_limit(id, options.timeout);
         if is_ready {
             self.send_first_time(id, message, deduplication);
         } else {
@@ -146,7 +144,7 @@ impl Output {
             // A replica answers `UNKNOWN` for every message that expires, even if it has forwarded it.
             Some(status) if status == AckStatus::UNKNOWN || status.name().is_none() => Err(PutError::Unknown),
             Some(status) => Err(PutError::Refused(status)),
-            None if self.never_sent.contains(&ack.number) => Err(PutError::NeverSent),
+            None if self.unacknowledged.was_never_sent(ack.number) => Err(PutError::NeverSent),
             None => Err(PutError::Unknown),
         }
     }
@@ -177,7 +175,7 @@ impl Output {
             return;
         }
         for id in self.backlog(handle) {
-            if let Some(message) = self.unacknowledged.messages.get(id).filter(|message| message.was_sent()) {
+            if let Some(message) = self.unacknowledged.get(id).filter(|message| message.was_sent()) {
                 self.channel.outgoing.put(&message.event);
             } else if let Some(message) = self.unacknowledged.remove(id) {
                 self.send_first_time(id, message, deduplication);
@@ -189,7 +187,7 @@ impl Output {
     pub(super) fn recall_messages(&mut self, handle: Handle) {
         for id in self.backlog(handle) {
             let store = &mut self.unacknowledged;
-            if store.messages.get(id).is_some_and(|message| message.transmission == Some(self.transmission))
+            if store.get(id).is_some_and(|message| message.transmission == Some(self.transmission))
                 && let Some(message) = store.remove(id)
             {
                 store.insert(id, Message { transmission: None, ..message }, Duration::ZERO);
@@ -241,7 +239,7 @@ impl Output {
     /// Gives up on the selected messages of a queue.
     pub(super) fn fail_messages(&mut self, handle: Handle, selects: fn(&Message) -> bool) {
         for id in self.backlog(handle) {
-            if self.unacknowledged.messages.get(id).is_some_and(selects)
+            if self.unacknowledged.get(id).is_some_and(selects)
                 && let Some(message) = self.unacknowledged.finish(id)
             {
                 self.give_up(id, message);
@@ -250,9 +248,7 @@ impl Output {
     }
 
     fn give_up(&mut self, id: MessageGuid, message: Message) -> Option<Handle> {
-        if !message.was_sent() {
-            self.never_sent.insert(message.number);
-        }
+        self.unacknowledged.note_failure(&message);
         self.report(message, if self.unacknowledged.has_guids() { id } else { MessageGuid::UNSET }, None)
     }
 

@@ -77,7 +77,7 @@ impl Output {
                     now: self.guard.now(),
                     transmission: self.transmission,
                     has_written: self.guard.has_progress(),
-                    has_work: !self.unacknowledged.messages.is_empty() || !self.channel.requests.is_empty(),
+                    has_work: !self.unacknowledged.is_empty() || !self.channel.requests.is_empty(),
                 };
                 self.stalls.watch(&mut self.channel.silence, &self.queues, timeout, &seen);
             }

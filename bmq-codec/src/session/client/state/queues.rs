@@ -22,6 +22,8 @@ pub(crate) struct Queues {
     next_id: u32,
     /// The number of subscriptions of all queues.
     subscriptions: usize,
+    /// The number of queues whose goal is `Forget`.
+    forgotten: usize,
 }
 
 impl Queues {
@@ -118,9 +120,23 @@ impl Queues {
         true
     }
 
+    /// Takes a queue from the application. Returns it with its former goal, unless it was forgotten already.
+    pub(crate) fn forget(&mut self, handle: Handle) -> Option<(&mut Queue, Goal)> {
+        let queue = self.queues.get_mut(&handle).filter(|queue| queue.goal != Goal::Forget)?;
+        let goal = mem::replace(&mut queue.goal, Goal::Forget);
+        self.forgotten = self.forgotten.saturating_add(1);
+        Some((queue, goal))
+    }
+
+    pub(crate) const fn forgotten(&self) -> usize {
+        self.forgotten
+    }
+
+    /// Removes a forgotten queue.
     pub(crate) fn remove(&mut self, handle: Handle) {
         self.release(handle);
         let Some(queue) = self.queues.remove(&handle) else { return };
+        self.forgotten = self.forgotten.saturating_sub(1);
         self.subscriptions = self.subscriptions.saturating_sub(queue.counted);
         if self.handles.get(&queue.uri) == Some(&handle) {
             self.handles.remove(&queue.uri);

@@ -4,10 +4,10 @@ use super::KEPT_ENTRIES;
 use crate::session::outgoing::PutEvent;
 use crate::session::{Guids, Handle};
 use crate::{CorrelationId, MessageGuid};
-use alloc::collections::VecDeque;
+use alloc::collections::{BTreeSet, VecDeque};
 use alloc::vec::Vec;
 use codec_common::Secret;
-use codec_common::session::{IdMap, Pending};
+use codec_common::session::{IdMap, Pending, earlier};
 use core::time::Duration;
 
 /// A quarter of all correlation ids, so that a free one is easy to find.
@@ -23,11 +23,14 @@ const MIN_EXTRA_BYTES: usize = 64 * 1024;
 const MAX_SPARE_BYTES: usize = 256 * 1024;
 
 /// Messages by their id on the wire: a GUID or a correlation id.
+///
+/// A message has two timeouts. The application can give it a time limit, which starts with `put`. The session's own timeout
+/// starts when the message is first sent, and ends when the broker would no longer recognise a repetition.
 #[derive(Debug, Default)]
 pub(crate) struct Unacknowledged {
-    pub(crate) messages: Pending<MessageGuid, Message>,
-    /// The messages that have a timeout of their own.
-    pub(crate) time_limits: Pending<MessageGuid, ()>,
+    messages: Pending<MessageGuid, Message>,
+    /// The messages to which the application has given a time limit.
+    time_limits: Pending<MessageGuid, ()>,
     bytes: usize,
     /// The part of `bytes` that was accepted beyond the limit.
     extra_bytes: usize,
@@ -42,6 +45,8 @@ pub(crate) struct Unacknowledged {
     /// The queues and numbers of recent messages that asked for no acknowledgement.
     untracked: IdMap<MessageGuid, (Handle, u64)>,
     untracked_order: VecDeque<MessageGuid>,
+    /// The numbers of the unsent messages that failed in this turn of the loop.
+    never_sent: BTreeSet<u64>,
     spare: Vec<Secret<Vec<u8>>>,
     spare_bytes: usize,
 }
@@ -76,6 +81,59 @@ impl Unacknowledged {
 
     pub(crate) const fn bytes(&self) -> usize {
         self.bytes
+    }
+
+    pub(crate) fn len(&self) -> usize {
+        self.messages.len()
+    }
+
+    pub(crate) fn is_empty(&self) -> bool {
+        self.messages.is_empty()
+    }
+
+    pub(crate) fn get(&self, id: MessageGuid) -> Option<&Message> {
+        self.messages.get(id)
+    }
+
+    pub(crate) fn set_time_limit(&mut self, id: MessageGuid, limit: Duration) {
+        if !limit.is_zero() {
+            self.time_limits.insert(id, (), limit);
+        }
+    }
+
+    /// Starts the application's time limits of new messages.
+    #[inline]
+    pub(crate) fn start_time_limits(&mut self, now: Duration) {
+        self.time_limits.start(now);
+    }
+
+    /// Starts the session's timeouts of the messages that were sent since the last call.
+    #[inline]
+    pub(crate) fn start_timeouts(&mut self, sent_at: Duration) {
+        self.messages.start(sent_at);
+    }
+
+    #[inline]
+    pub(crate) fn deadline(&self, now: Duration) -> Option<Duration> {
+        earlier(self.messages.deadline(now), self.time_limits.deadline(now))
+    }
+
+    /// Remembers whether a message that has failed was sent, because its event has no field for that.
+    pub(crate) fn note_failure(&mut self, message: &Message) {
+        if !message.was_sent() {
+            self.never_sent.insert(message.number);
+        }
+    }
+
+    pub(crate) fn was_never_sent(&self, number: u64) -> bool {
+        self.never_sent.contains(&number)
+    }
+
+    #[inline]
+    pub(crate) fn forget_failures(&mut self) {
+        if !self.never_sent.is_empty() {
+            self.never_sent.clear();
+        }
     }
 
     /// Returns true if an event of `len` bytes fits. The first one always fits.
