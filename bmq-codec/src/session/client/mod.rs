@@ -95,6 +95,8 @@
 //! | `max_requests` | `put`, `open` and `configure` fail with [`Error::Full`]. By default, that happens only at 4,194,304 messages |
 //! | `max_subscriptions` | `open` and `configure` fail with [`Error::Usage`] |
 
+// To change this module, start with the comment of `output`.
+
 mod errors;
 mod events;
 mod options;

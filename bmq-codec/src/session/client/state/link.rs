@@ -15,7 +15,8 @@ pub(crate) enum Link {
     Draining,
     /// The request with this id was sent. The broker ignores later requests and messages.
     Disconnecting(i32),
-    /// The session has sent that request by itself, and then fails for this reason. Calls are kept.
+    /// The session has sent that request by itself, to get a new connection. It fails for this reason when the broker has
+    /// answered, or after `FAREWELL`. Calls are kept.
     Abandoning(i32, &'static str),
     /// `disconnect` is complete, and every call has its result.
     Disconnected {

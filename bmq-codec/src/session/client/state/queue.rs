@@ -1,4 +1,17 @@
 //! One queue: what the application wants, what the broker has confirmed, and the step between the two.
+//!
+//! Calls change the [`Goal`], and answers change the [`Stage`]. [`Queue::next_step`] compares the two.
+//!
+//! ```text
+//!            close            the close has finished or timed out
+//!   Open ───────────► Close ──────────────────────────────────────► Forget ──► removed, once the broker has closed it
+//!     └──────────────── the open has failed ──────────────────────────┘
+//!
+//!            openQueue is answered            a consumer has subscribed          closeQueue is sent
+//!   Closed ────────────────────────► Accepted ─────────────────────────► Ready ─────────────────────► Released
+//! ```
+//!
+//! A lost connection takes the stage back to `Closed`, and removes the queues whose goal is not `Open`.
 
 use super::confirmations::Confirmations;
 use super::unacknowledged::Backlog;
