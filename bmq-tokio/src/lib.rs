@@ -16,40 +16,27 @@
 //!
 #![doc = include_str!("../README.md")]
 
-mod address;
-mod attempts;
-mod client;
-mod consumer;
-mod driver;
-mod ending;
+// A module imports only from those before it, which the step `layers` checks. Rustdoc lists the methods of `Options` in this
+// order too. The empty lines keep rustfmt from sorting them.
 mod error;
-mod inbox;
-mod losses;
-mod message;
-mod nodes;
 mod options;
-mod outbox;
-mod producer;
-mod queue;
-mod session;
-mod shared;
-mod slot;
 mod status;
-mod transport;
-mod unheard;
-mod window;
+
+mod state;
+
+mod driver;
+
+mod handles;
 
 pub use bmq_codec::session::client::{PutError, Refusal};
 pub use bmq_codec::session::{Credentials, Fill, Identity, Subscription};
 pub use bmq_codec::{self, MessageGuid, NewProperty, OwnedMessage, PropertyValue};
 pub use bytes::Bytes;
-pub use client::{Client, State};
-pub use consumer::Consumer;
 pub use error::Error;
-pub use message::Message;
+pub use handles::{Client, Consumer, Message, Producer};
 pub use options::Options;
-pub use producer::{Producer, Receipt};
-pub use status::{Counters, QueueInfo, QueueState};
+pub use state::Receipt;
+pub use status::{Counters, QueueInfo, QueueState, State};
 
 /// Connects to `host:port` or `tcp://host:port` with the default [`Options`].
 ///

@@ -1,23 +1,18 @@
 //! The builder of a client.
 
+use std::fmt;
 use std::pin::Pin;
 use std::sync::Arc;
 use std::time::Duration;
-use std::{fmt, io};
 
 use bmq_codec::limits;
-use bmq_codec::session::client::{self, Settings, Timeout};
-use tokio::io::{AsyncRead, AsyncWrite};
+use bmq_codec::session::client::Settings;
 
-use crate::address::{Addresses, Custom, Host};
-use crate::driver::Driver;
-use crate::nodes::Nodes;
-use crate::shared::Shared;
-use crate::{Client, Credentials, Error, Identity, State};
+use crate::{Credentials, Error, Identity};
 
 pub(crate) type FreshCredentials = Pin<Box<dyn Future<Output = Result<Credentials, Error>> + Send>>;
 
-/// The options of a [`Client`]. A timeout of 0 means never.
+/// The options of a [`Client`](crate::Client). A timeout of 0 means never.
 #[derive(Clone)]
 #[must_use]
 pub struct Options {
@@ -26,7 +21,7 @@ pub struct Options {
     pub(crate) connect_timeout: Duration,
     pub(crate) close_timeout: Duration,
     pub(crate) send_timeout: Duration,
-    stall_timeout: Duration,
+    pub(crate) stall_timeout: Duration,
     pub(crate) retries_first_connection: bool,
     pub(crate) max_inflated_bytes: usize,
     backoff: (Duration, Duration),
@@ -112,7 +107,7 @@ impl Options {
         Self { send_timeout: time, ..self }
     }
 
-    /// Limits [`Client::drain`], the time to close a queue, and each of the two waits of [`Client::close`]. The
+    /// Limits [`Client::drain`](crate::Client::drain), the time to close a queue, and each of the two waits of [`Client::close`](crate::Client::close). The
     /// default is 30 seconds. Keep it below the time after which your platform kills a process that it has asked to
     /// stop, which is also 30 seconds in Kubernetes.
     pub fn close_timeout(self, time: Duration) -> Self {
@@ -149,7 +144,7 @@ impl Options {
     /// - while it is idle, or only receives,
     /// - while a message waits that it could not repeat, as in a domain without deduplication, until one has timed out,
     /// - while it closes, or closes a queue with unacknowledged messages. The
-    ///   [`close_timeout`](Self::close_timeout) limits that wait. A [drain](Client::drain) can leave until that time ends.
+    ///   [`close_timeout`](Self::close_timeout) limits that wait. A [drain](crate::Client::drain) can leave until that time ends.
     pub fn stall_timeout(self, time: Duration) -> Self {
         Self { stall_timeout: time, ..self }
     }
@@ -198,81 +193,6 @@ impl Options {
     /// 512 MiB, the most that a producer can send.
     pub fn max_inflated_bytes(self, bytes: usize) -> Self {
         Self { max_inflated_bytes: bytes, ..self }
-    }
-
-    /// Connects to `host:port` or `tcp://host:port`. By default, the first connection tries each address of the host
-    /// once.
-    ///
-    /// If the host has several addresses, the client changes among them as with [`connect_any`](Self::connect_any).
-    ///
-    /// # Errors
-    /// If the address is invalid, or the broker cannot be reached or refuses the client.
-    pub async fn connect(self, address: impl ToString) -> Result<Client, Error> {
-        self.connect_any([address]).await
-    }
-
-    /// Connects to one of the nodes of a cluster. Each attempt takes the next address. By default, the first connection
-    /// tries each of them once.
-    ///
-    /// **Any change of node can reach a leader without a quorum**, which acknowledges messages and then loses them: the
-    /// repeated ones, and with eventual consistency all. So if a connection breaks after it has worked for a second,
-    /// the client first tries the same address once. After silence, it takes the next one at once. If that risk is worse
-    /// for you than waiting, pass the address of only one node, not that of a load balancer or a proxy.
-    ///
-    /// The client keeps your order. Shuffle the list, or restarts of the nodes gather all your clients on one of them.
-    /// It stays on a node that is cut off from the others, unless you set a [`stall_timeout`](Self::stall_timeout).
-    ///
-    /// # Errors
-    /// If the list is empty or an address is invalid. Otherwise the error of the last attempt.
-    pub async fn connect_any(
-        self,
-        addresses: impl IntoIterator<Item = impl ToString>,
-    ) -> Result<Client, Error> {
-        let hosts: Vec<_> = addresses
-            .into_iter()
-            .map(|address| Host::parse(&address.to_string()))
-            .collect::<Result<_, _>>()?;
-        if hosts.is_empty() {
-            return Err(Error::Address("the list is empty"));
-        }
-        self.start(hosts).await
-    }
-
-    /// Connects through your own transport, such as TLS. `open` is called for each attempt.
-    ///
-    /// # Errors
-    /// If the first attempt fails.
-    pub async fn connect_with<F, S>(self, open: impl FnMut() -> F + Send + 'static) -> Result<Client, Error>
-    where
-        F: Future<Output = io::Result<S>> + Send + 'static,
-        S: AsyncRead + AsyncWrite + Send + 'static,
-    {
-        self.start(Custom(open)).await
-    }
-
-    pub(crate) async fn start(mut self, addresses: impl Addresses) -> Result<Client, Error> {
-        // The broker drops a message if it knows its GUID, so no other client may have this id.
-        let mut id = [0; 6];
-        getrandom::fill(&mut id).map_err(io::Error::from)?;
-        let hex: String = id.iter().map(|byte| format!("{byte:02X}")).collect();
-        let name = format!("{}/{hex}", self.settings.identity.process_name);
-        self.settings.guid_client_id = Some(id);
-        let (mut input, mut output) = client::connect(self.settings.clone(), Duration::ZERO);
-        input.connection_lost(Duration::ZERO, &mut output);
-        output.set_timeout(Timeout::Connect, self.connect_timeout);
-        output.set_timeout(Timeout::Close, self.close_timeout);
-        output.set_timeout(Timeout::Disconnect, self.close_timeout);
-        if !self.stall_timeout.is_zero() {
-            output.detect_stalls(addresses.count(), Some(self.stall_timeout));
-        }
-
-        let shared = Arc::new(Shared::new(output, self, name.into()));
-        let client = Client::new(shared.clone());
-        tokio::spawn(Driver::new(input, shared, addresses.count()).run(Nodes::new(addresses)));
-        match client.wait_for(|state| !matches!(state, State::Connecting)).await {
-            State::Closed(Err(error)) => Err(error),
-            _ => Ok(client),
-        }
     }
 
     /// Returns the wait before an attempt. Its random part keeps the clients of a restarted broker apart.

@@ -1,10 +1,20 @@
 //! Snapshots of a client for health checks and metrics.
 
-use bmq_codec::session::{Handle, client};
-
-use crate::session::Session;
-use crate::slot::Slot;
 use crate::{Error, Refusal};
+
+/// The state of a connection.
+#[derive(Clone, Debug)]
+#[non_exhaustive]
+pub enum State {
+    /// There was no connection yet.
+    Connecting,
+    /// The broker has accepted the client. [`Client::is_ready`](crate::Client::is_ready) says whether its queues are restored.
+    Connected,
+    /// The connection or the last attempt failed for this reason. Calls wait for the next connection.
+    Reconnecting(Error),
+    /// The client has ended, with the result of [`Client::close`](crate::Client::close).
+    Closed(Result<(), Error>),
+}
 
 /// The totals of a client, from [`Client::counters`](crate::Client::counters).
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -59,38 +69,4 @@ pub enum QueueState {
     Failed(Error),
     /// The queue or the client was closed.
     Closed,
-}
-
-impl Session {
-    pub(crate) fn counters(&self) -> Counters {
-        Counters {
-            sent: self.outbox.sent,
-            lost_confirmations: self.output.lost_confirmations(),
-            ..self.counters
-        }
-    }
-
-    pub(crate) fn is_ready(&self) -> bool {
-        let is_down =
-            |(_, state): (&Slot, _)| matches!(state, QueueState::Restoring(_) | QueueState::Failed(_));
-        self.link.is_connected
-            && self.end.is_none()
-            && self.drain.is_none()
-            && !self.queue_states().any(is_down)
-    }
-
-    pub(crate) fn queue_states(&self) -> impl Iterator<Item = (&Slot, QueueState)> {
-        let wanted = self.queues.iter().filter(|(_, slot)| slot.is_wanted());
-        wanted.map(|(handle, slot)| (slot, self.queue_state(*handle, slot)))
-    }
-
-    fn queue_state(&self, handle: Handle, slot: &Slot) -> QueueState {
-        match (&slot.end, self.output.queue_status(handle)) {
-            (Some(Error::Closed), _) => QueueState::Closed,
-            (Some(error), _) => QueueState::Failed(error.clone()),
-            _ if !slot.was_open => QueueState::Opening,
-            (None, Some(status)) if status.state != client::QueueState::Opening => QueueState::Open,
-            (None, status) => QueueState::Restoring(status.and_then(|status| status.refusal.cloned())),
-        }
-    }
 }

@@ -1,6 +1,6 @@
-//! Checks that the folders of wirescope import only from lower layers, so that they form no cycle.
+//! Checks that the modules of wirescope and bmq-tokio import only from lower layers, so that they form no cycle.
 //!
-//! This is a text search for paths that leave a folder. A name that `lib.rs` re-exports counts for its folder.
+//! This is a text search for paths that leave a module. A name that `lib.rs` re-exports counts for its module.
 
 use std::fs;
 
@@ -9,8 +9,10 @@ use anyhow::{Result, bail};
 use crate::core_rules::sources;
 use crate::workspace::Workspace;
 
-/// The folders of `wirescope/src`, from the lowest layer to the highest.
-const LAYERS: [&[&str]; 8] = [
+/// The modules at the root of a crate, from the lowest layer to the highest.
+struct Layers(&'static [&'static [&'static str]]);
+
+const WIRESCOPE: Layers = Layers(&[
     &["text"],
     &["model"],
     &["sink"],
@@ -19,51 +21,59 @@ const LAYERS: [&[&str]; 8] = [
     &["messages"],
     &["stats", "generate", "dissector", "map"],
     &["cli"],
-];
+]);
+
+const BMQ_TOKIO: Layers =
+    Layers(&[&["error"], &["options", "status"], &["state"], &["driver"], &["handles"]]);
 
 /// Lists all imports that do not lead to a lower layer.
 pub(crate) fn check(ws: &Workspace) -> Result<()> {
-    let root = ws.root.join("wirescope/src");
-    let lib = code(&fs::read_to_string(root.join("lib.rs"))?);
     let mut found = Vec::new();
-    for path in sources(&root)? {
-        let file = path.strip_prefix(&root)?.to_string_lossy().replace('\\', "/");
-        if !["lib.rs", "main.rs"].contains(&file.as_str()) {
-            found.extend(faults(&file, &code(&fs::read_to_string(&path)?), &lib));
+    for (name, layers) in [("wirescope", WIRESCOPE), ("bmq-tokio", BMQ_TOKIO)] {
+        let root = ws.root.join(name).join("src");
+        let lib = code(&fs::read_to_string(root.join("lib.rs"))?);
+        for path in sources(&root)? {
+            let file = path.strip_prefix(&root)?.to_string_lossy().replace('\\', "/");
+            if !["lib.rs", "main.rs"].contains(&file.as_str()) {
+                let faults = layers.faults(&file, &code(&fs::read_to_string(&path)?), &lib);
+                found.extend(faults.iter().map(|fault| format!("{name}/src/{fault}")));
+            }
         }
     }
     if !found.is_empty() {
-        bail!("wirescope does not follow the layers in xtask/src/layers.rs:\n{}", found.join("\n"));
+        bail!("these files do not follow the layers in xtask/src/layers.rs:\n{}", found.join("\n"));
     }
     Ok(())
 }
 
-/// Describes the wrong imports of a file.
-fn faults(file: &str, code: &str, lib: &str) -> Vec<String> {
-    let own = file.split('/').next().unwrap_or(file);
-    if layer(own).is_none() {
-        return vec![format!("{file} is in no layer")];
+impl Layers {
+    /// Describes the wrong imports of a file.
+    fn faults(&self, file: &str, code: &str, lib: &str) -> Vec<String> {
+        let own = file.split(['/', '.']).next().unwrap_or(file);
+        if self.layer(own).is_none() {
+            return vec![format!("{file} is in no layer")];
+        }
+        let to_root = "super::".repeat(file.trim_end_matches("/mod.rs").split('/').count());
+        let paths = code.split("crate::").skip(1).chain(code.split(&to_root).skip(1));
+        let modules = paths.flat_map(first_names).filter_map(|name| self.module(name, lib));
+        let wrong = modules.filter(|other| *other != own && self.layer(other) >= self.layer(own));
+        wrong.map(|other| format!("{file} imports from {other}")).collect()
     }
-    let to_root = "super::".repeat(file.trim_end_matches("/mod.rs").split('/').count());
-    let paths = code.split("crate::").skip(1).chain(code.split(&to_root).skip(1));
-    let folders = paths.flat_map(first_names).filter_map(|name| folder(name, lib));
-    let wrong = folders.filter(|other| *other != own && layer(other) >= layer(own));
-    wrong.map(|other| format!("{file} imports from {other}")).collect()
-}
 
-/// Returns the index of the layer of a folder.
-fn layer(folder: &str) -> Option<usize> {
-    LAYERS.iter().position(|layer| layer.contains(&folder))
-}
-
-/// Returns the folder of a name at the root of the crate, or `None` if it is from another crate.
-fn folder<'t>(name: &'t str, lib: &'t str) -> Option<&'t str> {
-    if layer(name).is_some() {
-        return Some(name);
+    /// Returns the index of the layer of a module.
+    fn layer(&self, module: &str) -> Option<usize> {
+        self.0.iter().position(|layer| layer.contains(&module))
     }
-    let mut imports = lib.split(';').filter_map(|item| Some(item.split_once("use ")?.1));
-    let import = imports.find(|import| words(import).any(|word| word == name))?;
-    words(import).find(|word| layer(word).is_some())
+
+    /// Returns the module of a name at the root of the crate, or `None` if it is from another crate.
+    fn module<'t>(&self, name: &'t str, lib: &'t str) -> Option<&'t str> {
+        if self.layer(name).is_some() {
+            return Some(name);
+        }
+        let mut imports = lib.split(';').filter_map(|item| Some(item.split_once("use ")?.1));
+        let import = imports.find(|import| words(import).any(|word| word == name))?;
+        words(import).find(|word| self.layer(word).is_some())
+    }
 }
 
 /// Returns the first name of a path, or of each path in braces.
@@ -103,10 +113,24 @@ mod tests {
         for wrong in
             ["use crate::input::Event;", "use crate::{hex::{a, b}, Stream};", "super::super::Session::new()"]
         {
-            assert_eq!(faults("model/line.rs", wrong, lib), ["model/line.rs imports from input"]);
+            assert_eq!(WIRESCOPE.faults("model/line.rs", wrong, lib), ["model/line.rs imports from input"]);
         }
-        assert!(faults("model/line.rs", "use crate::{Layout, hex, model::input,}; input()", lib).is_empty());
-        assert_eq!(faults("filter/mod.rs", "use super::Stream;", lib), ["filter/mod.rs imports from input"]);
-        assert_eq!(faults("loose.rs", "", lib), ["loose.rs is in no layer"]);
+        assert!(
+            WIRESCOPE
+                .faults("model/line.rs", "use crate::{Layout, hex, model::input,}; input()", lib)
+                .is_empty()
+        );
+        assert_eq!(
+            WIRESCOPE.faults("filter/mod.rs", "use super::Stream;", lib),
+            ["filter/mod.rs imports from input"]
+        );
+        assert_eq!(WIRESCOPE.faults("loose.rs", "", lib), ["loose.rs is in no layer"]);
+    }
+
+    #[test]
+    fn a_single_file_is_a_module_too() {
+        let lib = "pub use handles::Client; pub use error::Error;";
+        let faults = BMQ_TOKIO.faults("options.rs", "use crate::{Client, Error};", lib);
+        assert_eq!(faults, ["options.rs imports from handles"]);
     }
 }

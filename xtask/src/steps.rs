@@ -42,7 +42,11 @@ pub(crate) const STEPS: &[Step] = &[
         "core crates follow the rules that the compiler does not check",
         core_rules::check,
     ),
-    Step::new("layers", "the folders of wirescope import only from lower layers", layers::check),
+    Step::new(
+        "layers",
+        "the modules of wirescope and bmq-tokio import only from lower layers",
+        layers::check,
+    ),
     Step::new("clippy", "there are no lints, with any features", clippy),
     Step::new(
         "scripts",

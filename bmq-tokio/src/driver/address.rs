@@ -153,7 +153,7 @@ mod tests {
     use std::time::{Duration, Instant};
 
     use super::*;
-    use crate::{Client, Credentials, Options};
+    use crate::{Credentials, Options};
 
     const BACKOFF: Duration = Duration::from_millis(20);
 
@@ -199,11 +199,11 @@ mod tests {
     }
 
     /// Connects to a name whose first address hangs. The function for credentials works once, and then fails
-    /// `failures` times. Returns the result, and the time of each call of that function.
+    /// `failures` times. Returns whether the client is ready, and the time of each call of that function.
     async fn connect_without_credentials(
         failures: usize,
         retries: bool,
-    ) -> (Result<Client, Error>, Vec<Instant>) {
+    ) -> (Result<bool, Error>, Vec<Instant>) {
         let frozen = std::net::TcpListener::bind("127.0.0.1:0").unwrap();
         let broker = mini_broker::MiniBroker::start().unwrap();
         let name: &'static [SocketAddr] =
@@ -223,7 +223,7 @@ mod tests {
                 })
             });
         let result = options.retry_first_connection(retries).start(vec![Host::new(name)]).await;
-        (result, calls.try_iter().collect())
+        (result.map(|client| client.is_ready()), calls.try_iter().collect())
     }
 
     #[tokio::test]
@@ -234,7 +234,7 @@ mod tests {
         assert_eq!(once.1.len(), 2);
 
         let (result, calls) = retrying;
-        assert!(result.unwrap().is_ready());
+        assert!(result.unwrap());
         assert!(calls[1..5].windows(2).all(|pair| pair[1] - pair[0] >= BACKOFF / 2), "{calls:?}");
     }
 }

@@ -1,5 +1,10 @@
 //! The task that connects, moves the bytes, and tells the session the time.
 
+mod address;
+mod attempts;
+mod nodes;
+mod transport;
+
 use std::convert::Infallible;
 use std::future::{pending, poll_fn};
 use std::mem;
@@ -15,14 +20,13 @@ use tokio::io::{AsyncRead, AsyncReadExt, AsyncWrite, AsyncWriteExt};
 use tokio::task::{coop, yield_now};
 use tokio::time::{Instant, Sleep, sleep, timeout};
 
-use crate::address::Addresses;
-use crate::attempts::Attempts;
-use crate::nodes::{self, Fresh, Nodes};
 use crate::options::FreshCredentials;
-use crate::session::Session;
-use crate::shared::Shared;
-use crate::transport::{self, lost, not_at_end};
+use crate::state::{Session, Shared};
 use crate::{Credentials, Error, State};
+pub(crate) use address::{Addresses, Custom, Host};
+use attempts::Attempts;
+use nodes::{Fresh, Nodes};
+use transport::{lost, not_at_end};
 
 /// The longest sleep, so that no sum of times overflows.
 const IDLE: Duration = Duration::from_secs(3600);
@@ -42,7 +46,12 @@ const STALL: Duration = Duration::from_millis(50);
 const UNANSWERED: &str = "the broker did not answer the disconnect";
 const CLOSED_OFFLINE: &str = "the client was closed without a connection";
 
-pub(crate) struct Driver {
+/// Starts the task of a client.
+pub(crate) fn spawn(input: Input, shared: Arc<Shared>, addresses: impl Addresses) {
+    tokio::spawn(Driver::new(input, shared, addresses.count()).run(Nodes::new(addresses)));
+}
+
+struct Driver {
     input: Input,
     shared: Arc<Shared>,
     start: Instant,
@@ -60,7 +69,7 @@ pub(crate) struct Driver {
 }
 
 impl Driver {
-    pub(crate) fn new(input: Input, shared: Arc<Shared>, addresses: usize) -> Self {
+    fn new(input: Input, shared: Arc<Shared>, addresses: usize) -> Self {
         let (start, timer) = (Instant::now(), Box::pin(sleep(IDLE)));
         Self {
             input,
@@ -76,7 +85,7 @@ impl Driver {
         }
     }
 
-    pub(crate) async fn run(mut self, mut nodes: Nodes<impl Addresses>) {
+    async fn run(mut self, mut nodes: Nodes<impl Addresses>) {
         let shared = self.shared.clone();
         let client = &*shared.name;
         let mut replacement = None;

@@ -6,10 +6,9 @@ use std::sync::Arc;
 use bmq_codec::schema::QueueFlags;
 use tokio::sync::watch;
 
-use crate::queue::{self, Queue};
-use crate::session::Session;
-use crate::shared::Shared;
-use crate::{Consumer, Counters, Error, Fill, Producer, QueueInfo, Subscription};
+use super::queue::{self, Queue};
+use crate::state::{Session, Shared};
+use crate::{Consumer, Counters, Error, Fill, Producer, QueueInfo, State, Subscription};
 
 /// A connection to a broker, which is restored when it is lost. Clones share it.
 ///
@@ -25,20 +24,6 @@ impl Drop for Owner {
     fn drop(&mut self) {
         self.0.call(Session::disconnect);
     }
-}
-
-/// The state of a connection.
-#[derive(Clone, Debug)]
-#[non_exhaustive]
-pub enum State {
-    /// There was no connection yet.
-    Connecting,
-    /// The broker has accepted the client. [`Client::is_ready`] says whether its queues are restored.
-    Connected,
-    /// The connection or the last attempt failed for this reason. Calls wait for the next connection.
-    Reconnecting(Error),
-    /// The client has ended, with the result of [`Client::close`].
-    Closed(Result<(), Error>),
 }
 
 impl Client {

@@ -1,17 +1,14 @@
 //! Sending messages.
 
 use std::future::poll_fn;
-use std::pin::Pin;
 use std::sync::Arc;
-use std::task::{Context, Poll};
 
 use tokio::sync::oneshot;
 use tokio::task::coop;
 
-use crate::outbox::{Outcome, Waiting};
-use crate::queue::Queue;
-use crate::session::Session;
-use crate::{Bytes, Error, MessageGuid, NewProperty, PutError, ending};
+use super::queue::Queue;
+use crate::state::{Session, Waiting, deadline};
+use crate::{Bytes, Error, MessageGuid, NewProperty, Receipt};
 
 /// Sends messages to a queue, in the order in which the calls are first polled.
 #[derive(Clone, Debug)]
@@ -22,7 +19,7 @@ impl Producer {
     ///
     /// The call waits through an outage, unless you set a [`send_timeout`](crate::Options::send_timeout). After a
     /// reconnect, the client sends the message again if the broker will recognise it. Otherwise, as in a broadcast
-    /// queue, the result is [`PutError::Unknown`]. The client never repeats a message that the broker has refused.
+    /// queue, the result is [`PutError::Unknown`](crate::PutError::Unknown). The client never repeats a message that the broker has refused.
     ///
     /// `Ok` is the broker's word. A leader that has lost its quorum gives it to a repeated message that only this leader
     /// has, and with eventual consistency to every message. These are lost if the other nodes go on without it.
@@ -83,7 +80,7 @@ impl Producer {
             Err(Error::Full) => {
                 let (accepted, answer) = oneshot::channel();
                 let properties = properties.iter().map(|property| (*property).into()).collect();
-                let deadline = ending::deadline(shared.options.send_timeout);
+                let deadline = deadline(shared.options.send_timeout);
                 let send = Waiting { properties, payload, len: 0, deadline, accepted };
                 Started::Waiting(session.outbox.wait(self.0.handle, send), answer)
             }
@@ -169,38 +166,5 @@ impl Drop for Place<'_> {
     fn drop(&mut self) {
         // The next send may fit now. Dropping a payload can run the application's code, so that follows the lock.
         drop(self.0.shared().call(|session| session.outbox.withdraw(self.0.handle, self.1)));
-    }
-}
-
-/// A future for the GUID of a stored message, or [`Error::Put`].
-///
-/// Dropping it does not affect the message. If the send fails, the client logs that instead. If the client gave the
-/// message up, for example after the [`send_timeout`](crate::Options::send_timeout), [`drain`](crate::Client::drain)
-/// fails too. A refusal by the broker is only logged and [counted](crate::Counters::refused).
-#[derive(Debug)]
-#[must_use = "only the receipt says whether the message was stored"]
-pub struct Receipt(pub(crate) oneshot::Receiver<Outcome>);
-
-impl Future for Receipt {
-    type Output = Result<MessageGuid, Error>;
-
-    fn poll(mut self: Pin<&mut Self>, context: &mut Context<'_>) -> Poll<Self::Output> {
-        // A result that has arrived costs no budget, so that the task does not yield in the middle of a batch.
-        Pin::new(&mut coop::unconstrained(&mut self.0)).poll(context).map(|result| match result {
-            Ok(outcome) => outcome.map_err(|failure| failure.error.into()),
-            Err(_) => Err(PutError::Unknown.into()),
-        })
-    }
-}
-
-impl Drop for Receipt {
-    fn drop(&mut self) {
-        // After this, the driver notices a later failure itself.
-        self.0.close();
-        if let Ok(Err(failure)) = self.0.try_recv()
-            && let Some(shared) = failure.client.upgrade()
-        {
-            shared.lock().report_unheard(*failure);
-        }
     }
 }

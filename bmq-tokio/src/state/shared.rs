@@ -7,7 +7,7 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use bmq_codec::session::client::Output;
 use tokio::sync::{Notify, watch};
 
-use crate::session::Session;
+use super::Session;
 use crate::{Error, Options, State};
 
 pub(crate) struct Shared {

@@ -9,7 +9,7 @@ use bmq_codec::session::Handle;
 use bmq_codec::session::client::Unconfirmed;
 use tokio::time::Instant;
 
-use crate::slot::Slot;
+use super::slot::Slot;
 use crate::{Bytes, Error};
 
 /// The time after which a message that its reader has not taken is offered to all others.

@@ -10,7 +10,7 @@ use rustc_hash::FxHashMap;
 use tokio::sync::oneshot;
 use tokio::time::Instant;
 
-use crate::unheard::Failure;
+use super::receipt::Failure;
 use crate::{Bytes, Error, MessageGuid, NewProperty, PutError, Receipt};
 
 /// The number of receipts for which an idle client keeps room.

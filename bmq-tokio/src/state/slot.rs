@@ -9,11 +9,11 @@ use bmq_codec::session::Handle;
 use bmq_codec::session::client::Unconfirmed;
 use tokio::sync::oneshot;
 
-use crate::inbox::Inbox;
-use crate::losses::Cause;
-use crate::session::Session;
-use crate::window::Window;
-use crate::{Error, Refusal};
+use super::Session;
+use super::inbox::Inbox;
+use super::losses::Cause;
+use super::window::Window;
+use crate::{Error, Refusal, Subscription};
 
 #[derive(Default)]
 pub(crate) struct Slot {
@@ -48,6 +48,30 @@ impl Slot {
 }
 
 impl Session {
+    /// Adds a slot. Returns `None` while an earlier queue with this URI closes.
+    pub(crate) fn open(
+        &mut self,
+        uri: &str,
+        flags: QueueFlags,
+        subscriptions: &[Subscription],
+    ) -> Result<Option<Handle>, Error> {
+        self.end.clone().map_or(Ok(()), Err)?;
+        if self.drain.is_some() && flags.contains(QueueFlags::READ) {
+            return Err(Error::Closed);
+        }
+        let is_wanted =
+            self.uris.get(uri).and_then(|handle| self.queues.get(handle)).is_some_and(Slot::is_wanted);
+        let handle = match self.output.open(uri, flags, subscriptions) {
+            Err(error) if error.is_already_open() && is_wanted => return Err(Error::AlreadyOpen),
+            Err(error) if error.is_already_open() || error.is_busy() => return Ok(None),
+            result => result?,
+        };
+        let uri = Arc::<str>::from(uri);
+        self.uris.insert(uri.clone(), handle);
+        self.queues.insert(handle, Slot { uri, flags, ..Slot::default() });
+        Ok(Some(handle))
+    }
+
     pub(crate) fn confirm(&mut self, message: Unconfirmed) -> Result<(), Error> {
         let handle = message.queue();
         let result = self.output.try_confirm(message);
@@ -66,6 +90,32 @@ impl Session {
             }));
         }
         Err(slot.end.clone().unwrap_or(Error::Closed))
+    }
+
+    /// Counts a message that the application has dropped. `connection` is the number of the one that delivered it.
+    pub(crate) fn dropped(&mut self, message: &Unconfirmed, connection: u64, len: usize) {
+        self.counters.dropped += 1;
+        let handle = message.queue();
+        let Some(slot) = self.queues.get_mut(&handle).filter(|slot| slot.end.is_none()) else { return };
+        slot.dropped += 1;
+        let total = slot.dropped;
+        if total.is_power_of_two() {
+            let uri = slot.uri.clone();
+            self.log.push(Box::new(move |client| {
+                tracing::warn!(client, uri = &*uri, total, "a message was dropped without a confirmation");
+            }));
+        }
+        let subscriptions = self.output.queue_status(handle).map_or(&[][..], |status| status.subscriptions);
+        if connection == self.link.ended
+            && let Some(subscription) = subscriptions.iter().find(|found| found.id == message.subscription())
+            && slot.window.dropped(subscription, len)
+        {
+            let uri = slot.uri.clone();
+            self.log.push(Box::new(move |client| {
+                tracing::warn!(client, uri = &*uri, "dropped messages fill the limit of their subscription");
+            }));
+            slot.inbox.wake_all();
+        }
     }
 
     /// Ends the consumer and the waiting sends of a queue, and fails its further calls.

@@ -9,9 +9,9 @@ use bmq_codec::session::client::{self, ClientEvent, Settings};
 use tokio::io::{AsyncRead, AsyncReadExt, AsyncWrite, AsyncWriteExt};
 use tokio::time::{Instant, sleep, timeout};
 
-use crate::address::Addresses;
-use crate::shared::Shared;
-use crate::transport::{lost, not_at_end};
+use super::address::Addresses;
+use super::transport::{lost, not_at_end};
+use crate::state::Shared;
 use crate::{Credentials, Error, Options};
 
 /// The most bytes of one read during a login. They fit into the receive buffer of any session.

@@ -8,8 +8,8 @@ use std::task::{Context, Poll, ready};
 
 use futures_core::Stream;
 
-use crate::message::Work;
-use crate::queue::{self, Queue};
+use super::message::Work;
+use super::queue::{self, Queue};
 use crate::{Bytes, Error, Message, MessageGuid, Subscription};
 
 /// A stream of the messages of a queue. Each message goes to one of the clones.

@@ -6,9 +6,7 @@ use bmq_codec::schema::{QueueFlags, StatusCategory};
 use bmq_codec::session::Handle;
 use tokio::sync::oneshot;
 
-use crate::session::Session;
-use crate::shared::Shared;
-use crate::slot::Slot;
+use crate::state::{Session, Shared, Slot};
 use crate::{Client, Error, Refusal, Subscription};
 
 /// Keeps a queue and its client open. Producers, consumers and messages share it.
@@ -96,32 +94,6 @@ impl Drop for Queue {
             }
             session.release(self.handle);
         });
-    }
-}
-
-impl Session {
-    /// Adds a slot. Returns `None` while an earlier queue with this URI closes.
-    fn open(
-        &mut self,
-        uri: &str,
-        flags: QueueFlags,
-        subscriptions: &[Subscription],
-    ) -> Result<Option<Handle>, Error> {
-        self.end.clone().map_or(Ok(()), Err)?;
-        if self.drain.is_some() && flags.contains(QueueFlags::READ) {
-            return Err(Error::Closed);
-        }
-        let is_wanted =
-            self.uris.get(uri).and_then(|handle| self.queues.get(handle)).is_some_and(Slot::is_wanted);
-        let handle = match self.output.open(uri, flags, subscriptions) {
-            Err(error) if error.is_already_open() && is_wanted => return Err(Error::AlreadyOpen),
-            Err(error) if error.is_already_open() || error.is_busy() => return Ok(None),
-            result => result?,
-        };
-        let uri = Arc::<str>::from(uri);
-        self.uris.insert(uri.clone(), handle);
-        self.queues.insert(handle, Slot { uri, flags, ..Slot::default() });
-        Ok(Some(handle))
     }
 }
 

@@ -8,9 +8,9 @@ use bmq_codec::session::Handle;
 use bmq_codec::session::client::{QueueState, Timeout};
 use tokio::time::Instant;
 
+use super::Session;
+use super::losses::Totals;
 use crate::Error;
-use crate::losses::Totals;
-use crate::session::Session;
 
 /// The time for the disconnect after a drain has run out of time. Without it, the broker would count a crash.
 const GRACE: Duration = Duration::from_millis(100);

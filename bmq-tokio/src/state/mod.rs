@@ -1,5 +1,15 @@
 //! The session of the codec, with the calls and consumers that wait for its events.
 
+mod ending;
+mod inbox;
+mod losses;
+mod outbox;
+mod receipt;
+mod shared;
+mod slot;
+mod status;
+mod window;
+
 use std::collections::{BTreeMap, BTreeSet, HashMap};
 use std::sync::Arc;
 
@@ -8,14 +18,18 @@ use bmq_codec::session::Handle;
 use bmq_codec::session::client::{Ack, ClientEvent, Output, Unconfirmed};
 use tokio::time::Instant;
 
-use crate::ending::Drain;
-use crate::inbox::Unclaimed;
-use crate::losses::{Cause, Losses};
-use crate::outbox::{Outbox, ResultSender};
-use crate::shared::{LogLine, Shared};
-use crate::slot::Slot;
-use crate::unheard::{Failure, Unheard};
 use crate::{Counters, Error, Options, PutError, Refusal};
+use ending::Drain;
+pub(crate) use ending::deadline;
+use inbox::Unclaimed;
+use losses::{Cause, Losses};
+pub(crate) use outbox::Waiting;
+use outbox::{Outbox, ResultSender};
+pub use receipt::Receipt;
+use receipt::{Failure, Unheard};
+use shared::LogLine;
+pub(crate) use shared::Shared;
+pub(crate) use slot::Slot;
 
 pub(crate) struct Session {
     pub(crate) log: Vec<LogLine>,

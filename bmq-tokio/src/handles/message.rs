@@ -8,8 +8,8 @@ use bmq_codec::DecodeError;
 use bmq_codec::compression::Inflater;
 use bmq_codec::session::client::Unconfirmed;
 
-use crate::queue::Queue;
-use crate::session::Session;
+use super::queue::Queue;
+use crate::state::Session;
 use crate::{Bytes, Error, OwnedMessage};
 
 /// The longest inflated message whose buffer is kept for the next one.
@@ -136,33 +136,6 @@ impl Drop for Work {
     fn drop(&mut self) {
         let Self { connection, len, .. } = *self;
         self.settle(|session, unconfirmed| session.dropped(&unconfirmed, connection, len));
-    }
-}
-
-impl Session {
-    fn dropped(&mut self, message: &Unconfirmed, connection: u64, len: usize) {
-        self.counters.dropped += 1;
-        let handle = message.queue();
-        let Some(slot) = self.queues.get_mut(&handle).filter(|slot| slot.end.is_none()) else { return };
-        slot.dropped += 1;
-        let total = slot.dropped;
-        if total.is_power_of_two() {
-            let uri = slot.uri.clone();
-            self.log.push(Box::new(move |client| {
-                tracing::warn!(client, uri = &*uri, total, "a message was dropped without a confirmation");
-            }));
-        }
-        let subscriptions = self.output.queue_status(handle).map_or(&[][..], |status| status.subscriptions);
-        if connection == self.link.ended
-            && let Some(subscription) = subscriptions.iter().find(|found| found.id == message.subscription())
-            && slot.window.dropped(subscription, len)
-        {
-            let uri = slot.uri.clone();
-            self.log.push(Box::new(move |client| {
-                tracing::warn!(client, uri = &*uri, "dropped messages fill the limit of their subscription");
-            }));
-            slot.inbox.wake_all();
-        }
     }
 }
 

@@ -1,0 +1,84 @@
+//! The way of a result to its receipt, and the failures that nobody hears because their receipts were dropped.
+
+use std::pin::Pin;
+use std::sync::{Arc, Weak};
+use std::task::{Context, Poll};
+use std::time::Duration;
+
+use tokio::sync::oneshot;
+use tokio::task::coop;
+use tokio::time::Instant;
+
+use super::Session;
+use super::losses::Cause;
+use super::outbox::Outcome;
+use super::shared::Shared;
+use crate::{Error, MessageGuid, PutError};
+
+/// The time without a log line after which the next failure is always logged.
+const QUIET: Duration = Duration::from_secs(10);
+
+/// A future for the GUID of a stored message, or [`Error::Put`].
+///
+/// Dropping it does not affect the message. If the send fails, the client logs that instead. If the client gave the
+/// message up, for example after the [`send_timeout`](crate::Options::send_timeout), [`drain`](crate::Client::drain)
+/// fails too. A refusal by the broker is only logged and [counted](crate::Counters::refused).
+#[derive(Debug)]
+#[must_use = "only the receipt says whether the message was stored"]
+pub struct Receipt(pub(crate) oneshot::Receiver<Outcome>);
+
+impl Future for Receipt {
+    type Output = Result<MessageGuid, Error>;
+
+    fn poll(mut self: Pin<&mut Self>, context: &mut Context<'_>) -> Poll<Self::Output> {
+        // A result that has arrived costs no budget, so that the task does not yield in the middle of a batch.
+        Pin::new(&mut coop::unconstrained(&mut self.0)).poll(context).map(|result| match result {
+            Ok(outcome) => outcome.map_err(|failure| failure.error.into()),
+            Err(_) => Err(PutError::Unknown.into()),
+        })
+    }
+}
+
+impl Drop for Receipt {
+    fn drop(&mut self) {
+        // After this, the driver notices a later failure itself.
+        self.0.close();
+        if let Ok(Err(failure)) = self.0.try_recv()
+            && let Some(shared) = failure.client.upgrade()
+        {
+            shared.lock().report_unheard(*failure);
+        }
+    }
+}
+
+/// The result of a failed send, with all that is needed to report it if nobody takes it from the receipt.
+#[derive(Debug)]
+pub(crate) struct Failure {
+    pub(crate) error: PutError,
+    pub(crate) uri: Arc<str>,
+    /// True if the client gave the message up, and has not counted that yet.
+    pub(crate) fails_drain: bool,
+    pub(crate) client: Weak<Shared>,
+}
+
+#[derive(Default)]
+pub(crate) struct Unheard {
+    total: u64,
+    logged_at: Option<Instant>,
+}
+
+impl Session {
+    pub(crate) fn report_unheard(&mut self, failure: Failure) {
+        let Failure { error, uri, fails_drain, .. } = failure;
+        self.losses.gave_up(fails_drain.into(), Cause::Unheard);
+        let unheard = &mut self.unheard;
+        unheard.total += 1;
+        let total = unheard.total;
+        if total.is_power_of_two() || unheard.logged_at.is_none_or(|at| at.elapsed() >= QUIET) {
+            unheard.logged_at = Some(Instant::now());
+            self.log.push(Box::new(move |client| {
+                tracing::warn!(client, uri = &*uri, %error, total, "a send failed, and its receipt was dropped");
+            }));
+        }
+    }
+}
