@@ -1,4 +1,32 @@
 //! The task that connects, moves the bytes, and tells the session the time.
+//!
+//! # States
+//!
+//! The state is the place at which `run` waits.
+//!
+//! ```text
+//!              a socket is open              the connection ends
+//!   connecting ────────────────► online ─────────────────────────► waiting for the backoff ──► connecting
+//!       │                        │  ▲                                 ▲       │
+//!       │                        └──┘ it leaves a stalled node        │       ▼ the client is closed, or gives up
+//!       └────────────────────────── the attempt fails ────────────────┘      Drop
+//! ```
+//!
+//! `attempts` decides whether and when to try again, and `nodes` decides where.
+//!
+//! # Invariants
+//!
+//! - Only this task reads, writes, and passes the time to the session.
+//! - `turn` runs in every state, so timeouts and `close` also work without a connection.
+//! - The next transmission is taken only when the last one is written. If the connection ends before that, its confirmations
+//!   go back to the session.
+//! - Bytes that have arrived are read before a timer fires, because they may contain the answer.
+//! - Every end passes through `Drop`, also a panic and the end of the runtime. It gives each open call its result.
+//!
+//! # The way of a message
+//!
+//! A handle wakes the driver through `Shared::called`. `turn` takes the bytes from the session, and `online` writes them while
+//! it reads. The next `turn` passes the read to the session, and its events to `ClientState::dispatch`.
 
 mod address;
 mod attempts;
@@ -21,7 +49,7 @@ use tokio::task::{coop, yield_now};
 use tokio::time::{Instant, Sleep, sleep, timeout};
 
 use crate::options::FreshCredentials;
-use crate::state::{Session, Shared};
+use crate::state::{ClientState, Shared};
 use crate::{Credentials, Error, State};
 pub(crate) use address::{Addresses, Custom, Host};
 use attempts::Attempts;
@@ -95,7 +123,7 @@ impl Driver {
             if shared.lock().has_ended_cleanly() {
                 return;
             }
-            let is_searching = shared.lock().link.is_changing_node;
+            let is_searching = shared.lock().connection.is_changing_node;
             let logged_in_at = self.logged_in_at.take();
             let has_left = replacement.is_some();
             // The broker's text may repeat the credentials.
@@ -127,7 +155,7 @@ impl Driver {
             }
             let Some(delay) = self.attempts.next(&error, is_searching, &shared.options) else { return };
             if self.attempts.has_logged_in {
-                shared.state.send_replace(State::Reconnecting(error));
+                shared.published.send_replace(State::Reconnecting(error));
             }
             if self.offline(sleep(delay)).await.is_err() {
                 return;
@@ -169,12 +197,12 @@ impl Driver {
         self.reconnect(credentials)?;
         for answer in login {
             // The node has already got this part of the handshake.
-            drop(self.shared.lock().output.transmit());
+            drop(self.shared.lock().session.transmit());
             self.input.space()[..answer.len()].copy_from_slice(&answer);
             self.turn(answer.len(), Instant::now(), false)?;
         }
         // The lifetime of the credentials began with that login, before the disconnect from the old node.
-        self.shared.lock().output.renew_earlier(opened_at.elapsed());
+        self.shared.lock().session.renew_earlier(opened_at.elapsed());
         let result = self.online(&mut stream).await;
         // TLS announces the end. A dead peer must not delay the next attempt.
         let _ = timeout(Duration::ZERO, stream.shutdown()).await;
@@ -203,7 +231,7 @@ impl Driver {
                 yield_now().await;
                 in_a_row = 0;
             }
-            let next = self.shared.lock().output.renews_at();
+            let next = self.shared.lock().session.renews_at();
             if next.is_some() && next != renews_at {
                 (renews_at, renewal) = (next, self.renewal(next));
             }
@@ -223,14 +251,14 @@ impl Driver {
                 fresh = &mut renewal => {
                     renewal = self.renewal(None);
                     match fresh {
-                        Ok(credentials) => self.shared.lock().output.set_credentials(credentials),
+                        Ok(credentials) => self.shared.lock().session.set_credentials(credentials),
                         Err(_) => tracing::warn!(client = &*self.shared.name, "cannot get new credentials"),
                     }
                 }
             }
             // A heartbeat request waits until after a long message, so a slow broker cannot answer it.
             if (1..unwritten).contains(&self.transmission.remaining()) {
-                self.shared.lock().output.wrote_part();
+                self.shared.lock().session.wrote_part();
             }
         }
     }
@@ -274,30 +302,30 @@ impl Driver {
     /// Passes bytes and time to the session, handles its events, and takes the bytes to send.
     fn turn(&mut self, received: usize, now: Instant, is_online: bool) -> Result<(), Error> {
         let shared = self.shared.clone();
-        let mut session = shared.lock();
+        let mut state = shared.lock();
         let may_transmit = is_online && !self.is_writing;
         if may_transmit {
-            session.link.finished = session.link.taken;
+            state.connection.finished = state.connection.taken;
         }
-        self.receive(received, now, &mut session);
-        let has_logged_in = self.handle_events(&mut session)?;
-        let deadline = session.proceed(now).unwrap_or(now + IDLE);
-        if session.is_overdue() {
+        self.receive(received, now, &mut state);
+        let has_logged_in = self.handle_events(&mut state)?;
+        let deadline = state.proceed(now).unwrap_or(now + IDLE);
+        if state.is_overdue() {
             return Err(lost(UNANSWERED));
         }
         // This starts the timeouts of new requests. Otherwise they are due at once, and `catch_up` reads ahead.
-        self.input.received(0, now - self.start, &mut session.output);
+        self.input.received(0, now - self.start, &mut state.session);
         if may_transmit {
-            session.link.taken = session.last_transmission();
-            session.output.transmit_vectored(&mut self.transmission);
+            state.connection.taken = state.last_transmission();
+            state.session.transmit_vectored(&mut self.transmission);
             self.is_writing = self.transmission.has_remaining();
         }
-        if let count @ 1.. = session.output.take_stall() {
-            session.link.nodes_to_try = count;
+        if let count @ 1.. = state.session.take_stall() {
+            state.connection.nodes_to_try = count;
             shared.stalled.notify_one();
         }
-        let timeout = session.output.deadline().unwrap_or(Duration::MAX).min(now - self.start + IDLE);
-        drop(session);
+        let timeout = state.session.deadline().unwrap_or(Duration::MAX).min(now - self.start + IDLE);
+        drop(state);
         self.due = deadline.min(self.start + timeout);
         // Waking early is cheaper than moving the timer in each turn.
         if self.due < self.timer.deadline() || self.timer.is_elapsed() {
@@ -306,34 +334,34 @@ impl Driver {
         if has_logged_in {
             self.attempts.logged_in();
             self.logged_in_at = Some(now);
-            shared.state.send_replace(State::Connected);
+            shared.published.send_replace(State::Connected);
         }
         shared.changed.notify_waiters();
         Ok(())
     }
 
-    fn receive(&mut self, len: usize, now: Instant, session: &mut Session) {
-        self.input.received(len, now - self.start, &mut session.output);
+    fn receive(&mut self, len: usize, now: Instant, state: &mut ClientState) {
+        self.input.received(len, now - self.start, &mut state.session);
         if len > 0 {
-            session.heard_node();
+            state.heard_node();
         }
     }
 
     /// Returns true if the broker has accepted the client, or the error that ends the connection.
-    fn handle_events(&mut self, session: &mut Session) -> Result<bool, Error> {
+    fn handle_events(&mut self, state: &mut ClientState) -> Result<bool, Error> {
         let mut has_logged_in = false;
         let error = loop {
-            match self.input.next(&mut session.output) {
-                Ok(None) if session.output.has_ended() => {
+            match self.input.next(&mut state.session) {
+                Ok(None) if state.session.has_ended() => {
                     return Err(lost(UNANSWERED));
                 }
                 Ok(None) => return Ok(has_logged_in),
                 Ok(Some(ClientEvent::Connected(broker))) => {
                     let host = broker.host_name;
-                    session.log.push(Box::new(move |client| tracing::info!(client, ?host, "connected")));
-                    session.link.is_connected = true;
-                    session.link.is_changing_node = false;
-                    session.counters.reconnects += u64::from(self.attempts.has_logged_in);
+                    state.log.push(Box::new(move |client| tracing::info!(client, ?host, "connected")));
+                    state.connection.is_connected = true;
+                    state.connection.is_changing_node = false;
+                    state.counters.reconnects += u64::from(self.attempts.has_logged_in);
                     has_logged_in = true;
                 }
                 Ok(Some(ClientEvent::Refused(refusal))) => break Error::Login(refusal),
@@ -341,40 +369,40 @@ impl Driver {
                     if matches!(event, ClientEvent::Ack(Ack { status: Some(_), .. })) {
                         self.attempts.reset_backoff();
                     }
-                    session.dispatch(event, &self.shared);
+                    state.dispatch(event, &self.shared);
                 }
                 Err(error) if error.is_fatal() => break error.into(),
                 Err(error) => {
-                    session
+                    state
                         .log
                         .push(Box::new(move |client| tracing::warn!(client, %error, "skipped an event")));
                 }
             }
         };
         // A refused session would fail the calls that should wait for the next attempt.
-        self.lose_connection(session);
+        self.lose_connection(state);
         Err(error)
     }
 
-    fn lose_connection(&mut self, session: &mut Session) {
+    fn lose_connection(&mut self, state: &mut ClientState) {
         let transmission = mem::take(&mut self.transmission);
-        if mem::take(&mut self.is_writing) && !session.output.is_disconnect_answered() {
-            session.output.recall_transmission(&transmission);
+        if mem::take(&mut self.is_writing) && !state.session.is_disconnect_answered() {
+            state.session.recall_transmission(&transmission);
         }
-        self.input.connection_lost(self.start.elapsed(), &mut session.output);
-        session.connection_lost();
+        self.input.connection_lost(self.start.elapsed(), &mut state.session);
+        state.connection_lost();
     }
 
     /// Starts the handshake, unless the client was closed since the last turn.
     fn reconnect(&mut self, credentials: Option<Credentials>) -> Result<(), Error> {
-        let mut session = self.shared.lock();
-        if session.end.is_some() {
+        let mut state = self.shared.lock();
+        if state.end.is_some() {
             return Err(lost(CLOSED_OFFLINE));
         }
         if let Some(credentials) = credentials {
-            session.output.set_credentials(credentials);
+            state.session.set_credentials(credentials);
         }
-        self.input.reconnect(self.start.elapsed(), &mut session.output);
+        self.input.reconnect(self.start.elapsed(), &mut state.session);
         Ok(())
     }
 
@@ -395,15 +423,15 @@ impl Driver {
 impl Drop for Driver {
     fn drop(&mut self) {
         let shared = self.shared.clone();
-        let mut session = shared.lock();
-        let result = if session.has_ended_cleanly() { Ok(()) } else { self.result.clone() };
-        session.finish(result.clone().err().unwrap_or(Error::Closed));
-        self.lose_connection(&mut session);
-        let _ = self.handle_events(&mut session);
-        let result = session.conclude(result);
-        drop(session);
+        let mut state = shared.lock();
+        let result = if state.has_ended_cleanly() { Ok(()) } else { self.result.clone() };
+        state.finish(result.clone().err().unwrap_or(Error::Closed));
+        self.lose_connection(&mut state);
+        let _ = self.handle_events(&mut state);
+        let result = state.conclude(result);
+        drop(state);
         shared.changed.notify_waiters();
-        shared.state.send_replace(State::Closed(result));
+        shared.published.send_replace(State::Closed(result));
     }
 }
 

@@ -76,11 +76,11 @@ impl<A: Addresses> Nodes<A> {
         let mut failed_rounds = 0_u32;
         'stalls: loop {
             shared.stalled.notified().await;
-            let count = mem::take(&mut shared.lock().link.nodes_to_try);
+            let count = mem::take(&mut shared.lock().connection.nodes_to_try);
             for skipped in 0..count {
                 let index = (self.next + skipped) % self.addresses.count();
                 match log_in(self.addresses.open(index), &shared.options).await {
-                    Ok(fresh) if shared.call(|session| session.leave_node(skipped)) => {
+                    Ok(fresh) if shared.call(|state| state.leave_node(skipped)) => {
                         tracing::warn!(client, "leaving a node that makes no progress");
                         self.next = (index + 1) % self.addresses.count();
                         return fresh;
@@ -104,7 +104,7 @@ impl<A: Addresses> Nodes<A> {
                 sleep(shared.options.delay(failed_rounds)).await;
                 failed_rounds = failed_rounds.saturating_add(1);
                 // The stall may have ended meanwhile. Otherwise the session reports it again.
-                shared.lock().link.nodes_to_try = 0;
+                shared.lock().connection.nodes_to_try = 0;
             }
         }
     }
@@ -142,16 +142,16 @@ async fn log_in<S: AsyncRead + AsyncWrite>(
 ) -> Result<Fresh<S>, Error> {
     let mut fresh = connect(stream, options).await?;
     let settings = Settings { credentials: fresh.credentials.clone(), ..options.settings.clone() };
-    let (mut input, mut output) = client::connect(settings, Duration::ZERO);
+    let (mut input, mut session) = client::connect(settings, Duration::ZERO);
     let login = async {
         while fresh.login.len() < LOGIN_READS {
-            fresh.stream.write_all(&output.transmit()).await?;
+            fresh.stream.write_all(&session.transmit()).await?;
             fresh.stream.flush().await?;
             let space = &mut input.space()[..LOGIN_READ_BYTES];
             let len = not_at_end(fresh.stream.read(space).await)?;
             fresh.login.push(space[..len].to_vec());
-            input.received(len, Duration::ZERO, &mut output);
-            match input.next(&mut output)? {
+            input.received(len, Duration::ZERO, &mut session);
+            match input.next(&mut session)? {
                 Some(ClientEvent::Connected(_)) => return Ok(fresh),
                 Some(ClientEvent::Refused(refusal)) => return Err(Error::Login(refusal)),
                 Some(_) => break,

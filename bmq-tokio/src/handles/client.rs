@@ -7,7 +7,7 @@ use bmq_codec::schema::QueueFlags;
 use tokio::sync::watch;
 
 use super::queue::{self, Queue};
-use crate::state::{Session, Shared};
+use crate::state::{ClientState, Shared};
 use crate::{Consumer, Counters, Error, Fill, Producer, QueueInfo, State, Subscription};
 
 /// A connection to a broker, which is restored when it is lost. Clones share it.
@@ -22,7 +22,7 @@ struct Owner(Arc<Shared>);
 
 impl Drop for Owner {
     fn drop(&mut self) {
-        self.0.call(Session::disconnect);
+        self.0.call(ClientState::disconnect);
     }
 }
 
@@ -104,8 +104,8 @@ impl Client {
     /// Returns the queues with their states.
     #[must_use]
     pub fn queues(&self) -> Vec<QueueInfo> {
-        let session = self.shared().lock();
-        session.queue_states().map(|(slot, state)| QueueInfo { uri: slot.uri.to_string(), state }).collect()
+        let state = self.shared().lock();
+        state.queue_states().map(|(slot, state)| QueueInfo { uri: slot.uri.to_string(), state }).collect()
     }
 
     /// Returns the totals of messages and connections at one moment.
@@ -118,13 +118,13 @@ impl Client {
     /// you await anything.
     #[must_use]
     pub fn state(&self) -> watch::Receiver<State> {
-        self.shared().state.subscribe()
+        self.shared().published.subscribe()
     }
 
     /// Returns the number and the size of the messages that wait for their acknowledgement.
     #[must_use]
     pub fn fill(&self) -> Fill {
-        self.shared().lock().output.fill()
+        self.shared().lock().session.fill()
     }
 
     /// Waits until every earlier send has its result and every earlier confirmation is written, also through an
@@ -146,7 +146,7 @@ impl Client {
     /// If you drop the future, the sends and confirmations continue, and the next flush reports its errors.
     pub async fn flush(&self) -> Result<(), Error> {
         let mut flush = self.shared().lock().start_flush()?;
-        self.shared().retry(|session| session.continue_flush(&mut flush)).await
+        self.shared().retry(|state| state.continue_flush(&mut flush)).await
     }
 
     /// Finishes the work in progress, and closes the client. Call this when your program is asked to stop.
@@ -183,7 +183,7 @@ impl Client {
     /// If you drop the future, the drain continues. Call this method again for its result.
     pub async fn drain(&self) -> Result<(), Error> {
         let shared = self.shared();
-        for handle in shared.call(|session| session.start_drain(shared.options.close_timeout)) {
+        for handle in shared.call(|state| state.start_drain(shared.options.close_timeout)) {
             queue::stop_deliveries(shared, handle);
         }
         self.closed().await
@@ -200,7 +200,7 @@ impl Client {
     /// If the broker did not answer, so that it may have missed confirmations. [`Error::Unfinished`] if this call
     /// gave up a send, if a queue did so after its receipt was dropped, or if any confirmation was never written.
     pub async fn close(&self) -> Result<(), Error> {
-        self.shared().call(Session::disconnect);
+        self.shared().call(ClientState::disconnect);
         self.closed().await
     }
 

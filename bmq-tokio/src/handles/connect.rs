@@ -69,16 +69,16 @@ impl Options {
         let hex: String = id.iter().map(|byte| format!("{byte:02X}")).collect();
         let name = format!("{}/{hex}", self.settings.identity.process_name);
         self.settings.guid_client_id = Some(id);
-        let (mut input, mut output) = client::connect(self.settings.clone(), Duration::ZERO);
-        input.connection_lost(Duration::ZERO, &mut output);
-        output.set_timeout(Timeout::Connect, self.connect_timeout);
-        output.set_timeout(Timeout::Close, self.close_timeout);
-        output.set_timeout(Timeout::Disconnect, self.close_timeout);
+        let (mut input, mut session) = client::connect(self.settings.clone(), Duration::ZERO);
+        input.connection_lost(Duration::ZERO, &mut session);
+        session.set_timeout(Timeout::Connect, self.connect_timeout);
+        session.set_timeout(Timeout::Close, self.close_timeout);
+        session.set_timeout(Timeout::Disconnect, self.close_timeout);
         if !self.stall_timeout.is_zero() {
-            output.detect_stalls(addresses.count(), Some(self.stall_timeout));
+            session.detect_stalls(addresses.count(), Some(self.stall_timeout));
         }
 
-        let shared = Arc::new(Shared::new(output, self, name.into()));
+        let shared = Arc::new(Shared::new(session, self, name.into()));
         let client = Client::new(shared.clone());
         driver::spawn(input, shared, addresses);
         match client.wait_for(|state| !matches!(state, State::Connecting)).await {

@@ -81,12 +81,12 @@ impl Consumer {
 
     /// Confirms a message that was reported as [`Error::Unreadable`], so that the broker deletes it.
     pub fn discard(&self, guid: MessageGuid) {
-        self.queue.shared().call(|session| {
-            let Some(slot) = session.queues.get_mut(&self.queue.handle) else { return };
+        self.queue.shared().call(|state| {
+            let Some(slot) = state.queues.get_mut(&self.queue.handle) else { return };
             let found: Vec<_> =
                 slot.inbox.unreadable.extract_if(.., |message| message.id() == guid).collect();
             for message in found {
-                let _ = session.confirm(message);
+                let _ = state.confirm(message);
             }
         });
     }
@@ -102,18 +102,18 @@ impl Consumer {
         if self.has_ended {
             return Poll::Ready(None);
         }
-        let session = &mut *self.queue.shared().lock();
-        let Some(slot) = session.queues.get_mut(&self.queue.handle) else { return Poll::Ready(None) };
+        let state = &mut *self.queue.shared().lock();
+        let Some(slot) = state.queues.get_mut(&self.queue.handle) else { return Poll::Ready(None) };
         let result = loop {
             match (slot.inbox.pop(), &slot.end) {
-                (Some(Ok((copy, _))), _) if session.output.is_confirmed(&copy) => {}
+                (Some(Ok((copy, _))), _) if state.session.is_confirmed(&copy) => {}
                 (Some(Ok((unconfirmed, bytes))), _) => {
-                    session.counters.delivered += 1;
-                    session.counters.in_work += 1;
+                    state.counters.delivered += 1;
+                    state.counters.in_work += 1;
                     let work = Work {
                         queue: self.queue.clone(),
                         unconfirmed: Some(unconfirmed),
-                        connection: session.link.ended,
+                        connection: state.connection.ended,
                         is_broadcast: slot.inbox.is_broadcast(),
                         len: bytes.len(),
                     };

@@ -9,11 +9,11 @@ use bmq_codec::compression::Inflater;
 use bmq_codec::session::client::Unconfirmed;
 
 use super::queue::Queue;
-use crate::state::Session;
+use crate::state::ClientState;
 use crate::{Bytes, Error, OwnedMessage};
 
 /// The longest inflated message whose buffer is kept for the next one.
-const KEPT: usize = 256 * 1024;
+const KEPT_BYTES: usize = 256 * 1024;
 
 thread_local! {
     // There are far fewer threads than consumers.
@@ -55,8 +55,8 @@ impl Message {
         match decode(bytes, work.queue.shared().options.max_inflated_bytes) {
             Ok(message) => Ok(Self { message, subscription, work }),
             Err(error) => {
-                work.settle(|session, unconfirmed| {
-                    if let Some(slot) = session.queues.get_mut(&unconfirmed.queue()) {
+                work.settle(|state, unconfirmed| {
+                    if let Some(slot) = state.queues.get_mut(&unconfirmed.queue()) {
                         slot.inbox.unreadable.push(unconfirmed);
                     }
                 });
@@ -92,7 +92,7 @@ impl Message {
     /// # Errors
     /// If the queue or the client is closed, or the queue was not restored. The broker delivers the message again.
     pub fn try_confirm(mut self) -> Result<(), Error> {
-        self.work.settle(Session::confirm).unwrap_or(Ok(()))
+        self.work.settle(ClientState::confirm).unwrap_or(Ok(()))
     }
 }
 
@@ -100,7 +100,7 @@ impl Message {
 fn decode(bytes: Bytes, limit: usize) -> Result<OwnedMessage, DecodeError> {
     INFLATER.with_borrow_mut(|inflater| {
         let result = OwnedMessage::from_push(bytes, inflater, limit);
-        if result.is_err() || inflater.inflated().len() > KEPT {
+        if result.is_err() || inflater.inflated().len() > KEPT_BYTES {
             *inflater = Inflater::new();
         }
         result
@@ -117,14 +117,14 @@ impl Deref for Message {
 
 impl Work {
     /// Ends the work. A broadcast message needs no further step.
-    fn settle<T>(&mut self, step: impl FnOnce(&mut Session, Unconfirmed) -> T) -> Option<T> {
+    fn settle<T>(&mut self, step: impl FnOnce(&mut ClientState, Unconfirmed) -> T) -> Option<T> {
         let unconfirmed = self.unconfirmed.take()?;
         let shared = self.queue.shared();
-        let mut session = shared.lock();
-        session.counters.in_work -= 1;
-        let result = (!self.is_broadcast).then(|| step(&mut session, unconfirmed));
-        let wakes_driver = result.is_some() || session.drain.is_some();
-        drop(session);
+        let mut state = shared.lock();
+        state.counters.in_work -= 1;
+        let result = (!self.is_broadcast).then(|| step(&mut state, unconfirmed));
+        let wakes_driver = result.is_some() || state.drain.is_some();
+        drop(state);
         if wakes_driver {
             shared.called.notify_one();
         }
@@ -135,7 +135,7 @@ impl Work {
 impl Drop for Work {
     fn drop(&mut self) {
         let Self { connection, len, .. } = *self;
-        self.settle(|session, unconfirmed| session.dropped(&unconfirmed, connection, len));
+        self.settle(|state, unconfirmed| state.dropped(&unconfirmed, connection, len));
     }
 }
 

@@ -7,7 +7,7 @@ use tokio::sync::oneshot;
 use tokio::task::coop;
 
 use super::queue::Queue;
-use crate::state::{Session, Waiting, deadline};
+use crate::state::{ClientState, Waiting, deadline};
 use crate::{Bytes, Error, MessageGuid, NewProperty, Receipt};
 
 /// Sends messages to a queue, in the order in which the calls are first polled.
@@ -76,13 +76,13 @@ impl Producer {
     ) -> Result<Receipt, Error> {
         let shared = self.0.shared();
         let payload = tight(payload.into());
-        let started = shared.call(|session| match self.put(session, properties, &payload) {
+        let started = shared.call(|state| match self.put(state, properties, &payload) {
             Err(Error::Full) => {
                 let (accepted, answer) = oneshot::channel();
                 let properties = properties.iter().map(|property| (*property).into()).collect();
                 let deadline = deadline(shared.options.send_timeout);
                 let send = Waiting { properties, payload, len: 0, deadline, accepted };
-                Started::Waiting(session.outbox.wait(self.0.handle, send), answer)
+                Started::Waiting(state.outbox.wait(self.0.handle, send), answer)
             }
             result => Started::Done(result),
         });
@@ -112,21 +112,21 @@ impl Producer {
         payload: impl Into<Bytes>,
     ) -> Result<Receipt, Error> {
         let payload = tight(payload.into());
-        self.0.shared().call(|session| self.put(session, properties, &payload))
+        self.0.shared().call(|state| self.put(state, properties, &payload))
     }
 
     fn put(
         &self,
-        session: &mut Session,
+        state: &mut ClientState,
         properties: &[NewProperty<'_>],
         payload: &Bytes,
     ) -> Result<Receipt, Error> {
-        session.slot(self.0.handle)?;
-        if !session.takes_sends() {
+        state.slot(self.0.handle)?;
+        if !state.takes_sends() {
             return Err(Error::Closed);
         }
         let timeout = self.0.shared().options.send_timeout;
-        session.outbox.put(&mut session.output, self.0.handle, properties, payload, timeout)
+        state.outbox.put(&mut state.session, self.0.handle, properties, payload, timeout)
     }
 
     /// Returns the URI of the queue.
@@ -165,6 +165,6 @@ struct Place<'s>(&'s Queue, u64);
 impl Drop for Place<'_> {
     fn drop(&mut self) {
         // The next send may fit now. Dropping a payload can run the application's code, so that follows the lock.
-        drop(self.0.shared().call(|session| session.outbox.withdraw(self.0.handle, self.1)));
+        drop(self.0.shared().call(|state| state.outbox.withdraw(self.0.handle, self.1)));
     }
 }

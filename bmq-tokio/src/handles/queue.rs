@@ -6,7 +6,7 @@ use bmq_codec::schema::{QueueFlags, StatusCategory};
 use bmq_codec::session::Handle;
 use tokio::sync::oneshot;
 
-use crate::state::{Session, Shared, Slot};
+use crate::state::{ClientState, Shared, Slot};
 use crate::{Client, Error, Refusal, Subscription};
 
 /// Keeps a queue and its client open. Producers, consumers and messages share it.
@@ -24,19 +24,19 @@ impl Queue {
         flags: QueueFlags,
         subscriptions: &[Subscription],
     ) -> Result<Arc<Self>, Error> {
-        Self::join(client, |session| session.open(uri, flags, subscriptions)).await
+        Self::join(client, |state| state.open(uri, flags, subscriptions)).await
     }
 
     /// Returns the queue of any producer with this URI, or opens one.
     pub(crate) async fn share(client: &Client, uri: &str) -> Result<Arc<Self>, Error> {
-        let find = |session: &mut Session| {
+        let find = |state: &mut ClientState| {
             let writes = |slot: &Slot| slot.end.is_none() && slot.flags.contains(QueueFlags::WRITE);
             let handle =
-                match session.uris.get(uri).filter(|handle| session.queues.get(handle).is_some_and(writes)) {
+                match state.uris.get(uri).filter(|handle| state.queues.get(handle).is_some_and(writes)) {
                     Some(handle) => Some(*handle),
-                    None => session.open(uri, QueueFlags::WRITE, &[])?,
+                    None => state.open(uri, QueueFlags::WRITE, &[])?,
                 };
-            if let Some(slot) = handle.and_then(|handle| session.queues.get_mut(&handle)) {
+            if let Some(slot) = handle.and_then(|handle| state.queues.get_mut(&handle)) {
                 // A consumer's queue must close in the end, to give its messages back.
                 slot.is_kept = slot.flags == QueueFlags::WRITE;
             }
@@ -48,11 +48,11 @@ impl Queue {
     /// Becomes an owner of the queue that `find` returns, and waits until that has opened.
     async fn join(
         client: &Client,
-        mut find: impl FnMut(&mut Session) -> Result<Option<Handle>, Error>,
+        mut find: impl FnMut(&mut ClientState) -> Result<Option<Handle>, Error>,
     ) -> Result<Arc<Self>, Error> {
-        let request = client.shared().retry(|session| {
-            let Some(handle) = find(session)? else { return Ok(None) };
-            let slot = session.slot(handle)?;
+        let request = client.shared().retry(|state| {
+            let Some(handle) = find(state)? else { return Ok(None) };
+            let slot = state.slot(handle)?;
             slot.owners += 1;
             let answer = (!slot.was_open).then(|| {
                 let (sender, answer) = oneshot::channel();
@@ -75,9 +75,9 @@ impl Queue {
     }
 
     pub(crate) async fn close(&self) {
-        self.shared().call(|session| session.close_queue(self.handle));
+        self.shared().call(|state| state.close_queue(self.handle));
         let is_closed =
-            |session: &mut Session| Ok((!session.closing.contains_key(&self.handle)).then_some(()));
+            |state: &mut ClientState| Ok((!state.closing.contains_key(&self.handle)).then_some(()));
         let _ = self.shared().retry(is_closed).await;
         // A client that is closing takes no further calls, and waits for the acknowledgements itself.
         if self.shared().lock().end.is_some() {
@@ -88,11 +88,11 @@ impl Queue {
 
 impl Drop for Queue {
     fn drop(&mut self) {
-        self.shared().call(|session| {
-            if let Some(slot) = session.queues.get_mut(&self.handle) {
+        self.shared().call(|state| {
+            if let Some(slot) = state.queues.get_mut(&self.handle) {
                 slot.owners -= 1;
             }
-            session.release(self.handle);
+            state.release(self.handle);
         });
     }
 }
@@ -118,17 +118,17 @@ pub(crate) async fn configure(
         Ok(slot.configurations)
     })?;
     loop {
-        let request = shared.retry(|session| {
-            if session.slot(handle)?.configurations != number {
+        let request = shared.retry(|state| {
+            if state.slot(handle)?.configurations != number {
                 let message = "a later call replaced the subscriptions".into();
                 return Err(Error::Queue(Refusal { category: StatusCategory::E_CANCELED, message }));
             }
-            match session.output.configure(handle, subscriptions) {
+            match state.session.configure(handle, subscriptions) {
                 Err(error) if error.is_busy() => return Ok(None),
                 result => result?,
             }
             let (sender, answer) = oneshot::channel();
-            session.slot(handle)?.configured.push_back(sender);
+            state.slot(handle)?.configured.push_back(sender);
             Ok(Some(answer))
         });
         let result = request.await?.await.map_err(|_| Error::Closed)?;

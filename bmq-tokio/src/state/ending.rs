@@ -8,7 +8,7 @@ use bmq_codec::session::Handle;
 use bmq_codec::session::client::{QueueState, Timeout};
 use tokio::time::Instant;
 
-use super::Session;
+use super::ClientState;
 use super::losses::Totals;
 use crate::Error;
 
@@ -43,10 +43,10 @@ pub(crate) struct Flush {
     is_written: bool,
 }
 
-impl Session {
+impl ClientState {
     /// Returns the number of the transmission that contains the last bytes so far.
     pub(crate) fn last_transmission(&self) -> u64 {
-        self.link.taken + u64::from(self.output.fill().unsent_bytes > 0)
+        self.connection.taken + u64::from(self.session.fill().unsent_bytes > 0)
     }
 
     pub(crate) fn start_flush(&mut self) -> Result<Flush, Error> {
@@ -63,17 +63,17 @@ impl Session {
     pub(crate) fn continue_flush(&mut self, flush: &mut Flush) -> Result<Option<()>, Error> {
         if !flush.is_written {
             // A lost connection gives its unwritten confirmations back.
-            flush.target.take_if(|(ended, _)| *ended != self.link.ended);
-            if flush.target.is_none() && self.output.held_confirmations() == 0 {
-                flush.target = Some((self.link.ended, self.last_transmission()));
+            flush.target.take_if(|(ended, _)| *ended != self.connection.ended);
+            if flush.target.is_none() && self.session.held_confirmations() == 0 {
+                flush.target = Some((self.connection.ended, self.last_transmission()));
             }
             flush.is_written =
-                flush.target.is_some_and(|(_, transmission)| self.link.finished >= transmission);
+                flush.target.is_some_and(|(_, transmission)| self.connection.finished >= transmission);
         }
         if !flush.is_written || !self.outbox.has_finished(flush.epoch) {
             return Ok(None);
         }
-        self.losses.flush(flush.reported, self.output.lost_confirmations()).map(Some)
+        self.losses.flush(flush.reported, self.session.lost_confirmations()).map(Some)
     }
 
     /// Ends the streams. Returns the queues whose deliveries must be stopped.
@@ -111,14 +111,14 @@ impl Session {
             phase = Phase::Flushing;
         }
         if phase == Phase::Flushing && self.end.is_none() && self.is_flushed() {
-            if !self.link.is_connected {
+            if !self.connection.is_connected {
                 phase = Phase::DoneOffline;
             }
             self.close_stopping_queues();
             if let Some(deadline) = deadline {
                 // A queue that does not close must leave time for the disconnect.
                 let left = deadline.saturating_duration_since(now);
-                self.output.set_timeout(Timeout::Disconnect, left + GRACE / 2);
+                self.session.set_timeout(Timeout::Disconnect, left + GRACE / 2);
             }
             self.disconnect();
         }
@@ -126,7 +126,7 @@ impl Session {
             phase = if phase == Phase::Expired { Phase::Overdue } else { Phase::Expired };
             deadline = Some(now + GRACE);
             // Half of it is for the last acknowledgements.
-            self.output.set_timeout(Timeout::Disconnect, GRACE / 2);
+            self.session.set_timeout(Timeout::Disconnect, GRACE / 2);
             self.disconnect();
         }
         let drain = self.drain.as_mut()?;
@@ -139,14 +139,14 @@ impl Session {
     /// overtake that request, and the broker would log a warning.
     fn close_stopping_queues(&mut self) {
         for handle in self.queues.keys().copied().collect::<Vec<_>>() {
-            if self.output.queue_state(handle) == Some(QueueState::Configuring) {
+            if self.session.queue_state(handle) == Some(QueueState::Configuring) {
                 self.close_queue(handle);
             }
         }
     }
 
     fn sent_confirmations(&self) -> u64 {
-        let unsent = self.output.held_confirmations() as u64 + self.output.lost_confirmations();
+        let unsent = self.session.held_confirmations() as u64 + self.session.lost_confirmations();
         self.confirmations.saturating_sub(unsent)
     }
 
@@ -154,25 +154,25 @@ impl Session {
     /// only the answer to the disconnect will do.
     pub(crate) fn heard_node(&mut self) {
         let sent = self.drain.as_ref().map_or(self.sent_confirmations(), |drain| drain.earlier_confirmations);
-        self.link.settled_confirmations = self.link.settled_confirmations.max(sent);
+        self.connection.settled_confirmations = self.connection.settled_confirmations.max(sent);
     }
 
     /// Counts the confirmations that a lost connection has written. A later connection cannot prove that they arrived.
     pub(crate) fn count_unproven_confirmations(&mut self) {
         let sent = self.sent_confirmations();
-        let settled = mem::replace(&mut self.link.settled_confirmations, sent);
+        let settled = mem::replace(&mut self.connection.settled_confirmations, sent);
         let Some(drain) = &mut self.drain else { return };
         drain.earlier_confirmations = 0;
         // After the disconnect was asked for, its answer decides.
-        if self.link.is_connected && self.end.is_none() {
+        if self.connection.is_connected && self.end.is_none() {
             self.losses.unproven_confirmations += sent.saturating_sub(settled);
         }
     }
 
     fn is_flushed(&self) -> bool {
         self.outbox.has_finished(u64::MAX)
-            && self.output.held_confirmations() == 0
-            && self.link.finished >= self.last_transmission()
+            && self.session.held_confirmations() == 0
+            && self.connection.finished >= self.last_transmission()
     }
 
     /// Returns true if the driver must end without waiting for the broker any longer.
@@ -182,7 +182,7 @@ impl Session {
 
     /// Returns true if the client has ended in order, although it may have lost work before.
     pub(crate) fn has_ended_cleanly(&self) -> bool {
-        self.output.is_disconnect_answered()
+        self.session.is_disconnect_answered()
             || self.drain.as_ref().is_some_and(|drain| drain.phase == Phase::DoneOffline)
     }
 
@@ -207,12 +207,12 @@ impl Session {
         for handle in self.queues.keys().copied().collect::<Vec<_>>() {
             self.end_queue(handle, &error);
         }
-        self.output.disconnect();
+        self.session.disconnect();
     }
 
     /// Adds the lost work to the result of the connection.
     pub(crate) fn conclude(&self, connection: Result<(), Error>) -> Result<(), Error> {
-        let confirmations = self.output.lost_confirmations();
+        let confirmations = self.session.lost_confirmations();
         match self.drain {
             Some(_) => self.losses.drain(confirmations).and(connection),
             None => connection.and(self.losses.close(confirmations)),

@@ -1,4 +1,38 @@
-//! The session of the codec, with the calls and consumers that wait for its events.
+//! The state under the lock: the session of the codec, with the calls and consumers that wait for its events.
+//!
+//! # States
+//!
+//! The session has the states of the connection and of each queue. This module adds those of the end, in `ending`:
+//!
+//! ```text
+//!             drain               no job is in work            all is written and acknowledged
+//!   running ─────────► Working ─────────────────────► Flushing ───────────────────────────────► ending
+//!      │                  └──────── the time is up ──────┴──► Expired ──► Overdue                 ▲
+//!      └──────────────────────────── close, or the last handle is dropped ────────────────────────┘
+//! ```
+//!
+//! Every way to end calls `finish`, which sets `end` and disconnects the session; an expired drain does too. The driver then
+//! stops, and its `Drop` publishes the result that `conclude` computes. A new way to end needs only a call of `finish`.
+//!
+//! # Invariants
+//!
+//! - Nothing awaits under the lock, and nothing logs there: a subscriber of `tracing` may use this client. Push to `log`.
+//! - This module has no clock of its own, and does no I/O. After a change, a handle must wake the driver: `Shared::call` does.
+//! - Each queue of the application has a [`Slot`]. It stays while a handle exists, and afterwards while closing could lose work.
+//! - Each accepted send gets one result. If its receipt was dropped, a failure is logged and counted in [`Losses`].
+//! - `connection_lost` clears everything that belongs to one connection, also in the slots.
+//!
+//! # The way of a message
+//!
+//! `Producer::post` passes a message to the [`Outbox`], which gives it to the session, or keeps it until there is room. The driver
+//! writes it, reads the ACK, and calls `dispatch`, which sends the result to the [`Receipt`].
+//!
+//! `dispatch` also copies each delivery into the inbox of its slot, and wakes one consumer. That consumer decodes it outside the
+//! lock. `Message::confirm` calls the session through `confirm`, and the driver writes the confirmation.
+//!
+//! # Adding a timer
+//!
+//! Check it in `proceed`, and add its deadline to the result. The driver calls `proceed` in each turn, also without a connection.
 
 mod ending;
 mod inbox;
@@ -31,10 +65,11 @@ use shared::LogLine;
 pub(crate) use shared::Shared;
 pub(crate) use slot::Slot;
 
-pub(crate) struct Session {
+pub(crate) struct ClientState {
     pub(crate) log: Vec<LogLine>,
-    pub(crate) output: Output,
-    pub(crate) link: Link,
+    /// The session of the codec, which has all rules of the protocol.
+    pub(crate) session: Output,
+    pub(crate) connection: ConnectionInfo,
     pub(crate) outbox: Outbox,
     pub(crate) queues: BTreeMap<Handle, Slot>,
     /// The newest slot of each URI.
@@ -56,9 +91,9 @@ pub(crate) struct Session {
     pub(crate) end: Option<Error>,
 }
 
-/// What the driver knows of the connection.
+/// The facts about connections that the driver records for the other parts.
 #[derive(Default)]
-pub(crate) struct Link {
+pub(crate) struct ConnectionInfo {
     pub(crate) is_connected: bool,
     /// The number of addresses that the search for another node should try next.
     pub(crate) nodes_to_try: usize,
@@ -74,12 +109,12 @@ pub(crate) struct Link {
     pub(crate) settled_confirmations: u64,
 }
 
-impl Session {
-    pub(crate) fn new(output: Output) -> Self {
+impl ClientState {
+    pub(crate) fn new(session: Output) -> Self {
         Self {
             log: Vec::new(),
-            output,
-            link: Link::default(),
+            session,
+            connection: ConnectionInfo::default(),
             outbox: Outbox::default(),
             queues: BTreeMap::new(),
             uris: HashMap::new(),
@@ -106,7 +141,7 @@ impl Session {
 
     /// Does the work that the events of a turn have made possible. Returns the time at which more is due.
     pub(crate) fn proceed(&mut self, now: Instant) -> Option<Instant> {
-        let expired = self.outbox.proceed(&mut self.output, now);
+        let expired = self.outbox.proceed(&mut self.session, now);
         self.counters.never_sent += expired;
         self.losses.gave_up(expired, Cause::Failed);
         self.log_failed_reopens();
@@ -117,12 +152,12 @@ impl Session {
     }
 
     fn log_failed_reopens(&mut self) {
-        if self.logged_reopens == self.output.failed_reopens() {
+        if self.logged_reopens == self.session.failed_reopens() {
             return;
         }
-        self.logged_reopens = self.output.failed_reopens();
+        self.logged_reopens = self.session.failed_reopens();
         for (handle, slot) in &mut self.queues {
-            if let Some(refusal) = self.output.queue_status(*handle).and_then(|status| status.refusal)
+            if let Some(refusal) = self.session.queue_status(*handle).and_then(|status| status.refusal)
                 && !std::mem::replace(&mut slot.has_logged_refusal, true)
             {
                 let uri = slot.uri.clone();
@@ -136,16 +171,16 @@ impl Session {
 
     /// Returns false if the stall has ended.
     pub(crate) fn leave_node(&mut self, skipped: usize) -> bool {
-        self.link.is_changing_node = self.output.leave_node(skipped);
-        self.link.is_changing_node
+        self.connection.is_changing_node = self.session.leave_node(skipped);
+        self.connection.is_changing_node
     }
 
     pub(crate) fn connection_lost(&mut self) {
-        self.link.nodes_to_try = 0;
+        self.connection.nodes_to_try = 0;
         self.count_unproven_confirmations();
-        self.link.is_connected = false;
-        self.link.ended += 1;
-        self.link.finished = self.link.taken;
+        self.connection.is_connected = false;
+        self.connection.ended += 1;
+        self.connection.finished = self.connection.taken;
         for slot in self.queues.values_mut() {
             slot.inbox.discard_repeatable();
             slot.window = Default::default();
@@ -174,7 +209,7 @@ impl Session {
     }
 
     fn acknowledged(&mut self, ack: &Ack, shared: &Arc<Shared>) {
-        let outcome = self.output.outcome(ack);
+        let outcome = self.session.outcome(ack);
         *match outcome {
             Ok(_) => &mut self.counters.acknowledged,
             Err(PutError::Refused(_)) => &mut self.counters.refused,
@@ -210,9 +245,9 @@ impl Session {
     fn delivered(&mut self, unconfirmed: Unconfirmed, message: &PushMessage<'_>, options: &Options) {
         let handle = unconfirmed.queue();
         let Some(slot) = self.queues.get_mut(&handle).filter(|slot| !slot.inbox.is_stopped()) else { return };
-        let limit = self.output.is_broadcast(handle).then_some(options.max_broadcast_bytes);
+        let limit = self.session.is_broadcast(handle).then_some(options.max_broadcast_bytes);
         slot.window.delivered(message.bytes().len());
-        slot.inbox.push((unconfirmed, self.output.copy_message(message)), limit);
+        slot.inbox.push((unconfirmed, self.session.copy_message(message)), limit);
         self.unclaimed.watch(handle, &mut slot.inbox);
     }
 

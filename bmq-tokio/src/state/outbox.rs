@@ -53,7 +53,7 @@ impl Outbox {
     /// Passes a message to the session, unless it would overtake a waiting one.
     pub(crate) fn put(
         &mut self,
-        output: &mut Output,
+        session: &mut Output,
         handle: Handle,
         properties: &[NewProperty<'_>],
         payload: &Bytes,
@@ -62,7 +62,7 @@ impl Outbox {
         if self.head(handle).is_some() {
             return Err(Error::Full);
         }
-        match output.put_shared(handle, properties, payload, PutOptions::default().timeout(timeout)) {
+        match session.put_shared(handle, properties, payload, PutOptions::default().timeout(timeout)) {
             Ok(number) => Ok(self.receipt(number, self.epoch)),
             Err(session::Error::Full) => Err(Error::Full),
             Err(error) => Err(error.into()),
@@ -115,7 +115,7 @@ impl Outbox {
     }
 
     /// Passes waiting sends to the session, oldest first. Returns the number of those that have timed out.
-    pub(crate) fn proceed(&mut self, output: &mut Output, now: Instant) -> u64 {
+    pub(crate) fn proceed(&mut self, session: &mut Output, now: Instant) -> u64 {
         if self.receipts.capacity() > KEPT_RECEIPTS && self.receipts.capacity() / 8 > self.receipts.len() {
             self.receipts.shrink_to_fit();
         }
@@ -128,7 +128,7 @@ impl Outbox {
             let result = if send.deadline.is_some_and(|deadline| deadline <= now) {
                 expired += 1;
                 Err(PutError::NeverSent.into())
-            } else if let Some(result) = send.put(output, handle, now) {
+            } else if let Some(result) = send.put(session, handle, now) {
                 result.map(|number| self.receipt(number, epoch))
             } else {
                 continue;
@@ -174,16 +174,16 @@ impl Outbox {
 
 impl Waiting {
     /// Returns the number of the message; `None` if it does not fit yet.
-    fn put(&mut self, output: &mut Output, handle: Handle, now: Instant) -> Option<Result<u64, Error>> {
+    fn put(&mut self, session: &mut Output, handle: Handle, now: Instant) -> Option<Result<u64, Error>> {
         // Encoding a long message in each turn would cost far more.
-        if !output.fits(handle, self.len.max(1)) {
+        if !session.fits(handle, self.len.max(1)) {
             return None;
         }
         let properties: Vec<_> = self.properties.iter().map(OwnedProperty::as_new).collect();
         let timeout = self.deadline.map_or(Duration::ZERO, |deadline| deadline - now);
-        match output.put_shared(handle, &properties, &self.payload, PutOptions::default().timeout(timeout)) {
+        match session.put_shared(handle, &properties, &self.payload, PutOptions::default().timeout(timeout)) {
             Err(session::Error::Full) => {
-                self.len = output.refused_len();
+                self.len = session.refused_len();
                 None
             }
             result => Some(result.map_err(Error::from)),

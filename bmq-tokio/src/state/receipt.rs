@@ -9,7 +9,7 @@ use tokio::sync::oneshot;
 use tokio::task::coop;
 use tokio::time::Instant;
 
-use super::Session;
+use super::ClientState;
 use super::losses::Cause;
 use super::outbox::Outcome;
 use super::shared::Shared;
@@ -67,7 +67,7 @@ pub(crate) struct Unheard {
     logged_at: Option<Instant>,
 }
 
-impl Session {
+impl ClientState {
     pub(crate) fn report_unheard(&mut self, failure: Failure) {
         let Failure { error, uri, fails_drain, .. } = failure;
         self.losses.gave_up(fails_drain.into(), Cause::Unheard);

@@ -1,4 +1,4 @@
-//! The lock around the session. Handles call the session directly, and then wake the driver.
+//! The lock around the state. Handles change the state directly, and then wake the driver.
 
 use std::mem;
 use std::ops::{Deref, DerefMut};
@@ -7,15 +7,16 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use bmq_codec::session::client::Output;
 use tokio::sync::{Notify, watch};
 
-use super::Session;
+use super::ClientState;
 use crate::{Error, Options, State};
 
 pub(crate) struct Shared {
-    session: Mutex<Session>,
+    state: Mutex<ClientState>,
     /// The name of the client in log lines.
     pub(crate) name: Arc<str>,
     pub(crate) options: Options,
-    pub(crate) state: watch::Sender<State>,
+    /// The state of the connection as the application sees it.
+    pub(crate) published: watch::Sender<State>,
     /// Wakes the driver after a call.
     pub(crate) called: Notify,
     /// Wakes waiting calls after a turn of the driver.
@@ -30,9 +31,9 @@ pub(crate) struct Shared {
 /// of the client.
 pub(crate) type LogLine = Box<dyn FnOnce(&str) + Send>;
 
-/// The locked session. Dropping it unlocks the session, and then logs.
+/// The locked state. Dropping it unlocks the state, and then logs.
 pub(crate) struct Locked<'s> {
-    session: MutexGuard<'s, Session>,
+    state: MutexGuard<'s, ClientState>,
     // Fields are dropped in this order.
     log: Log<'s>,
 }
@@ -43,12 +44,12 @@ struct Log<'s> {
 }
 
 impl Shared {
-    pub(crate) fn new(output: Output, options: Options, name: Arc<str>) -> Self {
+    pub(crate) fn new(session: Output, options: Options, name: Arc<str>) -> Self {
         Self {
-            session: Mutex::new(Session::new(output)),
+            state: Mutex::new(ClientState::new(session)),
             name,
             options,
-            state: watch::Sender::new(State::Connecting),
+            published: watch::Sender::new(State::Connecting),
             called: Notify::new(),
             changed: Notify::new(),
             stalled: Notify::new(),
@@ -58,12 +59,12 @@ impl Shared {
 
     #[inline]
     pub(crate) fn lock(&self) -> Locked<'_> {
-        let session = self.session.lock().unwrap_or_else(PoisonError::into_inner);
-        Locked { session, log: Log { client: &self.name, lines: Vec::new() } }
+        let state = self.state.lock().unwrap_or_else(PoisonError::into_inner);
+        Locked { state, log: Log { client: &self.name, lines: Vec::new() } }
     }
 
     /// Makes a call that may have bytes to send.
-    pub(crate) fn call<T>(&self, call: impl FnOnce(&mut Session) -> T) -> T {
+    pub(crate) fn call<T>(&self, call: impl FnOnce(&mut ClientState) -> T) -> T {
         let result = call(&mut self.lock());
         self.called.notify_one();
         result
@@ -72,7 +73,7 @@ impl Shared {
     /// Repeats a call after each turn of the driver, until it has a result.
     pub(crate) async fn retry<T>(
         &self,
-        mut call: impl FnMut(&mut Session) -> Result<Option<T>, Error>,
+        mut call: impl FnMut(&mut ClientState) -> Result<Option<T>, Error>,
     ) -> Result<T, Error> {
         loop {
             // This comes first, so that no change is missed.
@@ -88,24 +89,24 @@ impl Shared {
 }
 
 impl Deref for Locked<'_> {
-    type Target = Session;
+    type Target = ClientState;
 
-    fn deref(&self) -> &Session {
-        &self.session
+    fn deref(&self) -> &ClientState {
+        &self.state
     }
 }
 
 impl DerefMut for Locked<'_> {
-    fn deref_mut(&mut self) -> &mut Session {
-        &mut self.session
+    fn deref_mut(&mut self) -> &mut ClientState {
+        &mut self.state
     }
 }
 
 impl Drop for Locked<'_> {
     #[inline]
     fn drop(&mut self) {
-        if !self.session.log.is_empty() {
-            self.log.lines = mem::take(&mut self.session.log);
+        if !self.state.log.is_empty() {
+            self.log.lines = mem::take(&mut self.state.log);
         }
     }
 }

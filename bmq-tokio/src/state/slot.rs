@@ -9,7 +9,7 @@ use bmq_codec::session::Handle;
 use bmq_codec::session::client::Unconfirmed;
 use tokio::sync::oneshot;
 
-use super::Session;
+use super::ClientState;
 use super::inbox::Inbox;
 use super::losses::Cause;
 use super::window::Window;
@@ -47,7 +47,7 @@ impl Slot {
     }
 }
 
-impl Session {
+impl ClientState {
     /// Adds a slot. Returns `None` while an earlier queue with this URI closes.
     pub(crate) fn open(
         &mut self,
@@ -61,7 +61,7 @@ impl Session {
         }
         let is_wanted =
             self.uris.get(uri).and_then(|handle| self.queues.get(handle)).is_some_and(Slot::is_wanted);
-        let handle = match self.output.open(uri, flags, subscriptions) {
+        let handle = match self.session.open(uri, flags, subscriptions) {
             Err(error) if error.is_already_open() && is_wanted => return Err(Error::AlreadyOpen),
             Err(error) if error.is_already_open() || error.is_busy() => return Ok(None),
             result => result?,
@@ -74,7 +74,7 @@ impl Session {
 
     pub(crate) fn confirm(&mut self, message: Unconfirmed) -> Result<(), Error> {
         let handle = message.queue();
-        let result = self.output.try_confirm(message);
+        let result = self.session.try_confirm(message);
         self.confirmations += 1;
         let transmission = self.last_transmission();
         let Some(slot) = self.queues.get_mut(&handle) else { return Err(Error::Closed) };
@@ -105,8 +105,8 @@ impl Session {
                 tracing::warn!(client, uri = &*uri, total, "a message was dropped without a confirmation");
             }));
         }
-        let subscriptions = self.output.queue_status(handle).map_or(&[][..], |status| status.subscriptions);
-        if connection == self.link.ended
+        let subscriptions = self.session.queue_status(handle).map_or(&[][..], |status| status.subscriptions);
+        if connection == self.connection.ended
             && let Some(subscription) = subscriptions.iter().find(|found| found.id == message.subscription())
             && slot.window.dropped(subscription, len)
         {
@@ -131,7 +131,7 @@ impl Session {
     pub(crate) fn close_queue(&mut self, handle: Handle) {
         self.end_queue(handle, &Error::Closed);
         // This fails only if the queue or the session has ended already.
-        if self.output.close(handle).is_ok() {
+        if self.session.close(handle).is_ok() {
             let uri = self.queues.get(&handle).map(|slot| slot.uri.clone());
             self.closing.insert(handle, uri.unwrap_or_default());
         }
@@ -166,16 +166,16 @@ impl Session {
         if self
             .queues
             .get(&handle)
-            .is_some_and(|slot| slot.end.is_none() && slot.confirmed_in > self.link.finished)
+            .is_some_and(|slot| slot.end.is_none() && slot.confirmed_in > self.connection.finished)
         {
             return true;
         }
-        self.output.queue_status(handle).is_some_and(|status| {
+        self.session.queue_status(handle).is_some_and(|status| {
             let is_ignored =
                 status.refusal.is_some_and(|refusal| refusal.category == StatusCategory::E_TIMEOUT);
             let has_confirmations = status.held_confirmations > 0 && !is_ignored;
             // Without a connection, closing would fail the messages at once.
-            let keeps_messages = self.drain.is_some() || self.link.is_changing_node;
+            let keeps_messages = self.drain.is_some() || self.connection.is_changing_node;
             has_confirmations || (keeps_messages && status.pending_messages > 0)
         })
     }

@@ -2,14 +2,14 @@
 
 use bmq_codec::session::{Handle, client};
 
-use super::{Session, Slot};
+use super::{ClientState, Slot};
 use crate::{Counters, Error, QueueState};
 
-impl Session {
+impl ClientState {
     pub(crate) fn counters(&self) -> Counters {
         Counters {
             sent: self.outbox.sent,
-            lost_confirmations: self.output.lost_confirmations(),
+            lost_confirmations: self.session.lost_confirmations(),
             ..self.counters
         }
     }
@@ -17,7 +17,7 @@ impl Session {
     pub(crate) fn is_ready(&self) -> bool {
         let is_down =
             |(_, state): (&Slot, _)| matches!(state, QueueState::Restoring(_) | QueueState::Failed(_));
-        self.link.is_connected
+        self.connection.is_connected
             && self.end.is_none()
             && self.drain.is_none()
             && !self.queue_states().any(is_down)
@@ -29,7 +29,7 @@ impl Session {
     }
 
     fn queue_state(&self, handle: Handle, slot: &Slot) -> QueueState {
-        match (&slot.end, self.output.queue_status(handle)) {
+        match (&slot.end, self.session.queue_status(handle)) {
             (Some(Error::Closed), _) => QueueState::Closed,
             (Some(error), _) => QueueState::Failed(error.clone()),
             _ if !slot.was_open => QueueState::Opening,
