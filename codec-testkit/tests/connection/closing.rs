@@ -160,10 +160,7 @@ pub fn a_congested_server_closes_although_a_timer_is_due<P: Protocol>() {
     assert!(world.produce(1000));
     world.turn(Client, [0, 500]);
     world.run_sides(&[Server], 5 * SECOND);
-    for number in 100..104 {
-        assert!(P::deliver(world.server.session_mut(), world.consumer.unwrap(), number, 900_000));
-        world.wait(Server, NOTHING);
-    }
+    congest(&mut world);
     world.server.session_mut().set_limits(SessionLimits::new().with_input_timeout(MOMENT));
     assert!(world.close());
     world.run_sides(&[Server], 31 * SECOND);
@@ -215,4 +212,55 @@ fn a_blazingmq_broker_does_not_wait_for_acknowledgements_after_a_disconnect() {
     Bmq::disconnect(world.client.session_mut());
     world.run(2 * SECOND);
     assert_eq!(world.server_end, Some(End::Clean));
+}
+
+/// Gives the server more bytes to write than its client takes.
+fn congest<P: Protocol>(world: &mut World<P>) {
+    for number in 100..104 {
+        assert!(P::deliver(world.server.session_mut(), world.consumer.unwrap(), number, 900_000));
+        world.wait(Server, NOTHING);
+    }
+}
+
+pub fn a_congested_server_whose_client_has_left_starts_to_close_although_a_timer_is_due<P: Protocol>() {
+    let mut world = World::<P>::ready();
+    assert!(world.produce(1000));
+    world.turn(Client, [0, 500]);
+    world.run_sides(&[Server], 5 * SECOND);
+    assert!(world.deliver(200_000));
+    world.network.up.is_shut_down = true;
+    world.wait(Server, [usize::MAX, 0]);
+    for number in 100..104 {
+        assert!(P::deliver(world.server.session_mut(), world.consumer.unwrap(), number, 900_000));
+    }
+    world.server.session_mut().set_limits(SessionLimits::new().with_input_timeout(MOMENT));
+    world.run_sides(&[Server], 31 * SECOND);
+    assert!(world.server_end.is_some());
+}
+
+#[test]
+fn a_congested_server_is_closing_as_soon_as_its_session_has_failed() {
+    let mut world = World::<Bmq>::ready();
+    congest(&mut world);
+    for _ in 0..400 {
+        world.now += SECOND;
+        (0..2).for_each(|_| _ = world.turn(Server, NOTHING));
+        assert_eq!(world.server.is_closing(), world.server.session().has_ended());
+    }
+    assert_eq!(world.server_end, Some(End::Session));
+}
+
+#[test]
+fn bytes_after_a_disconnect_leave_the_end_clean() {
+    fn check<P: Protocol>() {
+        let mut world = World::<P>::ready();
+        P::disconnect(world.client.session_mut());
+        world.turn(Client, ALL);
+        world.network.up.bytes.extend([0, 0]);
+        world.run(MOMENT);
+        assert_eq!(world.server_end, Some(End::Clean));
+    }
+    // MessageX has no message for a disconnect.
+    check::<Bmq>();
+    check::<Fila>();
 }

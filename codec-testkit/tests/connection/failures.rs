@@ -5,7 +5,7 @@ use std::time::Duration;
 use codec_common::session::{Progress, Session};
 
 use crate::network::Side::{Client, Server};
-use crate::protocols::{Bmq, Fila, Protocol};
+use crate::protocols::{Bmq, Fila, Outcome, Protocol};
 use crate::world::{ALL, End, SECOND, World};
 use crate::{MOMENT, NOTHING, answered, owing};
 
@@ -209,4 +209,32 @@ fn blazingmq_does_not_repeat_the_confirmations_that_were_written() {
     (0..2).for_each(|_| _ = world.turn(Client, ALL));
     world.client.lost(world.now);
     assert_eq!(world.client.session().held_confirmations(), 0);
+}
+
+pub fn a_paused_client_without_a_connection_gets_its_results_before_the_end<P: Protocol>() {
+    let mut world = World::<P>::new();
+    assert!(world.produce(10));
+    world.network.is_cut = true;
+    world.run_sides(&[Client], MOMENT);
+    world.client.session_mut().pause_reading();
+    P::disconnect(world.client.session_mut());
+    assert!(matches!(world.client.wait(world.now), Ok(Some(_))));
+    while world.event(Client) {}
+    assert_eq!(world.outcomes[&1], Outcome::NeverSent);
+}
+
+pub fn a_server_whose_socket_is_gone_takes_its_events_however_late<P: Protocol>() {
+    let mut world = World::<P>::ready();
+    assert!(world.produce(10));
+    world.turn(Client, ALL);
+    assert!(world.produce(1000));
+    world.turn(Client, [0, 500]);
+    world.wait(Server, ALL);
+    world.server.lost(world.now);
+    for _ in 0..3 {
+        world.now += 1000 * SECOND;
+        world.wait(Server, NOTHING);
+    }
+    world.run_sides(&[Server], MOMENT);
+    assert_eq!((world.stored.len(), world.server_end), (1, Some(End::Lost)));
 }

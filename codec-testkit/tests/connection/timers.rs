@@ -186,3 +186,27 @@ fn a_paused_server_offers_its_heartbeat_at_once_and_keeps_the_time() {
     assert!(!wait.write.is_empty());
     assert_eq!(world.server.wait(world.now).unwrap().unwrap().timeout, timeout);
 }
+
+#[test]
+fn a_call_times_out_without_a_connection_even_if_nobody_takes_events() {
+    let mut world = owing::<Bmq>();
+    world.network.is_cut = true;
+    world.run(MOMENT);
+    assert_eq!(world.client.session().fill().pending, 3);
+    world.now += 3600 * SECOND;
+    world.wait(Client, NOTHING);
+    assert_eq!(world.client.session().fill().pending, 0);
+}
+
+#[test]
+fn reads_do_not_count_as_progress_of_a_blocked_write() {
+    let mut world = World::<Bmq>::ready();
+    world.client.session_mut().detect_stalls(2, Some(10 * SECOND));
+    assert!(world.produce(1000));
+    // Only the server's heartbeats move.
+    for _ in 0..25 {
+        (0..3).for_each(|_| _ = world.turn(Client, [usize::MAX, 0]));
+        world.run_sides(&[Server], SECOND);
+    }
+    assert_eq!(world.client.session_mut().take_stall(), 1);
+}

@@ -240,6 +240,7 @@ impl<S: Session> Connection<S> {
 
     /// Returns true if the session has an event although it gets no more input. An answer can cause one.
     fn has_late_events(&self) -> bool {
+        // #[gamma::skip(logical.and_remove_left, reason = "only speed: one more call of `next_event`")]
         !self.session.has_ended() && self.session.deadline().is_some_and(|due| due <= self.session_time)
     }
 
@@ -282,7 +283,6 @@ impl<S: Session> Connection<S> {
         self.socket = Socket::default();
         self.phase = Phase::Open { reconnects: false };
         self.has_events = true;
-        self.deadline = None;
     }
 
     /// Runs the timers of a client without a connection. Returns true if there may be events.
@@ -290,10 +290,11 @@ impl<S: Session> Connection<S> {
     pub(super) fn has_offline_events(&mut self, now: Duration) -> bool {
         let Role::Client { has_disconnected, .. } = self.session.connection_role() else { return false };
         let is_due = self.session.deadline().is_some_and(|deadline| deadline <= now);
+        // #[gamma::skip(cond.always_true, reason = "only speed")]
         if is_due {
-            self.session_time = now;
             self.session.timed_out(now);
         }
+        // The deadline of a paused session does not show its events, but the results of a disconnect must come before the end.
         self.has_events = is_due || (has_disconnected && !self.session.has_ended());
         self.has_events
     }

@@ -121,6 +121,7 @@ impl<S: Session> Connection<S> {
 
     fn pass_time(&mut self, now: Duration) {
         self.session_time = now;
+        // #[gamma::skip(cond.always_true, logical, reason = "only speed: `run_timers` goes on to run the timers that are due")]
         if self.is_client() && self.session.wants_input() {
             // This starts the timeouts of new calls, but runs no timer.
             self.session.received(&mut self.input, 0, now);
