@@ -5,6 +5,9 @@ use super::{Output, Timeout};
 use codec_common::session::Fill;
 use core::time::Duration;
 
+/// A quarter of all correlation ids, so that a free one is easy to find.
+const MAX_MESSAGES: usize = 1 << 22;
+
 /// # Limits
 impl Output {
     /// Returns how many messages wait for their [`Ack`](super::Ack), and their size.
@@ -32,7 +35,7 @@ impl Output {
         let limits = self.guard.limits.get();
         // Messages without an acknowledgement occupy only the send buffer.
         self.channel.outgoing.len() <= max_bytes.saturating_add(CONGESTED_BYTES).min(limits.max_unsent())
-            && self.unacknowledged.len() < limits.max_requests()
+            && self.unacknowledged.len() < limits.max_requests().min(MAX_MESSAGES)
     }
 
     /// Gives back the memory of a burst. Call this when all events are taken.

@@ -68,6 +68,7 @@ impl Output {
         payload: &Bytes,
         options: PutOptions,
     ) -> Result<u64, Error> {
+        // #[gamma::skip(cond, reason = "only speed")]
         let min = if self.channel.outgoing.len() < BACKLOG { SHARED } else { SHARED_IN_BACKLOG };
         self.accept(handle, properties, payload, (payload.len() >= min).then_some(payload), options)
     }
@@ -101,6 +102,7 @@ impl Output {
         };
         let mut event = PutBuilder::new(store.buffer());
         if options.compresses.unwrap_or(self.settings.compresses) {
+            // #[gamma::skip(stmt, reason = "only memory")]
             self.has_deflated_much |= payload.len() > CONGESTED_BYTES;
             event.push_compressed(&put, self.deflater.get_or_insert_default())?;
             shared = None;
@@ -111,8 +113,10 @@ impl Output {
         }
         let event = PutEvent { bytes: Secret(event.into_buffer()), payload: Secret(shared.cloned()) };
         let is_extra = !self.has_room(event.len());
+        // #[gamma::skip(logical.and_remove_left, reason = "only speed")]
         if is_extra && !self.fits(handle, event.len()) {
             self.refused_len = event.len();
+            // #[gamma::skip(stmt, reason = "only speed")]
             self.unacknowledged.recycle(event);
             return Err(Error::Full);
         }
@@ -164,6 +168,7 @@ impl Output {
 
     /// Sends the messages that waited for a queue to open.
     pub(super) fn send_backlog(&mut self, handle: Handle) {
+        // #[gamma::skip(logical.and_remove_right, reason = "only speed")]
         let queue = self.queues.get(handle).filter(|queue| self.link.is_up() && !queue.backlog.is_empty());
         let Some(deduplication) = queue.map(|queue| queue.deduplication) else { return };
         // The timers run after the received events, which is too late to prevent a repetition.
@@ -201,6 +206,7 @@ impl Output {
 
     #[inline]
     pub(super) fn acknowledged(&mut self, ack: &AckMessage) {
+        // #[gamma::skip(cond.always_true, reason = "only speed")]
         if self.stalls.has_left() { self.acknowledged_after_leaving(ack) } else { self.finish_message(ack) }
     }
 
@@ -256,6 +262,7 @@ impl Output {
     #[inline]
     fn report(&mut self, message: Message, guid: MessageGuid, status: Option<AckStatus>) -> Option<Handle> {
         let Message { handle, number, event, .. } = message;
+        // #[gamma::skip(stmt, reason = "only speed")]
         self.unacknowledged.recycle(event);
         self.events.push_back(ClientEvent::Ack(Ack { handle, number, guid, status }));
         let queue = self.queues.get_mut(handle)?;
@@ -265,6 +272,7 @@ impl Output {
             queue.remote.has_ack = true;
             self.channel.silence.note_progress();
         }
+        // #[gamma::skip(logical, reason = "only speed")]
         (queue.goal == Goal::Close && queue.backlog.is_empty()).then_some(handle)
     }
 }

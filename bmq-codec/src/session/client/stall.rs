@@ -60,9 +60,12 @@ impl Output {
 
     #[inline]
     pub(super) fn note_delivery(&mut self, handle: Handle) {
-        // A leader without a quorum still passes broadcasts on, so they are no progress. The first two conditions only
-        // save the lookup of the queue.
-        if self.stalls.is_detecting() && !self.channel.silence.has_progress() && !self.is_broadcast(handle) {
+        // #[gamma::skip(cond.always_false, logical, reason = "only speed: this saves a lookup for each message")]
+        if !self.stalls.is_detecting() || self.channel.silence.has_progress() {
+            return;
+        }
+        // A leader without a quorum still passes broadcasts on, so they are no progress.
+        if !self.is_broadcast(handle) {
             self.channel.silence.note_progress();
         }
     }

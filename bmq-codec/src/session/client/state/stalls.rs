@@ -206,8 +206,9 @@ impl Stalls {
         let mut found = None;
         let mut is_new_trouble = false;
         let has_timeout = mem::take(&mut silence.has_timeout);
-        for handle in queues.handles() {
-            let Some(queue) = queues.get(handle) else { continue };
+        for (handle, queue) in
+            queues.handles().into_iter().filter_map(|handle| Some((handle, queues.get(handle)?)))
+        {
             let has_timed_out = has_timeout && silence.expired_queue == Some(handle);
             if !has_timed_out && !waits_for_node(queue) {
                 continue;

@@ -10,9 +10,6 @@ use codec_common::Secret;
 use codec_common::session::{IdMap, Pending, earlier};
 use core::time::Duration;
 
-/// A quarter of all correlation ids, so that a free one is easy to find.
-const MAX_MESSAGES: usize = 1 << 22;
-
 /// The number of messages without an acknowledgement whose refusal can still be reported.
 const MAX_UNTRACKED: usize = 1 << 16;
 
@@ -96,6 +93,7 @@ impl Unacknowledged {
     }
 
     pub(crate) fn set_time_limit(&mut self, id: MessageGuid, limit: Duration) {
+        // #[gamma::skip(cond.always_true, reason = "only memory")]
         if !limit.is_zero() {
             self.time_limits.insert(id, (), limit);
         }
@@ -131,6 +129,7 @@ impl Unacknowledged {
 
     #[inline]
     pub(crate) fn forget_failures(&mut self) {
+        // #[gamma::skip(cond.always_true, reason = "only speed")]
         if !self.never_sent.is_empty() {
             self.never_sent.clear();
         }
@@ -139,14 +138,12 @@ impl Unacknowledged {
     /// Returns true if an event of `len` bytes fits. The first one always fits.
     #[inline]
     pub(crate) fn has_room(&self, len: usize, max_bytes: usize) -> bool {
-        self.messages.len() < MAX_MESSAGES && (self.bytes == 0 || self.bytes.saturating_add(len) <= max_bytes)
+        self.bytes == 0 || self.bytes.saturating_add(len) <= max_bytes
     }
 
     /// Returns true if an event of `len` bytes fits beyond the limit. The first one always fits.
     pub(crate) fn has_extra_room(&self, len: usize, max_bytes: usize) -> bool {
-        self.messages.len() < MAX_MESSAGES
-            && (self.extra_bytes == 0
-                || self.extra_bytes.saturating_add(len) <= max_bytes.max(MIN_EXTRA_BYTES))
+        self.extra_bytes == 0 || self.extra_bytes.saturating_add(len) <= max_bytes.max(MIN_EXTRA_BYTES)
     }
 
     /// Returns the id of the next message.
@@ -181,12 +178,14 @@ impl Unacknowledged {
         let len = message.event.len();
         // A small message must not occupy the buffer of a large one, which the limit would not count.
         let Secret(buffer) = &mut message.event.bytes;
+        // #[gamma::skip(stmt, reason = "only memory")]
         buffer.shrink_to(buffer.len().saturating_mul(4));
         self.bytes = self.bytes.saturating_add(len);
         if message.is_extra {
             self.extra_bytes = self.extra_bytes.saturating_add(len);
         }
         self.messages.insert(id, message, timeout);
+        // #[gamma::skip(stmt, reason = "only memory")]
         self.is_large |= self.messages.len() > KEPT_ENTRIES;
     }
 
@@ -203,6 +202,7 @@ impl Unacknowledged {
 
     #[inline]
     pub(crate) fn release_memory(&mut self) {
+        // #[gamma::skip(cond.always_false, logical.and_remove_left, stmt, reason = "only memory")]
         if self.is_large && self.messages.is_empty() {
             self.messages = Pending::default();
             self.time_limits = Pending::default();
@@ -211,6 +211,7 @@ impl Unacknowledged {
     }
 
     /// Forgets the messages without an acknowledgement, whose refusal cannot come on another connection.
+    // #[gamma::skip(stmt, reason = "only memory")]
     pub(crate) fn clear_untracked(&mut self) {
         self.untracked = IdMap::default();
         self.untracked_order = VecDeque::new();
@@ -240,6 +241,7 @@ impl Unacknowledged {
 
     #[inline]
     fn stop_time_limit(&mut self, id: MessageGuid) {
+        // #[gamma::skip(cond.always_true, reason = "only speed")]
         if !self.time_limits.is_empty() {
             self.time_limits.remove(id);
         }
@@ -275,6 +277,7 @@ impl Unacknowledged {
     #[inline]
     pub(crate) fn buffer(&mut self) -> Vec<u8> {
         let Secret(buffer) = self.spare.pop().unwrap_or_default();
+        // #[gamma::skip(stmt, reason = "only speed")]
         self.spare_bytes = self.spare_bytes.saturating_sub(buffer.capacity());
         buffer
     }
@@ -322,6 +325,7 @@ impl Backlog {
     pub(crate) fn removed(&mut self) {
         debug_assert!(self.len > 0);
         self.len = self.len.saturating_sub(1);
+        // #[gamma::skip(cond.always_false, stmt, reason = "only memory")]
         if self.len == 0 {
             self.entries.clear();
             self.entries.shrink_to(1024);
@@ -412,5 +416,51 @@ mod tests {
         assert!(backlog.entries.len() < 20);
         assert_eq!((store.untracked.len(), store.spare.len()), (MAX_UNTRACKED, MAX_SPARE_BYTES / 9));
         assert_eq!(store.buffer().capacity(), 9);
+    }
+
+    #[test]
+    fn a_correlation_id_that_is_used_again_forgets_its_old_message() {
+        let mut store = Unacknowledged::new(None);
+        let (id, _) = add(&mut store);
+        let message = store.remove(id).unwrap();
+        store.untrack(id, message);
+        store.last_correlation_id = 0;
+        assert_eq!((add(&mut store).0, store.remove_untracked(id)), (id, None));
+    }
+
+    /// Returns two sent messages of one queue, and the id of the second. The first has left the store.
+    fn second_of_two() -> (Unacknowledged, Backlog, MessageGuid) {
+        let mut store = Unacknowledged::new(Some(Guids { client_id: [1; 6], began: Duration::ZERO }));
+        let mut backlog = Backlog::default();
+        let [first, second] = [(); 2].map(|()| {
+            let (id, number) = (store.next_id(Duration::ZERO), store.take_number());
+            let mut message = Message { transmission: Some(1), ..message(number) };
+            message.event.bytes.0.resize(48, 0);
+            backlog.push(id, number, &store);
+            store.insert(id, message, Duration::ZERO);
+            id
+        });
+        store.remove(first);
+        backlog.removed();
+        (store, backlog, second)
+    }
+
+    #[test]
+    fn a_backlog_skips_the_messages_that_have_left() {
+        let (store, mut backlog, second) = second_of_two();
+        assert_eq!(backlog.ids(&store), [second]);
+        let (store, mut backlog, _) = second_of_two();
+        assert_eq!(backlog.count_sent(&store), 1);
+    }
+
+    #[test]
+    fn a_message_gets_a_new_guid_each_time_although_the_clock_stands_still() {
+        let (mut store, mut backlog, second) = second_of_two();
+        let mut guids = BTreeSet::from([second]);
+        for _ in 0..2 {
+            assert!(backlog.rename_oldest(&mut store, Duration::ZERO).is_some());
+            guids.extend(backlog.ids(&store));
+        }
+        assert_eq!(guids.len(), 3);
     }
 }

@@ -47,6 +47,8 @@ pub struct Peer {
     /// The verdicts on the next requests; `None` accepts.
     pub refusals: VecDeque<Option<StatusCategory>>,
     pub is_full: bool,
+    /// True if all queues open as broadcast queues, whatever their names.
+    pub is_broadcast: bool,
     /// True once the client has left a node.
     pub was_left: bool,
     /// The queues that have stored nothing since then. This node may be a leader without a quorum.
@@ -151,7 +153,7 @@ impl Peer {
                 *other != handle && open.uri != uri && open.uri.split('?').next() == uri.split('?').next()
             );
         }
-        let flags = RoutingFlags(if uri.contains("broadcast") { 7 } else { 2 });
+        let flags = RoutingFlags(if self.is_broadcast || uri.contains("broadcast") { 7 } else { 2 });
         self.connection.handles.insert(
             handle,
             Open { uri, flags: parameters.flags, subscriptions: Vec::new(), has_subscribed: false },

@@ -3,7 +3,10 @@
 mod contract;
 mod laws;
 mod long;
+mod restoring;
 mod rig;
+mod sending;
+mod stalls;
 
 use bmq_codec::build::authentication_event;
 use bmq_codec::compression::Inflater;

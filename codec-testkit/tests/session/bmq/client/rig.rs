@@ -86,6 +86,35 @@ impl Rig {
         self
     }
 
+    /// Sends the oldest answer that the broker holds back.
+    pub fn answer_one(&mut self) -> &mut Self {
+        self.turn().peer.release(0);
+        self.turn()
+    }
+
+    /// Sends all answers, but drops the acknowledgements of one queue.
+    pub fn answer_except(&mut self, stuck: Handle) -> &mut Self {
+        loop {
+            self.turn().peer.connection.held.retain(|(queue, _)| *queue != Some(stuck.queue_id));
+            if self.peer.connection.held.is_empty() {
+                return self;
+            }
+            self.peer.release(0);
+        }
+    }
+
+    pub fn put_with(&mut self, handle: Handle, payload: &str, options: PutOptions) -> &mut Self {
+        self.output.put_with(handle, &[], payload.as_bytes(), options).unwrap();
+        self
+    }
+
+    /// Forgets what the broker and the application have got so far.
+    pub fn forget(&mut self) -> &mut Self {
+        self.turn();
+        (self.peer.log, self.events) = Default::default();
+        self
+    }
+
     pub fn wait(&mut self, seconds: u32) -> &mut Self {
         self.turn().now += SECOND * seconds;
         self.peer.connection.wire.extend(HEARTBEAT_RSP);

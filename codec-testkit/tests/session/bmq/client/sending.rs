@@ -1,0 +1,95 @@
+//! The bytes of a message, its room in the session, and its end.
+
+use super::rig::{Rig, SECOND};
+use bmq_codec::schema::QueueFlags;
+use bmq_codec::session::Error;
+use bmq_codec::session::client::*;
+use bmq_codec::{MessageGuid, NewProperty, PutFlags, PutMessage, SchemaId};
+use std::time::Duration;
+
+fn properties() -> [NewProperty<'static>; 1] {
+    [NewProperty::new("price", 950.into())]
+}
+
+/// Takes the bytes to send, which must be one message.
+fn sent(rig: &mut Rig) -> PutMessage<'static> {
+    PutMessage::decode(&rig.output.transmit().leak()[8..]).unwrap()
+}
+
+/// Takes the next event, which must be the result of a message.
+fn next_ack(input: &mut Input, output: &mut Output) -> Ack {
+    let Ok(Some(ClientEvent::Ack(ack))) = input.next(output) else { panic!("no result") };
+    ack
+}
+
+#[test]
+fn only_properties_for_a_new_broker_have_a_schema_id() {
+    for (is_old, count, expected) in
+        [(false, 1, SchemaId::NO_SCHEMA), (false, 0, SchemaId(0)), (true, 1, SchemaId(0))]
+    {
+        let (mut rig, queue) = Rig::with("bmq://d/q");
+        rig.peer.is_old = is_old;
+        rig.reconnect(0).answer().output.put(queue, &properties()[..count], b"a").unwrap();
+        assert_eq!(sent(&mut rig).schema_id(), expected);
+    }
+}
+
+#[test]
+fn an_old_broker_after_a_reconnect_costs_only_the_messages_with_new_properties() {
+    for (is_old, sent, events) in [(false, "put put", "Ack Ack"), (true, "put", "Unknown Ack")] {
+        let (mut rig, queue) = Rig::with("bmq://d/q");
+        rig.output.put(queue, &properties(), b"a").unwrap();
+        rig.put(queue, "b").forget().peer.is_old = is_old;
+        rig.reconnect(0).answer();
+        rig.expect(&format!("open configure {sent}"), &format!("Connected Opened {events}"));
+    }
+}
+
+#[test]
+fn a_message_without_an_acknowledgement_asks_for_none_and_leaves_no_timer() {
+    let (mut rig, queue) = Rig::with("bmq://d/q");
+    rig.put_with(queue, "a", PutOptions::default().without_ack().timeout(SECOND));
+    assert!(!sent(&mut rig).flags().contains(PutFlags::ACK_REQUESTED));
+    assert_eq!(rig.output.deadline(), None);
+}
+
+#[test]
+fn an_expired_message_reports_its_guid_and_leaves_nothing() {
+    let (mut rig, queue) = Rig::with("bmq://d/q");
+    let guid = sent(rig.put_with(queue, "a", PutOptions::default().timeout(SECOND * 1000))).guid();
+    rig.output.timed_out(Duration::ZERO);
+    rig.output.timed_out(SECOND * 60);
+    assert_eq!(next_ack(&mut rig.input, &mut rig.output).guid, guid);
+    assert_eq!((rig.output.fill().stored_bytes, rig.output.deadline()), (0, None));
+}
+
+#[test]
+fn a_failed_message_without_a_guid_reports_none_and_counts_as_never_sent_for_one_turn() {
+    let (mut input, mut output) = connect(Settings { guid_client_id: None, ..Settings::new([1; 6]) }, SECOND);
+    let queue = output.open("bmq://d/q", QueueFlags::WRITE, &[]).unwrap();
+    output.put_with(queue, &[], b"a", PutOptions::default().timeout(SECOND)).unwrap();
+    output.timed_out(SECOND);
+    output.timed_out(SECOND * 2);
+    let ack = next_ack(&mut input, &mut output);
+    assert_eq!((ack.guid, output.outcome(&ack)), (MessageGuid::UNSET, Err(PutError::NeverSent)));
+    output.timed_out(SECOND * 3);
+    assert_eq!(output.outcome(&ack), Err(PutError::Unknown));
+}
+
+#[test]
+fn a_closing_queue_goes_on_when_its_last_message_expires() {
+    let (mut rig, queue) = Rig::with("bmq://d/q");
+    rig.put_with(queue, "a", PutOptions::default().timeout(SECOND)).output.close(queue).unwrap();
+    rig.answer_except(queue).expect("put stop", "");
+    rig.wait(1).expect("final", "Unknown");
+}
+
+#[test]
+fn the_second_limit_takes_one_message_of_any_size_and_returns_only_with_its_result() {
+    let (mut rig, first) = Rig::with("bmq://d/first");
+    let [second, third] = ["bmq://d/second", "bmq://d/third"].map(|uri| rig.open(uri));
+    rig.answer().put(first, &"a".repeat(100_000)).turn().put(second, &"b".repeat(70_000));
+    assert!(!rig.turn().output.fits(third, 10));
+    rig.answer_except(second);
+    assert_eq!(rig.output.put(third, &[], b"c"), Err(Error::Full));
+}
