@@ -198,6 +198,17 @@ mod tests {
         assert_eq!(connections, [2, 1]);
     }
 
+    #[tokio::test]
+    async fn only_the_first_connection_gets_extra_turns_for_the_addresses_of_a_name() {
+        let [first, second] = [(); 2].map(|()| mini_broker::MiniBroker::start().unwrap());
+        let name: &'static [SocketAddr] = Box::leak(Box::new([first.bmq_address(), second.bmq_address()]));
+        let client = Options::new().max_reconnects(0).start(vec![Host::new(name)]).await.unwrap();
+        let mut state = client.state();
+        drop(first);
+        state.changed().await.unwrap();
+        assert!(matches!(*state.borrow(), crate::State::Closed(Err(_))));
+    }
+
     /// Connects to a name whose first address hangs. The function for credentials works once, and then fails
     /// `failures` times. Returns whether the client is ready, and the time of each call of that function.
     async fn connect_without_credentials(

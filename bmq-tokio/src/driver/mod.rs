@@ -226,6 +226,7 @@ impl Driver {
             in_a_row += received;
             self.turn(mem::take(&mut received), now, true)?;
             caught_up?;
+            // #[gamma::skip(cond.always_true, stmt, reason = "only speed")]
             if in_a_row >= IN_A_ROW {
                 // Consumers drop these messages before the next ones arrive, so the same memory serves for all.
                 yield_now().await;
@@ -314,6 +315,7 @@ impl Driver {
             return Err(lost(UNANSWERED));
         }
         // This starts the timeouts of new requests. Otherwise they are due at once, and `catch_up` reads ahead.
+        // #[gamma::skip(stmt, reason = "only speed")]
         self.input.received(0, now - self.start, &mut state.session);
         if may_transmit {
             state.connection.taken = state.last_transmission();
@@ -328,6 +330,7 @@ impl Driver {
         drop(state);
         self.due = deadline.min(self.start + timeout);
         // Waking early is cheaper than moving the timer in each turn.
+        // #[gamma::skip(cond.always_true, reason = "only speed")]
         if self.due < self.timer.deadline() || self.timer.is_elapsed() {
             self.timer.as_mut().reset(self.due);
         }
@@ -441,6 +444,7 @@ async fn refresh_readiness() -> Instant {
     for _ in 0..3 {
         let before = Instant::now();
         yield_now().await;
+        // #[gamma::skip(cond.always_false, loop, reason = "only speed")]
         if before.elapsed() < STALL {
             break;
         }

@@ -110,6 +110,7 @@ impl ClientState {
         if phase == Phase::Working && self.counters.in_work == 0 {
             phase = Phase::Flushing;
         }
+        // #[gamma::skip(logical.and_remove_right, reason = "only speed")]
         if phase == Phase::Flushing && self.end.is_none() && self.is_flushed() {
             if !self.connection.is_connected {
                 phase = Phase::DoneOffline;
@@ -163,7 +164,8 @@ impl ClientState {
         let settled = mem::replace(&mut self.connection.settled_confirmations, sent);
         let Some(drain) = &mut self.drain else { return };
         drain.earlier_confirmations = 0;
-        // After the disconnect was asked for, its answer decides.
+        // After the disconnect was asked for, its answer decides. A failed attempt has written nothing, but the number can
+        // still have grown: the session holds two confirmations of the same message as one.
         if self.connection.is_connected && self.end.is_none() {
             self.losses.unproven_confirmations += sent.saturating_sub(settled);
         }

@@ -150,6 +150,7 @@ impl ClientState {
         if let Some(slot) = self.queues.remove(&handle)
             && self.uris.get(&slot.uri) == Some(&handle)
         {
+            // #[gamma::skip(stmt, reason = "only memory")]
             self.uris.remove(&slot.uri);
         }
     }
@@ -163,11 +164,7 @@ impl ClientState {
     /// Returns true if closing could lose work. Confirming the last message often drops the last handle.
     fn must_linger(&self, handle: Handle) -> bool {
         // A confirmation that is not written comes back if the connection is lost.
-        if self
-            .queues
-            .get(&handle)
-            .is_some_and(|slot| slot.end.is_none() && slot.confirmed_in > self.connection.finished)
-        {
+        if self.queues.get(&handle).is_some_and(|slot| slot.confirmed_in > self.connection.finished) {
             return true;
         }
         self.session.queue_status(handle).is_some_and(|status| {

@@ -52,3 +52,41 @@ fn fills(dropped: u64, delivered: u64, limit: i64) -> bool {
     let limit = u64::try_from(limit).unwrap_or(0);
     delivered >= limit && dropped > limit - limit.div_ceil(5)
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn limit(max_unconfirmed_messages: i64) -> Subscription {
+        Subscription { max_unconfirmed_messages, ..Subscription::default() }
+    }
+
+    /// Returns a window whose limit of 10 is filled by nine dropped messages.
+    fn filled() -> Window {
+        let mut window = Window::default();
+        (0..10).for_each(|_| window.delivered(1));
+        assert!((0..8).all(|_| !window.dropped(&limit(10), 1)) && window.dropped(&limit(10), 1));
+        window
+    }
+
+    #[test]
+    fn a_broker_that_has_not_reached_the_limit_keeps_delivering() {
+        let mut window = Window::default();
+        (0..9).for_each(|_| window.delivered(1));
+        assert!((0..9).all(|_| !window.dropped(&limit(10), 1)));
+    }
+
+    #[test]
+    fn later_drops_update_an_error_that_waits_but_cause_no_second_one() {
+        let mut window = filled();
+        assert_eq!((window.dropped(&limit(10), 1), window.stalled.take()), (false, Some(10)));
+        assert_eq!((window.dropped(&limit(10), 1), window.stalled), (false, None));
+    }
+
+    #[test]
+    fn a_drop_for_another_subscription_leaves_the_error_alone() {
+        let mut window = filled();
+        window.dropped(&Subscription { id: 7, ..limit(10) }, 1);
+        assert_eq!(window.stalled, Some(9));
+    }
+}

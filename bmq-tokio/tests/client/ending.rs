@@ -1,11 +1,11 @@
 //! `flush`, `drain` and `close`, and the confirmations that they wait for.
 
 use bmq_tokio::*;
-use tokio::time::{Instant, sleep, timeout};
+use tokio::time::{Instant, advance, sleep, timeout};
 
 use crate::log::Log;
-use crate::scripted::{A, B, Fault, SECOND, with_messages};
-use crate::{BROADCAST, Broker, soon, text, uri};
+use crate::scripted::{A, B, Fault, SECOND, with_jobs, with_messages};
+use crate::{BROADCAST, Broker, now, soon, text, uri};
 
 #[tokio::test(start_paused = true)]
 async fn drain_lets_jobs_send_and_confirm_through_an_outage() {
@@ -241,4 +241,129 @@ async fn bytes_from_the_node_do_not_prove_the_confirmations_of_a_drain() {
     let result = tokio::join!(biased; client.drain(), work).0;
     assert!(matches!(result, Err(Error::Unfinished { confirmations: 1, .. })), "{result:?}");
     assert_eq!(broker.state().queue(A).confirmed.len(), 1);
+}
+
+#[tokio::test(start_paused = true)]
+async fn flush_and_drain_wait_for_a_blocked_write_and_repeat_its_confirmations() {
+    let (broker, client, _producer, jobs) = with_jobs(Options::new(), 20).await;
+    broker.change(|state| state.is_frozen = true);
+    jobs.into_iter().for_each(Message::confirm);
+    assert!(timeout(SECOND * 10, client.flush()).await.is_err());
+    let outage = async {
+        sleep(SECOND).await;
+        broker.go_down().await;
+        broker.change(|state| state.is_frozen = false);
+        broker.come_up().await;
+    };
+    tokio::join!(biased; client.drain(), outage).0.unwrap();
+    assert_eq!(broker.state().queue(A).confirmed.len(), 20);
+}
+
+#[tokio::test(start_paused = true)]
+async fn flush_waits_neither_for_later_bytes_nor_for_later_confirmations() {
+    let (broker, client, producer, jobs) = with_jobs(Options::new(), 40).await;
+    broker.change(|state| state.is_slow = true);
+    jobs.into_iter().for_each(Message::confirm);
+    let later = async {
+        sleep(SECOND / 2).await;
+        drop(producer.post(&[], vec![7; 25_000]).await.unwrap());
+    };
+    tokio::join!(biased; timeout(SECOND * 10, client.flush()), later).0.unwrap().unwrap();
+
+    let (broker, client, _producer, mut jobs) = with_jobs(Options::new(), 1).await;
+    let other = client.producer(B).await.unwrap();
+    broker.fail(A, Fault::IgnoresOpen);
+    broker.fail(B, Fault::Swallows);
+    drop(other.post(&[], "a").await.unwrap());
+    let later = async {
+        sleep(SECOND).await;
+        broker.go_down().await;
+        jobs.remove(0).confirm();
+        broker.fail(B, Fault::None);
+        broker.come_up().await;
+    };
+    tokio::join!(biased; timeout(SECOND * 10, client.flush()), later).0.unwrap().unwrap();
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_close_during_a_drain_does_not_prolong_it() {
+    let (broker, client, _producer, jobs) = with_jobs(Options::new(), 1).await;
+    broker.change(|state| state.is_frozen = true);
+    let start = Instant::now();
+    let close = async {
+        sleep(SECOND * 10).await;
+        now(client.close()).await;
+        drop(jobs);
+    };
+    tokio::join!(biased; client.drain(), close).0.unwrap_err();
+    assert_eq!(start.elapsed().as_secs(), 30);
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_drain_after_a_close_has_the_result_of_that_close() {
+    let log = Log::new();
+    let (_broker, client, _producer, _jobs) = with_jobs(Options::new(), 1).await;
+    client.close().await.unwrap();
+    client.drain().await.unwrap();
+    assert_eq!((log.count("closing while messages are in work"), log.count("no connection")), (1, 0));
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_drain_fails_if_a_send_of_its_last_job_times_out() {
+    let (broker, client, producer, mut jobs) = with_jobs(Options::new().send_timeout(SECOND), 1).await;
+    broker.fail(A, Fault::Swallows);
+    let work = async {
+        producer.send("a").await.unwrap_err();
+        jobs.remove(0).confirm();
+    };
+    let result = tokio::join!(biased; client.drain(), work).0;
+    assert!(matches!(result, Err(Error::Unfinished { sends: 1, .. })), "{result:?}");
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_drain_without_a_connection_succeeds_if_it_finds_its_work_done_after_a_stall() {
+    let (broker, client, _producer, jobs) = with_jobs(Options::new(), 1).await;
+    broker.go_down().await;
+    now(client.drain()).await;
+    now(advance(SECOND * 60)).await;
+    drop(jobs);
+    client.drain().await.unwrap();
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_confirmation_from_before_a_drain_counts_until_the_node_has_been_heard_after_it() {
+    // One confirmation fits into the socket. Twenty block the write, and are written to the second connection.
+    for count in [1, 20] {
+        let (broker, client, _producer, mut jobs) = with_jobs(Options::new(), count + 1).await;
+        broker.change(|state| state.is_frozen = true);
+        jobs.drain(..count).for_each(Message::confirm);
+        sleep(SECOND * 4).await;
+        let work = async {
+            for _ in 0..2 {
+                broker.go_down().await;
+                broker.change(|state| state.is_frozen = false);
+                broker.come_up().await;
+            }
+            jobs.remove(0).confirm();
+        };
+        let result = tokio::join!(biased; client.drain(), work).0;
+        let Err(Error::Unfinished { confirmations, .. }) = result else { panic!("{count}: {result:?}") };
+        assert_eq!(confirmations, count as u64);
+    }
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_drain_succeeds_if_two_copies_of_a_job_are_confirmed_in_an_outage() {
+    let (broker, client, _producer, mut consumer) = with_messages(Options::new(), 1).await;
+    let job = consumer.receive().await.unwrap();
+    broker.go_down().await;
+    broker.come_up().await;
+    let copy = consumer.receive().await.unwrap();
+    let work = async {
+        broker.go_down().await;
+        [job, copy].into_iter().for_each(Message::confirm);
+        sleep(SECOND * 2).await;
+        broker.come_up().await;
+    };
+    tokio::join!(biased; client.drain(), work).0.unwrap();
 }

@@ -183,3 +183,18 @@ async fn dropped_messages_that_fill_only_the_limit_in_bytes_are_reported() {
     }
     assert!(matches!(soon(consumer.receive()).await, Err(Error::Stalled(10))));
 }
+
+#[tokio::test(start_paused = true)]
+async fn a_send_that_waits_in_a_stuck_queue_does_not_delay_a_later_one_of_another_queue() {
+    let (broker, client, healthy, _) = with_messages(Options::new().max_unacknowledged_bytes(1), 0).await;
+    let stuck = client.producer(B).await.unwrap();
+    broker.fail(B, Fault::Swallows);
+    drop(stuck.try_post(&[], "stored").unwrap());
+    let others = async {
+        tokio::try_join!(healthy.send("first"), healthy.send("waits for room")).unwrap();
+        assert!(now(stuck.close()).await.is_none());
+    };
+    let sends = async { tokio::join!(biased; stuck.send("waits for room"), others).0 };
+    assert!(matches!(timeout(SECOND, sends).await, Ok(Err(Error::Closed))));
+    assert_eq!(client.counters().never_sent, 1);
+}

@@ -11,7 +11,8 @@ use tracing::field::Field;
 use tracing::span::{Attributes, Id, Record};
 use tracing::{Event, Metadata, Subscriber};
 
-use crate::scripted::{A, B, Fault, SECOND, with_messages};
+use crate::nodes::{cut_off, leaving};
+use crate::scripted::{A, B, Fault, SECOND, with_jobs, with_messages};
 
 pub const UNHEARD: &str = "a send failed, and its receipt was dropped";
 
@@ -136,4 +137,83 @@ async fn a_refusal_that_nobody_hears_is_only_logged() {
     drop((producer.try_post(&[], "a").unwrap(), producer));
     client.drain().await.unwrap();
     assert_eq!((log.count(UNHEARD), log.count("LIMIT_MESSAGES"), client.counters().refused), (1, 1, 1));
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_lost_connection_is_logged_but_not_as_part_of_leaving_a_node() {
+    let log = Log::new();
+    let (broker, _client, producer, _) = with_messages(leaving(), 0).await;
+    cut_off(&broker);
+    producer.send("a").await.unwrap();
+    assert_eq!(log.count("no connection"), 0);
+    broker.change(|state| state.cuts += 1);
+    sleep(SECOND).await;
+    assert_eq!(log.count("no connection"), 1);
+}
+
+/// Returns options whose function for credentials fails in its second call.
+fn with_login() -> Options {
+    let calls = std::sync::atomic::AtomicUsize::new(0);
+    Options::new().credentials(move || {
+        let fails = calls.fetch_add(1, std::sync::atomic::Ordering::Relaxed) == 1;
+        let credentials = Credentials { mechanism: "BASIC".into(), data: "secret".into() };
+        std::future::ready(if fails { Err("a secret".into()) } else { Ok(credentials) })
+    })
+}
+
+#[tokio::test(start_paused = true)]
+async fn the_texts_of_a_failed_login_are_not_logged() {
+    let log = Log::new();
+    let (broker, _client, ..) = with_messages(with_login(), 0).await;
+    broker.change(|state| (state.refuses_login, state.cuts) = (true, 1));
+    sleep(SECOND * 2).await;
+    assert!(log.count("cannot get credentials") == 1 && log.count("the login was refused") > 0);
+    assert_eq!((log.count("secret"), log.count("not today")), (0, 0));
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_send_at_the_moment_of_a_refused_login_waits_for_the_next_attempt() {
+    let (broker, client, producer, _) = with_messages(with_login(), 0).await;
+    listen(move |line| {
+        if line.contains("the login was refused") {
+            drop(producer.try_post(&[], "a").unwrap());
+        }
+    });
+    broker.change(|state| (state.refuses_login, state.cuts) = (true, 1));
+    sleep(SECOND * 2).await;
+    broker.change(|state| state.refuses_login = false);
+    client.flush().await.unwrap();
+    assert!(client.counters().acknowledged > 0);
+    LISTENER.take();
+}
+
+#[tokio::test(start_paused = true)]
+async fn dropped_messages_and_late_confirmations_do_not_flood_the_log() {
+    let log = Log::new();
+    let (_broker, _client, producer, mut jobs) = with_jobs(Options::new(), 5).await;
+    jobs.truncate(2);
+    producer.close().await;
+    jobs.into_iter().for_each(Message::confirm);
+    assert_eq!(
+        (log.count("dropped without a confirmation"), log.count("after the end of its queue")),
+        (2, 1)
+    );
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_drop_that_fills_the_limit_is_logged_and_wakes_the_consumer() {
+    let log = Log::new();
+    let (_broker, _client, producer, mut consumer) = with_messages(Options::new(), 0).await;
+    consumer
+        .configure(&[Subscription { max_unconfirmed_messages: 1, ..Subscription::default() }])
+        .await
+        .unwrap();
+    producer.send("a").await.unwrap();
+    let job = consumer.receive().await.unwrap();
+    let waiting = tokio::spawn(async move { consumer.receive().await });
+    sleep(SECOND).await;
+    drop(job);
+    sleep(SECOND).await;
+    assert!(waiting.is_finished() && matches!(waiting.await, Ok(Err(Error::Stalled(1)))));
+    assert_eq!(log.count("fill the limit"), 1);
 }

@@ -2,9 +2,11 @@
 
 mod confirmations;
 mod cost;
+mod driver;
 mod ending;
 mod isolation;
 mod leaving;
+mod lingering;
 mod load;
 mod log;
 mod nodes;

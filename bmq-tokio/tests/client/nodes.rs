@@ -315,3 +315,13 @@ async fn the_lifetime_of_credentials_counts_from_the_login_before_leaving() {
     let times = broker.state().login_times.clone();
     assert_eq!((times[2] - times[1]).as_secs(), 80);
 }
+
+#[tokio::test]
+async fn silence_leads_to_the_next_node_at_once() {
+    let (broker, addresses) = cluster().await;
+    let client = Options::new().connect_timeout(SECOND).connect_any(addresses).await.unwrap();
+    sleep(SECOND).await;
+    broker.change(|state| state.frozen_node = Some(0));
+    soon(client.state().wait_for(|_| client.counters().reconnects == 1)).await.unwrap();
+    assert_eq!(broker.state().connections, [0, 1]);
+}

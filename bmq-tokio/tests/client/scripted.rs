@@ -12,7 +12,7 @@ use bmq_codec::session::Handle;
 use bmq_codec::session::broker::{self, AcceptOptions, BrokerEvent, Delivery, Input, Output, Unanswered};
 use bmq_codec::{AckStatus, PutMessage};
 use bmq_tokio::*;
-use tokio::io::{AsyncRead, AsyncReadExt, AsyncWrite, AsyncWriteExt, BufWriter};
+use tokio::io::{AsyncRead, AsyncReadExt, AsyncWrite, AsyncWriteExt, BufWriter, DuplexStream};
 use tokio::net::TcpListener;
 use tokio::sync::watch;
 use tokio::task::coop::unconstrained;
@@ -56,6 +56,7 @@ pub struct Queue {
     pub subscriptions: Vec<Subscription>,
     pub confirmed: BTreeSet<MessageGuid>,
     pub opens: usize,
+    pub closes: usize,
 }
 
 impl Queue {
@@ -227,18 +228,25 @@ impl Scripted {
         let broker = self.clone();
         let open = move || {
             // With a small buffer, writes end in the middle, and a client hangs unless it reads while it writes.
-            let (ours, theirs) = tokio::io::duplex(256);
-            let mut state = broker.state();
-            state.attempts.push(Instant::now());
-            if state.is_down {
-                return std::future::ready(Err(io::Error::other("down")));
-            }
-            let node = state.only_node.unwrap_or(state.connections.len() % NODES);
-            state.connections.push(node);
-            tokio::spawn(broker.clone().serve(theirs, node, state.cuts));
-            std::future::ready(Ok(BufWriter::with_capacity(if state.is_buffered { 8192 } else { 0 }, ours)))
+            let stream = broker.pipe(256);
+            let capacity = if broker.state().is_buffered { 8192 } else { 0 };
+            std::future::ready(stream.map(|stream| BufWriter::with_capacity(capacity, stream)))
         };
         options.connect_with(open).await
+    }
+
+    /// Returns a stream to the next node that buffers `len` bytes in each direction.
+    pub fn pipe(&self, len: usize) -> io::Result<DuplexStream> {
+        let (ours, theirs) = tokio::io::duplex(len);
+        let mut state = self.state();
+        state.attempts.push(Instant::now());
+        if state.is_down {
+            return Err(io::Error::other("down"));
+        }
+        let node = state.only_node.unwrap_or(state.connections.len() % NODES);
+        state.connections.push(node);
+        tokio::spawn(self.clone().serve(theirs, node, state.cuts));
+        Ok(ours)
     }
 
     /// Returns the address of a node, for `connect_any`. That needs a running clock.
@@ -404,7 +412,11 @@ impl Connection {
                     state.read_confirmations.insert(guid);
                     self.confirms.push((open.uri.clone(), guid));
                 }
-                BrokerEvent::Close(handle) => drop(handles.remove(&handle)),
+                BrokerEvent::Close(handle) => {
+                    if let Some(open) = handles.remove(&handle) {
+                        state.queue(&open.uri).closes += 1;
+                    }
+                }
                 BrokerEvent::Disconnect => {
                     state.disconnects += 1;
                     handles.clear();
@@ -511,4 +523,16 @@ pub async fn with_messages(options: Options, count: usize) -> (Scripted, Client,
         producer.send(number.to_string()).await.unwrap();
     }
     (broker, client, producer, consumer)
+}
+
+/// Returns a client that has this many jobs of the queue `A` in work.
+pub async fn with_jobs(options: Options, count: usize) -> (Scripted, Client, Producer, Vec<Message>) {
+    let (broker, client, producer, mut consumer) = with_messages(options, count).await;
+    let mut jobs = Vec::new();
+    for _ in 0..count {
+        jobs.push(consumer.receive().await.unwrap());
+    }
+    drop(consumer);
+    sleep(SECOND).await;
+    (broker, client, producer, jobs)
 }
