@@ -22,6 +22,7 @@ pub struct Options {
     pub(crate) close_timeout: Duration,
     pub(crate) send_timeout: Duration,
     pub(crate) stall_timeout: Duration,
+    prove_quorum: Option<bool>,
     pub(crate) retries_first_connection: bool,
     pub(crate) max_inflated_bytes: usize,
     backoff: (Duration, Duration),
@@ -45,6 +46,7 @@ impl Default for Options {
             close_timeout: Duration::from_secs(30),
             send_timeout: Duration::ZERO,
             stall_timeout: Duration::ZERO,
+            prove_quorum: None,
             retries_first_connection: false,
             max_inflated_bytes: limits::INFLATED_SOFT_MAX,
             backoff: (Duration::from_millis(100), Duration::from_secs(10)),
@@ -85,7 +87,8 @@ impl Options {
         self
     }
 
-    /// Limits the time to get credentials and a connection, and again the time to log in. The default is 10 seconds.
+    /// Limits the time to get credentials and a connection, again the time to log in, and again that for the
+    /// [proof of a quorum](Self::prove_quorum). The default is 10 seconds.
     pub fn connect_timeout(self, time: Duration) -> Self {
         Self { connect_timeout: time, ..self }
     }
@@ -114,23 +117,58 @@ impl Options {
         Self { close_timeout: time, ..self }
     }
 
+    /// Makes another node prove that it has a quorum before the client sends to it. Set this if you pass several addresses,
+    /// or that of a load balancer. It is off by default, unless you set a [`stall_timeout`](Self::stall_timeout).
+    ///
+    /// A leader that is cut off from its cluster acknowledges messages, and loses them when it is replaced. A client that
+    /// has lost its own node can reach that leader. With this option, it first opens and closes a queue that does not exist
+    /// yet. Only a node with a quorum answers that, with either consistency. If there is no answer within the
+    /// [`connect_timeout`](Self::connect_timeout), or the node is not ready, the attempt has failed, and the client takes the
+    /// next address.
+    ///
+    /// **Each proof leaves an empty queue in your domain**, named `quorum-CLIENT-NUMBER`. The broker removes it after its
+    /// `keepaliveDurationMs`, which is half an hour by default. Until then it counts towards the domain's `maxQueues`. If a
+    /// node with 1,000 clients fails, they need 1,000 queues, and a domain that is full refuses your own new queues too.
+    ///
+    /// **If the node refuses the queue, the client logs a warning, and goes on without the proof.** So a full domain does not
+    /// lock the client out, but it does not protect it either.
+    ///
+    /// Another node is one with another address or another host name than the last one. Behind a load balancer, and with
+    /// [`connect_with`](Self::connect_with), the nodes therefore need different host names in their configurations. The
+    /// client asks in the domain of one of its producers, so all its domains must belong to one cluster.
+    ///
+    /// The client asks for no proof on its first connection, on its own node, or while it has no producer. It cannot see a
+    /// change of node behind BlazingMQ's proxy broker. `docs/cluster.md` in the repository has the details.
+    ///
+    /// ```
+    /// # async fn example() -> Result<(), bmq_tokio::Error> {
+    /// let nodes = ["node1:30114", "node2:30114", "node3:30114"];
+    /// let client = bmq_tokio::Options::new().prove_quorum(true).connect_any(nodes).await?;
+    /// # Ok(())
+    /// # }
+    /// ```
+    pub fn prove_quorum(self, prove: bool) -> Self {
+        Self { prove_quorum: Some(prove), ..self }
+    }
+
     /// Lets the client leave a node that has made no progress for this time while a send or an open waited. A node
     /// that is cut off from its cluster behaves like that. By default the client stays, as the official one does.
     ///
-    /// **Set this only if all your domains have strong consistency, and none has `subscriptions` in its configuration.**
-    /// The next node may be a leader without a quorum, whose messages are lost when it is replaced. With eventual
-    /// consistency, it acknowledges every message. In a domain with subscriptions, it acknowledges a message that no
-    /// subscription matches. In both cases this client takes it for a healthy node, and loses messages with `Ok`.
+    /// The next node may be a leader without a quorum, whose messages are lost when it is replaced. So this option turns on
+    /// [`prove_quorum`](Self::prove_quorum), unless you turn that off. Read there what it costs.
+    ///
+    /// **Without that proof, or if the domain refuses its queue, a move can lose messages with `Ok`.** It is then safe only if
+    /// all your domains have strong consistency, and none has `subscriptions` in its configuration.
     ///
     /// Choose a time above the cluster's own failover, such as 45 seconds. With its sample configuration, a cluster
     /// replaces a silent leader in about 35 seconds, and a client that leaves earlier only waits longer.
     ///
-    /// The client leaves only when another node has accepted its login. It then logs a warning, and disconnects in
+    /// The client leaves only when another node has accepted its login and given that proof. It then logs a warning, and disconnects in
     /// order, so that no delivery counts as a failed attempt. Jobs that it has received from the old node can run again.
     ///
     /// **A move can store one message of each queue twice.** Each queue repeats its oldest message under a new GUID,
-    /// and the client takes its acknowledgement as proof of a quorum. The other messages then follow under their old GUIDs. Each
-    /// connection makes such a copy until one has given that proof. The result of the send is the GUID of the last copy.
+    /// and the other messages follow under their old GUIDs when that one is acknowledged. Until then, each
+    /// connection makes such a copy. The result of the send is the GUID of the last copy.
     ///
     /// Only progress starts the time again: a delivery, the answer to an open, an acknowledgement other than `UNKNOWN`,
     /// or a slow transfer. The client cannot see progress in the socket's send buffer, so allow time for that. A
@@ -193,6 +231,10 @@ impl Options {
     /// 512 MiB, the most that a producer can send.
     pub fn max_inflated_bytes(self, bytes: usize) -> Self {
         Self { max_inflated_bytes: bytes, ..self }
+    }
+
+    pub(crate) fn proves_quorum(&self) -> bool {
+        self.prove_quorum.unwrap_or(!self.stall_timeout.is_zero())
     }
 
     /// Returns the wait before an attempt. Its random part keeps the clients of a restarted broker apart.

@@ -26,6 +26,9 @@ pub(crate) trait Addresses: Send + 'static {
 
     /// Makes the next `open` of a name start with the address that it has used last.
     fn prefer_last(&mut self, index: usize);
+
+    /// Returns the address that the last `open` of a name has used.
+    fn last_used(&self, index: usize) -> Option<SocketAddr>;
 }
 
 /// The transport of the application.
@@ -52,6 +55,10 @@ where
     }
 
     fn prefer_last(&mut self, _: usize) {}
+
+    fn last_used(&self, _: usize) -> Option<SocketAddr> {
+        None
+    }
 }
 
 impl<N: ToSocketAddrs + Debug + Send + Sync + 'static> Addresses for Vec<Host<N>> {
@@ -70,7 +77,11 @@ impl<N: ToSocketAddrs + Debug + Send + Sync + 'static> Addresses for Vec<Host<N>
     }
 
     fn prefer_last(&mut self, index: usize) {
-        self[index].preferred = self[index].used.last().copied();
+        self[index].preferred = self.last_used(index);
+    }
+
+    fn last_used(&self, index: usize) -> Option<SocketAddr> {
+        self[index].used.last().copied()
     }
 }
 

@@ -12,7 +12,8 @@
 //!       └────────────────────────── the attempt fails ────────────────┘      Drop
 //! ```
 //!
-//! `attempts` decides whether and when to try again, and `nodes` decides where.
+//! `attempts` decides whether and when to try again, and `nodes` decides where. With `prove_quorum`, connecting
+//! to another node includes its `login` and its `proof`.
 //!
 //! # Invariants
 //!
@@ -30,12 +31,15 @@
 
 mod address;
 mod attempts;
+mod login;
 mod nodes;
+mod proof;
 mod transport;
 
 use std::convert::Infallible;
 use std::future::{pending, poll_fn};
 use std::mem;
+use std::net::SocketAddr;
 use std::pin::{Pin, pin};
 use std::sync::Arc;
 use std::task::Poll;
@@ -49,11 +53,12 @@ use tokio::task::{coop, yield_now};
 use tokio::time::{Instant, Sleep, sleep, timeout};
 
 use crate::options::FreshCredentials;
-use crate::state::{ClientState, Shared};
+use crate::state::{ClientState, Node, Shared};
 use crate::{Credentials, Error, State};
 pub(crate) use address::{Addresses, Custom, Host};
 use attempts::Attempts;
-use nodes::{Fresh, Nodes};
+use login::Fresh;
+use nodes::Nodes;
 use transport::{lost, not_at_end};
 
 /// The longest sleep, so that no sum of times overflows.
@@ -90,6 +95,8 @@ struct Driver {
     /// True until the transmission is written and flushed.
     is_writing: bool,
     attempts: Attempts,
+    /// The address of this connection.
+    address: Option<SocketAddr>,
     /// The time at which the broker of this connection has accepted the client.
     logged_in_at: Option<Instant>,
     /// The result of `Client::close` if the task ends now, without the broker's answer.
@@ -108,6 +115,7 @@ impl Driver {
             transmission: Transmission::default(),
             is_writing: false,
             attempts: Attempts::new(addresses),
+            address: None,
             logged_in_at: None,
             result: Err(lost("the task of the client was stopped")),
         }
@@ -174,13 +182,14 @@ impl Driver {
         let opening = async {
             match fresh {
                 Some(fresh) => Ok(fresh),
-                None => nodes::connect(nodes.take_turn(), &shared.options).await,
+                None => nodes.take_turn(&shared).await,
             }
         };
         let fresh = match self.offline(opening).await {
             Ok(Ok(fresh)) => fresh,
             Ok(Err(error)) | Err(error) => return (error, None),
         };
+        self.address = nodes.current_address();
         let mut attempt = pin!(self.attempt(fresh));
         let replacement = tokio::select! {
             biased;
@@ -361,6 +370,7 @@ impl Driver {
                 Ok(None) => return Ok(has_logged_in),
                 Ok(Some(ClientEvent::Connected(broker))) => {
                     let host = broker.host_name;
+                    state.connection.node = Some(Node { address: self.address, host_name: host.clone() });
                     state.log.push(Box::new(move |client| tracing::info!(client, ?host, "connected")));
                     state.connection.is_connected = true;
                     state.connection.is_changing_node = false;

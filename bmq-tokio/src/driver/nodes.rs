@@ -1,50 +1,61 @@
 //! The turns among the addresses, and the search for another node while this one has stalled.
 
-use std::io::{self, ErrorKind};
 use std::mem;
-use std::pin::Pin;
-use std::time::Duration;
+use std::net::SocketAddr;
 
-use bmq_codec::session::client::{self, ClientEvent, Settings};
-use tokio::io::{AsyncRead, AsyncReadExt, AsyncWrite, AsyncWriteExt};
-use tokio::time::{Instant, sleep, timeout};
+use tokio::time::sleep;
 
 use super::address::Addresses;
-use super::transport::{lost, not_at_end};
-use crate::state::Shared;
-use crate::{Credentials, Error, Options};
+use super::login::Fresh;
+use super::proof::Proofs;
+use crate::Error;
+use crate::state::{Node, Shared};
 
-/// The most bytes of one read during a login. They fit into the receive buffer of any session.
-const LOGIN_READ_BYTES: usize = 256;
-
-/// The most reads during a login. A broker's answers have a few hundred bytes.
-const LOGIN_READS: usize = 4096;
-
-pub(crate) struct Nodes<A> {
+pub(super) struct Nodes<A> {
     addresses: A,
     /// The index of the address that follows the current one.
     next: usize,
-}
-
-/// A connection that the session has not used yet.
-pub(crate) struct Fresh<S> {
-    pub(crate) stream: Pin<Box<S>>,
-    pub(crate) credentials: Option<Credentials>,
-    /// If the login has already happened, the bytes of each of its reads. The session must get them too.
-    pub(crate) login: Vec<Vec<u8>>,
-    pub(crate) opened_at: Instant,
+    proofs: Proofs,
 }
 
 impl<A: Addresses> Nodes<A> {
-    pub(crate) const fn new(addresses: A) -> Self {
-        Self { addresses, next: 0 }
+    pub(super) fn new(addresses: A) -> Self {
+        Self { addresses, next: 0, proofs: Proofs::default() }
     }
 
-    /// Starts to connect to the next address.
-    pub(crate) fn take_turn(&mut self) -> impl Future<Output = io::Result<A::Stream>> + Send {
+    /// Connects to the next address. If that leads to another node than the last connection, it may need a proof.
+    pub(super) async fn take_turn(&mut self, shared: &Shared) -> Result<Fresh<A::Stream>, Error> {
         let index = self.next;
         self.next = (index + 1) % self.addresses.count();
-        self.addresses.open(index)
+        let mut fresh = Fresh::connect(self.addresses.open(index), &shared.options).await?;
+        let last_node = shared.lock().connection.node.clone();
+        if let Some(last_node) = last_node
+            && shared.options.proves_quorum()
+        {
+            let host_name = fresh.log_in(&shared.options).await?;
+            // The client's own node has its messages already. If it had to give a proof, the client could not return
+            // to a replica that waits for its leader, although that is the safe place.
+            if last_node != (Node { address: self.current_address(), host_name }) {
+                self.proofs.ask(&mut fresh, shared).await?;
+            }
+        }
+        Ok(fresh)
+    }
+
+    /// Returns a connection to a node for which the client may leave its own.
+    async fn candidate(&mut self, index: usize, shared: &Shared) -> Result<Fresh<A::Stream>, Error> {
+        let mut fresh = Fresh::connect(self.addresses.open(index), &shared.options).await?;
+        fresh.log_in(&shared.options).await?;
+        // This asks even a node that looks like the stalled one. The nodes behind one address may share a host name.
+        if shared.options.proves_quorum() {
+            self.proofs.ask(&mut fresh, shared).await?;
+        }
+        Ok(fresh)
+    }
+
+    /// Returns the address of the last connection that the client has taken; `None` for its own transport.
+    pub(super) fn current_address(&self) -> Option<SocketAddr> {
+        self.addresses.last_used(self.current())
     }
 
     fn current(&self) -> usize {
@@ -52,7 +63,7 @@ impl<A: Addresses> Nodes<A> {
     }
 
     /// Gives the current name another turn if one of its addresses was never tried. Returns false otherwise.
-    pub(crate) fn try_rest_of_name(&mut self) -> bool {
+    pub(super) fn try_rest_of_name(&mut self) -> bool {
         let has_turn = self.addresses.take_extra_turn(self.current());
         if has_turn {
             self.next = self.current();
@@ -62,7 +73,7 @@ impl<A: Addresses> Nodes<A> {
 
     /// Gives the current node the next turn. Another one may be a leader without a quorum, which would acknowledge
     /// the repeated messages and lose them.
-    pub(crate) fn stay(&mut self) {
+    pub(super) fn stay(&mut self) {
         self.next = self.current();
         self.addresses.prefer_last(self.next);
     }
@@ -70,7 +81,7 @@ impl<A: Addresses> Nodes<A> {
     /// Waits for a stall, and returns a connection to another node once the session has begun to leave.
     ///
     /// The new login comes first, so that a client that finds no other node keeps its connection.
-    pub(crate) async fn replace_stalled(&mut self, shared: &Shared) -> Fresh<A::Stream> {
+    pub(super) async fn replace_stalled(&mut self, shared: &Shared) -> Fresh<A::Stream> {
         let client = &*shared.name;
         let mut failures = 0_u64;
         let mut failed_rounds = 0_u32;
@@ -79,7 +90,7 @@ impl<A: Addresses> Nodes<A> {
             let count = mem::take(&mut shared.lock().connection.nodes_to_try);
             for skipped in 0..count {
                 let index = (self.next + skipped) % self.addresses.count();
-                match log_in(self.addresses.open(index), &shared.options).await {
+                match self.candidate(index, shared).await {
                     Ok(fresh) if shared.call(|state| state.leave_node(skipped)) => {
                         tracing::warn!(client, "leaving a node that makes no progress");
                         self.next = (index + 1) % self.addresses.count();
@@ -117,54 +128,4 @@ fn reason_for_log(error: &Error) -> String {
         Error::Credentials(_) => "cannot get credentials".into(),
         _ => error.to_string(),
     }
-}
-
-/// Gets credentials and a connection.
-pub(crate) async fn connect<S>(
-    stream: impl Future<Output = io::Result<S>>,
-    options: &Options,
-) -> Result<Fresh<S>, Error> {
-    let connecting = async {
-        let credentials = match &options.credentials {
-            Some(get) => Some(get().await?),
-            None => None,
-        };
-        let stream = Box::pin(stream.await?);
-        Ok(Fresh { stream, credentials, login: Vec::new(), opened_at: Instant::now() })
-    };
-    in_time(connecting, options).await
-}
-
-/// Logs in with a second session that has the same identity, because the client's own still uses the old node.
-async fn log_in<S: AsyncRead + AsyncWrite>(
-    stream: impl Future<Output = io::Result<S>>,
-    options: &Options,
-) -> Result<Fresh<S>, Error> {
-    let mut fresh = connect(stream, options).await?;
-    let settings = Settings { credentials: fresh.credentials.clone(), ..options.settings.clone() };
-    let (mut input, mut session) = client::connect(settings, Duration::ZERO);
-    let login = async {
-        while fresh.login.len() < LOGIN_READS {
-            fresh.stream.write_all(&session.transmit()).await?;
-            fresh.stream.flush().await?;
-            let space = &mut input.space()[..LOGIN_READ_BYTES];
-            let len = not_at_end(fresh.stream.read(space).await)?;
-            fresh.login.push(space[..len].to_vec());
-            input.received(len, Duration::ZERO, &mut session);
-            match input.next(&mut session)? {
-                Some(ClientEvent::Connected(_)) => return Ok(fresh),
-                Some(ClientEvent::Refused(refusal)) => return Err(Error::Login(refusal)),
-                Some(_) => break,
-                None => {}
-            }
-        }
-        Err(lost("the node did not accept the client"))
-    };
-    in_time(login, options).await
-}
-
-async fn in_time<T>(step: impl Future<Output = Result<T, Error>>, options: &Options) -> Result<T, Error> {
-    let limit = if options.connect_timeout.is_zero() { Duration::MAX } else { options.connect_timeout };
-    let too_slow = |_| io::Error::new(ErrorKind::TimedOut, "connecting took too long");
-    timeout(limit, step).await.map_err(too_slow)?
 }

@@ -26,10 +26,9 @@ impl Options {
     /// Connects to one of the nodes of a cluster. Each attempt takes the next address. By default, the first connection
     /// tries each of them once.
     ///
-    /// **Any change of node can reach a leader without a quorum**, which acknowledges messages and then loses them: the
-    /// repeated ones, and with eventual consistency all. So if a connection breaks after it has worked for a second,
-    /// the client first tries the same address once. After silence, it takes the next one at once. If that risk is worse
-    /// for you than waiting, pass the address of only one node, not that of a load balancer or a proxy.
+    /// **Any change of node can reach a leader without a quorum**, which acknowledges messages and then loses them. Set
+    /// [`prove_quorum`](Self::prove_quorum) to avoid that. If a connection breaks after it has worked for a second, the
+    /// client first tries the same address once. After silence, it takes the next one at once.
     ///
     /// The client keeps your order. Shuffle the list, or restarts of the nodes gather all your clients on one of them.
     /// It stays on a node that is cut off from the others, unless you set a [`stall_timeout`](Self::stall_timeout).
@@ -67,7 +66,6 @@ impl Options {
         let mut id = [0; 6];
         getrandom::fill(&mut id).map_err(io::Error::from)?;
         let hex: String = id.iter().map(|byte| format!("{byte:02X}")).collect();
-        let name = format!("{}/{hex}", self.settings.identity.process_name);
         self.settings.guid_client_id = Some(id);
         let (mut input, mut session) = client::connect(self.settings.clone(), Duration::ZERO);
         input.connection_lost(Duration::ZERO, &mut session);
@@ -78,7 +76,7 @@ impl Options {
             session.detect_stalls(addresses.count(), Some(self.stall_timeout));
         }
 
-        let shared = Arc::new(Shared::new(session, self, name.into()));
+        let shared = Arc::new(Shared::new(session, self, hex));
         let client = Client::new(shared.clone());
         driver::spawn(input, shared, addresses);
         match client.wait_for(|state| !matches!(state, State::Connecting)).await {

@@ -45,6 +45,7 @@ mod status;
 mod window;
 
 use std::collections::{BTreeMap, BTreeSet, HashMap};
+use std::net::SocketAddr;
 use std::sync::Arc;
 
 use bmq_codec::PushMessage;
@@ -95,6 +96,8 @@ pub(crate) struct ClientState {
 #[derive(Default)]
 pub(crate) struct ConnectionInfo {
     pub(crate) is_connected: bool,
+    /// The last node that has accepted the session.
+    pub(crate) node: Option<Node>,
     /// The number of addresses that the search for another node should try next.
     pub(crate) nodes_to_try: usize,
     /// True from the moment that the client leaves a stalled node until the next login.
@@ -107,6 +110,14 @@ pub(crate) struct ConnectionInfo {
     pub(crate) finished: u64,
     /// The number of sent confirmations that a drain does not blame on this connection.
     pub(crate) settled_confirmations: u64,
+}
+
+/// All that a client can know of the identity of a node.
+#[derive(Clone, PartialEq)]
+pub(crate) struct Node {
+    /// `None` for the application's own transport.
+    pub(crate) address: Option<SocketAddr>,
+    pub(crate) host_name: String,
 }
 
 impl ClientState {

@@ -12,6 +12,8 @@ use crate::{Error, Options, State};
 
 pub(crate) struct Shared {
     state: Mutex<ClientState>,
+    /// The id in the GUIDs of this client, as hexadecimal digits.
+    pub(crate) id: String,
     /// The name of the client in log lines.
     pub(crate) name: Arc<str>,
     pub(crate) options: Options,
@@ -44,10 +46,11 @@ struct Log<'s> {
 }
 
 impl Shared {
-    pub(crate) fn new(session: Output, options: Options, name: Arc<str>) -> Self {
+    pub(crate) fn new(session: Output, options: Options, id: String) -> Self {
         Self {
             state: Mutex::new(ClientState::new(session)),
-            name,
+            name: format!("{}/{id}", options.settings.identity.process_name).into(),
+            id,
             options,
             published: watch::Sender::new(State::Connecting),
             called: Notify::new(),

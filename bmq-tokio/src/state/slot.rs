@@ -72,6 +72,15 @@ impl ClientState {
         Ok(Some(handle))
     }
 
+    /// Returns `bmq://` and the domain of a queue to which the client can send.
+    pub(crate) fn domain_of_a_producer(&self) -> Option<String> {
+        let producers =
+            self.queues.values().filter(|slot| slot.flags.contains(QueueFlags::WRITE) && slot.end.is_none());
+        // The domain of a queue that has never opened may not exist.
+        let slot = producers.min_by_key(|slot| !slot.was_open)?;
+        slot.uri.rsplit_once('/').map(|(domain, _)| domain.into())
+    }
+
     pub(crate) fn confirm(&mut self, message: Unconfirmed) -> Result<(), Error> {
         let handle = message.queue();
         let result = self.session.try_confirm(message);

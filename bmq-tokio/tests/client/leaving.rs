@@ -5,7 +5,7 @@ use std::time::Duration;
 use bmq_tokio::*;
 use tokio::time::{Instant, sleep, timeout};
 
-use crate::nodes::{STALL, cluster, cut_off, leaving};
+use crate::nodes::{STALL, cluster, cut_off, leaving, unproven};
 use crate::scripted::{A, B, Fault, SECOND, Scripted, State, with_messages};
 use crate::soon;
 
@@ -38,7 +38,7 @@ async fn by_default_a_client_does_not_move_to_a_leader_that_acknowledges_everyth
 async fn a_leader_without_a_quorum_gets_no_message_that_it_would_acknowledge() {
     // The client starts on a replica, or on that leader, for which it has a second address.
     for leader in [1, 0] {
-        let (broker, client, producer, _) = with_messages(leaving(), 0).await;
+        let (broker, client, producer, _) = with_messages(unproven(), 0).await;
         broker.change(|state| state.only_node = Some(leader));
         broker.change(|state| state.silence_leader(leader));
         let receipts = post_three(&producer).await;
@@ -115,7 +115,7 @@ async fn only_progress_keeps_a_client_on_its_node() {
         let broker = Scripted::default();
         broker.change(|state| state.queue(B).is_broadcast = true);
         broker.change(|state| state.queue(A).deduplication = (answer == "expiry").then_some(SECOND * 10));
-        let client = broker.connect(leaving()).await.unwrap();
+        let client = broker.connect(unproven()).await.unwrap();
         let (producer, consumer) = client.open(A).await.unwrap();
         let (broadcast, _listener) = client.open(B).await.unwrap();
         // Only a leader also delivers broadcasts. A long one arrives in pieces.

@@ -13,6 +13,7 @@ mod nodes;
 #[cfg(unix)]
 mod pool;
 mod queues;
+mod quorum;
 mod scripted;
 mod service;
 mod simulation;

@@ -15,6 +15,11 @@ pub fn leaving() -> Options {
     Options::new().stall_timeout(STALL)
 }
 
+/// Returns options with which a client leaves for any node that accepts its login.
+pub fn unproven() -> Options {
+    leaving().prove_quorum(false)
+}
+
 /// Cuts off the node of the client, and heals all others.
 pub fn cut_off(broker: &Scripted) {
     broker.change(|state| state.cut_off = state.connections.last().copied().into_iter().collect());
@@ -34,7 +39,7 @@ pub async fn cluster() -> (Scripted, Vec<String>) {
 #[tokio::test]
 async fn an_address_that_was_down_is_tried_again() {
     let (broker, addresses) = cluster().await;
-    let client = Options::new().stall_timeout(SECOND / 5).connect_any(addresses).await.unwrap();
+    let client = unproven().stall_timeout(SECOND / 5).connect_any(addresses).await.unwrap();
     let producer = client.producer(A).await.unwrap();
     broker.change(|state| state.down_node = Some(1));
     broker.change(|state| state.silence_leader(2));
@@ -238,7 +243,7 @@ async fn a_queue_that_has_reopened_ends_the_search() {
 #[tokio::test]
 async fn a_stuck_queue_and_a_node_that_is_cut_off_get_one_round_that_ends_on_the_last_node() {
     let (broker, addresses) = cluster().await;
-    let client = Options::new().stall_timeout(SECOND / 2).connect_any(addresses).await.unwrap();
+    let client = unproven().stall_timeout(SECOND / 2).connect_any(addresses).await.unwrap();
     let _idle = client.producer(A).await.unwrap();
     let stuck = client.producer(B).await.unwrap();
     broker.fail(B, Fault::Swallows);

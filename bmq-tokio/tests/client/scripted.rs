@@ -7,6 +7,7 @@ use std::io::{self, Write};
 use std::sync::{Arc, Mutex, MutexGuard};
 use std::time::Duration;
 
+use bmq_codec::build::HEARTBEAT_REQ;
 use bmq_codec::schema::{RoutingFlags, StatusCategory};
 use bmq_codec::session::Handle;
 use bmq_codec::session::broker::{self, AcceptOptions, BrokerEvent, Delivery, Input, Output, Unanswered};
@@ -55,6 +56,10 @@ pub struct Queue {
     /// The subscriptions that any node has accepted.
     pub subscriptions: Vec<Subscription>,
     pub confirmed: BTreeSet<MessageGuid>,
+    /// True once a node with a quorum has opened the queue.
+    pub exists: bool,
+    /// The payload that no subscription of the domain matches. A leader acknowledges it at once, and drops it.
+    pub unmatched: Option<&'static str>,
     pub opens: usize,
     pub closes: usize,
 }
@@ -109,6 +114,8 @@ pub struct State {
     pub attempts: Vec<Instant>,
     /// The node of each connection.
     pub connections: Vec<usize>,
+    /// The last node that was asked for a queue of the application.
+    pub used_node: usize,
     pub logins: Vec<String>,
     pub login_times: Vec<Instant>,
     pub refuses_login: bool,
@@ -116,6 +123,12 @@ pub struct State {
     /// The number of clients that the broker has taken for dead.
     pub silent_clients: usize,
     pub ignores_configure: bool,
+    /// The answer to an open of a queue that does not exist. The leader gives it without the others, as for `maxQueues`.
+    pub refuses_new_queues: Option<StatusCategory>,
+    /// True if all nodes have the same host name.
+    pub is_anonymous: bool,
+    /// True if a heartbeat request follows all other bytes of a node.
+    pub is_chatty: bool,
 }
 
 impl State {
@@ -164,6 +177,7 @@ struct Put {
     since: Instant,
     /// True if a leader has got this GUID before.
     is_known: bool,
+    is_unmatched: bool,
 }
 
 #[derive(Default)]
@@ -185,6 +199,7 @@ struct Connection {
     input: Input,
     output: Output,
     handles: BTreeMap<Handle, Open>,
+    closed_ids: BTreeSet<u32>,
     opens: Vec<(String, Unanswered)>,
     puts: Vec<Put>,
     confirms: Vec<(String, MessageGuid)>,
@@ -275,7 +290,11 @@ impl Scripted {
         let mut next_write = Instant::now();
         while self.state().cuts == cuts {
             let is_frozen = self.state().is_frozen || self.state().frozen_node == Some(node);
+            let has_news = connection.output.fill().unsent_bytes > 0;
             connection.output.transmit_into(&mut unsent);
+            if has_news && self.state().is_chatty {
+                unsent.extend(HEARTBEAT_REQ);
+            }
             let deadline = connection.output.deadline().map(|deadline| connection.start + deadline);
             let may_write = next_write <= Instant::now();
             let mut received = 0;
@@ -313,6 +332,7 @@ impl Connection {
     fn new(node: usize, state: &State) -> Self {
         let mut settings = broker::Settings::new([9; 6]);
         settings.heartbeat = state.heartbeat_interval.unwrap_or(settings.heartbeat);
+        settings.identity.host_name = format!("node{}", if state.is_anonymous { 0 } else { node });
         let (input, output) = broker::accept(settings, Duration::ZERO);
         Self {
             node,
@@ -321,6 +341,7 @@ impl Connection {
             input,
             output,
             handles: BTreeMap::new(),
+            closed_ids: BTreeSet::new(),
             opens: Vec::new(),
             puts: Vec::new(),
             confirms: Vec::new(),
@@ -346,7 +367,7 @@ impl Connection {
         if state.cut_off.contains(&self.node) {
             return Ok(());
         }
-        self.answer_opens(state)?;
+        self.answer_opens(is_lone_leader, state)?;
         for (handle, open) in &mut self.handles {
             let queue = state.queue(&open.uri);
             if queue.is_broadcast || !is_lone_leader {
@@ -370,6 +391,10 @@ impl Connection {
                 }
                 BrokerEvent::Connect(request, _) => output.accept(request),
                 BrokerEvent::Open(request, open) => {
+                    assert!(!self.closed_ids.contains(&open.handle.queue_id), "a queue id is used again");
+                    if !open.queue.contains("/quorum-") {
+                        state.used_node = self.node;
+                    }
                     state.queue(&open.queue).opens += 1;
                     handles.insert(open.handle, Open { uri: open.queue.clone(), ..Open::default() });
                     self.opens.push((open.queue, request));
@@ -392,6 +417,8 @@ impl Connection {
                     let is_copy = |(_, bytes): &(_, Vec<u8>)| {
                         PutMessage::decode(bytes).unwrap().app_bytes().bytes == message.app_bytes().bytes
                     };
+                    let is_unmatched =
+                        queue.unmatched.is_some_and(|text| text.as_bytes() == message.app_bytes().bytes);
                     open.renamed += usize::from(!is_known && queue.stored.iter().any(is_copy));
                     state.most_renamed = state.most_renamed.max(open.renamed);
                     let bytes = message.bytes().to_vec();
@@ -401,6 +428,7 @@ impl Connection {
                         bytes,
                         since: Instant::now(),
                         is_known,
+                        is_unmatched,
                     });
                 }
                 BrokerEvent::Confirm(handle, _) if !handles[&handle].has_subscribed => {
@@ -415,6 +443,7 @@ impl Connection {
                 BrokerEvent::Close(handle) => {
                     if let Some(open) = handles.remove(&handle) {
                         state.queue(&open.uri).closes += 1;
+                        self.closed_ids.insert(handle.queue_id);
                     }
                 }
                 BrokerEvent::Disconnect => {
@@ -435,7 +464,7 @@ impl Connection {
             if queue.is_broadcast && is_leader {
                 queue.stored.push((put.request.guid(), put.bytes.clone()));
             }
-            if queue.is_broadcast || (is_leader && (put.is_known || is_eventual)) {
+            if queue.is_broadcast || (is_leader && (put.is_known || is_eventual || put.is_unmatched)) {
                 self.output.ack(put.request, AckStatus::SUCCESS);
             } else if !deduplication.is_zero() && put.since.elapsed() >= deduplication {
                 self.output.ack(put.request, AckStatus::UNKNOWN);
@@ -447,9 +476,9 @@ impl Connection {
 
     /// Does the work for which a node needs the others.
     fn use_cluster(&mut self, state: &mut State) {
-        for Put { uri, request, bytes, .. } in self.puts.drain(..) {
+        for Put { uri, request, bytes, is_unmatched, .. } in self.puts.drain(..) {
             let queue = state.queue(&uri);
-            let is_new = !queue.has(request.guid());
+            let is_new = !queue.has(request.guid()) && !is_unmatched;
             if is_new && queue.fault == Fault::IsFull {
                 self.output.ack(request, AckStatus::LIMIT_MESSAGES);
                 continue;
@@ -466,9 +495,14 @@ impl Connection {
         }
     }
 
-    fn answer_opens(&mut self, state: &mut State) -> io::Result<()> {
+    fn answer_opens(&mut self, is_lone_leader: bool, state: &mut State) -> io::Result<()> {
         for (uri, request) in std::mem::take(&mut self.opens) {
+            let refusal = state.refuses_new_queues;
             let queue = state.queue(&uri);
+            if let Some(category) = refusal.filter(|_| !queue.exists) {
+                self.output.refuse(request, category, "no new queue");
+                continue;
+            }
             let mut options = AcceptOptions::new();
             if queue.is_broadcast {
                 options = options.routing(RoutingFlags::AT_MOST_ONCE);
@@ -477,12 +511,16 @@ impl Connection {
                 options = options.deduplication_time(time);
             }
             match queue.fault {
+                _ if is_lone_leader && !queue.exists => self.opens.push((uri, request)),
                 Fault::IgnoresOpen => self.opens.push((uri, request)),
                 Fault::RefusesOpen => {
                     self.output.refuse(request, StatusCategory::E_UNKNOWN, "too many consumers")
                 }
                 Fault::EndsConnection => return Err(io::ErrorKind::ConnectionReset.into()),
-                _ => self.output.accept_with(request, &options),
+                _ => {
+                    queue.exists = true;
+                    self.output.accept_with(request, &options);
+                }
             }
         }
         Ok(())

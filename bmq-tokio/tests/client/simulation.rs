@@ -35,6 +35,7 @@ struct Record {
 
 struct World {
     random: Rng,
+    proves_quorum: bool,
     log: Log,
     broker: Scripted,
     client: Client,
@@ -87,7 +88,9 @@ fn take<T>(random: &mut Rng, items: &mut Vec<T>) -> Option<T> {
 impl World {
     async fn new(seed: u64) -> Self {
         let mut random = Rng::with_seed(seed);
+        let proves_quorum = seed % 2 == 1;
         let options = Options::new()
+            .prove_quorum(proves_quorum)
             .stall_timeout(STALL)
             .request_timeout(SECOND * 8)
             .close_timeout(SECOND * 20)
@@ -95,11 +98,14 @@ impl World {
             .max_unacknowledged_bytes(random.usize(1..2000));
         let broker = Scripted::default();
         broker.change(|state| state.queue(BROADCAST).is_broadcast = true);
+        // Only the proof protects messages with eventual consistency.
+        broker.change(|state| state.is_eventual = proves_quorum);
         let client = broker.connect(options).await.unwrap();
         Self {
             healthy: client.open(HEALTHY).await.unwrap(),
             broadcast: client.producer(BROADCAST).await.unwrap(),
             random,
+            proves_quorum,
             log: Log::new(),
             broker,
             client,
@@ -295,7 +301,7 @@ impl World {
     async fn cut_off_the_node(&mut self) {
         self.calm_down().await;
         let disconnects = self.broker.state().disconnects;
-        self.broker.change(|state| state.cut_off.extend(state.connections.last()));
+        self.broker.change(|state| _ = state.cut_off.insert(state.used_node));
         let broadcast = self.broadcast.clone();
         let consumer = self.healthy.1.clone();
         let payloads = [self.payload(), self.payload()];
@@ -311,16 +317,17 @@ impl World {
         assert_eq!(self.broker.state().disconnects, disconnects + 1, "the client did not leave in order");
     }
 
-    /// The client leaves a healthy replica for the leader that has got its messages, and that is replaced later.
+    /// The leader gets the client's messages, and is replaced later. Without the proof, the client leaves its replica for it.
     async fn silence_the_leader(&mut self) {
         self.calm_down().await;
-        let leader = self.broker.state().connections.len() % NODES;
+        let leader = (self.broker.state().used_node + 1) % NODES;
         self.broker.change(|state| state.silence_leader(leader));
         (0..3).for_each(|_| self.send());
         let broker = self.broker.clone();
+        let proves_quorum = self.proves_quorum;
         let failover = async {
             sleep(STALL + SECOND * 15).await;
-            assert_eq!(broker.state().connections.last(), Some(&leader));
+            assert_eq!(broker.state().used_node != leader, proves_quorum);
             broker.change(crate::scripted::State::replace_leader);
         };
         tokio::join!(self.round_trip(0, STALL + SECOND * 20), failover);

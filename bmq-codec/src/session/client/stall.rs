@@ -49,6 +49,9 @@ impl Output {
     /// **A leader without a quorum passes this test in two cases**, and the messages that follow are lost when it is
     /// replaced. With eventual consistency, it acknowledges every message. If the domain's configuration has
     /// `subscriptions`, it acknowledges a message that no subscription matches, also with strong consistency.
+    ///
+    /// A better proof works in both cases. Before you call this method, open a queue that does not exist yet on the new
+    /// connection: only a node with a quorum answers that. bmq-tokio's `prove_quorum` does so.
     pub fn leave_node(&mut self, skipped: usize) -> bool {
         if self.link != Link::Open || !self.stalls.leave(&self.channel.silence, &self.queues, skipped) {
             return false;

@@ -1,0 +1,98 @@
+//! The steps on a new connection that come before the client's session uses it.
+
+use std::io::{self, ErrorKind};
+use std::pin::Pin;
+use std::time::Duration;
+
+use bmq_codec::session::client::{self, ClientEvent, Settings};
+use bmq_codec::{Split, limits, session, split_frame};
+use tokio::io::{AsyncRead, AsyncReadExt, AsyncWrite, AsyncWriteExt};
+use tokio::time::{Instant, timeout};
+
+use super::transport::{lost, not_at_end};
+use crate::{Credentials, Error, Options};
+
+/// The most bytes that a session gets at once during a login. They fit into the receive buffer of any session.
+const PIECE_BYTES: usize = 256;
+
+/// The most pieces of a login. A broker's answers have a few hundred bytes.
+const MAX_PIECES: usize = 4096;
+
+/// A connection that the session has not used yet.
+pub(super) struct Fresh<S> {
+    pub(super) stream: Pin<Box<S>>,
+    pub(super) credentials: Option<Credentials>,
+    /// If the login has already happened, the node's answers in pieces. The session must get them too.
+    pub(super) login: Vec<Vec<u8>>,
+    pub(super) opened_at: Instant,
+}
+
+impl<S: AsyncRead + AsyncWrite> Fresh<S> {
+    /// Gets credentials and a connection.
+    pub(super) async fn connect(
+        stream: impl Future<Output = io::Result<S>>,
+        options: &Options,
+    ) -> Result<Self, Error> {
+        let connecting = async {
+            let credentials = match &options.credentials {
+                Some(get) => Some(get().await?),
+                None => None,
+            };
+            let stream = Box::pin(stream.await?);
+            Ok(Self { stream, credentials, login: Vec::new(), opened_at: Instant::now() })
+        };
+        in_time("connecting", connecting, options).await
+    }
+
+    /// Logs in, and returns the host name of the node.
+    ///
+    /// A second session with the same identity does that. The client's own may still use the old node, and it would send
+    /// its messages right after the login.
+    pub(super) async fn log_in(&mut self, options: &Options) -> Result<String, Error> {
+        let settings = Settings { credentials: self.credentials.clone(), ..options.settings.clone() };
+        let (mut input, mut output) = client::connect(settings, Duration::ZERO);
+        let login = async {
+            while self.login.len() < MAX_PIECES {
+                self.write(&output.transmit()).await?;
+                for piece in self.read_event().await?.chunks(PIECE_BYTES) {
+                    self.login.push(piece.to_vec());
+                    input.space()[..piece.len()].copy_from_slice(piece);
+                    input.received(piece.len(), Duration::ZERO, &mut output);
+                    match input.next(&mut output)? {
+                        Some(ClientEvent::Connected(broker)) => return Ok(broker.host_name),
+                        Some(ClientEvent::Refused(refusal)) => return Err(Error::Login(refusal)),
+                        _ => {}
+                    }
+                }
+            }
+            Err(lost("the node did not accept the client"))
+        };
+        in_time("the login", login, options).await
+    }
+
+    pub(super) async fn write(&mut self, bytes: &[u8]) -> io::Result<()> {
+        self.stream.write_all(bytes).await?;
+        self.stream.flush().await
+    }
+
+    /// Reads one event and not a byte more, so that the session can go on reading at the start of the next one.
+    pub(super) async fn read_event(&mut self) -> Result<Vec<u8>, Error> {
+        let limits = limits::client().with_max_frame(MAX_PIECES * PIECE_BYTES);
+        let mut event = Vec::new();
+        while let Split::NeedMore { at_least } = split_frame(&event, &limits).map_err(session::Error::from)? {
+            not_at_end((&mut self.stream).take(at_least as u64).read_buf(&mut event).await)?;
+        }
+        Ok(event)
+    }
+}
+
+/// Limits a step to the `connect_timeout`.
+pub(super) async fn in_time<T>(
+    name: &str,
+    step: impl Future<Output = Result<T, Error>>,
+    options: &Options,
+) -> Result<T, Error> {
+    let limit = if options.connect_timeout.is_zero() { Duration::MAX } else { options.connect_timeout };
+    let too_slow = |_| io::Error::new(ErrorKind::TimedOut, format!("{name} took too long"));
+    timeout(limit, step).await.map_err(too_slow)?
+}

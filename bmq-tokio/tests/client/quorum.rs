@@ -1,0 +1,204 @@
+//! The proof of a quorum, which another node gives by opening a new queue.
+
+use std::future::ready;
+
+use bmq_codec::schema::StatusCategory;
+use bmq_tokio::*;
+use tokio::time::{Instant, sleep};
+
+use crate::log::Log;
+use crate::nodes::{STALL, cluster, cut_off, leaving, unproven};
+use crate::scripted::{A, B, Fault, SECOND, Scripted, State, with_messages};
+use crate::soon;
+
+const WARNING: &str = "going on without the proof of a quorum";
+
+fn proving() -> Options {
+    Options::new().prove_quorum(true)
+}
+
+/// Returns the URIs of all proofs that a client has asked for.
+fn proofs(broker: &Scripted) -> Vec<String> {
+    broker.state().queues.keys().filter(|uri| uri.contains("/quorum-")).cloned().collect()
+}
+
+async fn reconnect(broker: &Scripted) {
+    broker.change(|state| state.cuts += 1);
+    sleep(SECOND).await;
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_client_that_loses_its_replica_gives_a_lone_leader_no_message() {
+    for (options, is_safe) in [(proving(), true), (leaving(), true), (Options::new(), false)] {
+        for is_eventual in [false, true] {
+            let (broker, client, producer, _) = with_messages(options.clone(), 0).await;
+            broker.change(|state| state.is_eventual = is_eventual);
+            broker.change(|state| state.silence_leader(1));
+            let receipt = producer.post(&[], "a").await.unwrap();
+            sleep(SECOND).await;
+            reconnect(&broker).await;
+            sleep(SECOND * 15).await;
+            assert_eq!(client.counters().acknowledged == 0, is_safe);
+            broker.change(State::replace_leader);
+            receipt.await.unwrap();
+            assert_eq!(broker.state().queue(A).stored.len(), usize::from(is_safe));
+        }
+    }
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_client_does_not_leave_for_a_lone_leader_that_would_acknowledge_its_oldest_message() {
+    let all = [
+        (leaving(), true),
+        (unproven(), false),
+        (Options::new().prove_quorum(false).stall_timeout(STALL), false),
+    ];
+    for (options, is_safe) in all {
+        for is_eventual in [false, true] {
+            let (broker, client, producer, _) = with_messages(options.clone(), 0).await;
+            broker.change(|state| state.is_eventual = is_eventual);
+            broker.change(|state| state.queue(A).unmatched = Some("dropped"));
+            broker.change(|state| state.only_node = Some(1));
+            broker.change(|state| state.silence_leader(1));
+            drop((producer.try_post(&[], "dropped").unwrap(), producer.try_post(&[], "kept").unwrap()));
+            sleep(STALL * 2).await;
+            assert_eq!(client.counters().reconnects == 0, is_safe);
+            broker.change(State::replace_leader);
+            client.flush().await.unwrap();
+            assert_eq!(broker.state().queue(A).payloads() == ["kept"], is_safe);
+        }
+    }
+}
+
+#[tokio::test(start_paused = true)]
+async fn each_change_of_node_leaves_one_closed_queue_and_repeats_no_message() {
+    let (broker, _client, producer, _) = with_messages(proving(), 0).await;
+    for round in 1..=3 {
+        broker.fail(A, Fault::Swallows);
+        let receipt = producer.post(&[], round.to_string()).await.unwrap();
+        sleep(SECOND).await;
+        broker.fail(A, Fault::None);
+        reconnect(&broker).await;
+        receipt.await.unwrap();
+        let uris = proofs(&broker);
+        assert!(uris.len() == round && uris.iter().all(|uri| broker.state().queue(uri).closes == 1));
+    }
+    assert_eq!(broker.state().queue(A).payloads(), ["1", "2", "3"]);
+}
+
+#[tokio::test(start_paused = true)]
+async fn the_same_node_and_a_client_without_a_producer_need_no_proof() {
+    let (broker, client, ..) = with_messages(proving(), 0).await;
+    let producer = client.producer(B).await.unwrap();
+    broker.change(|state| state.only_node = Some(0));
+    reconnect(&broker).await;
+
+    producer.close().await;
+    let _consumer = client.consumer(A).await.unwrap();
+    broker.change(|state| state.only_node = None);
+    reconnect(&broker).await;
+    assert_eq!((client.counters().reconnects, proofs(&broker).len()), (2, 0));
+}
+
+#[tokio::test]
+async fn another_address_needs_a_proof_although_its_host_name_is_the_same() {
+    let (broker, addresses) = cluster().await;
+    broker.change(|state| state.is_anonymous = true);
+    let client = proving().connect_any(addresses).await.unwrap();
+    let producer = client.producer(A).await.unwrap();
+    broker.change(|state| state.down_node = Some(0));
+    for _ in 0..2 {
+        let reconnects = client.counters().reconnects;
+        broker.change(|state| state.cuts += 1);
+        soon(client.state().wait_for(|_| client.counters().reconnects > reconnects)).await.unwrap();
+        soon(producer.send("a")).await.unwrap();
+        assert_eq!(proofs(&broker).len(), 1);
+        assert_eq!(broker.state().used_node, 1);
+        // After a second, a broken connection leads to the same address, which needs no further proof.
+        sleep(SECOND * 3 / 2).await;
+    }
+}
+
+#[tokio::test(start_paused = true)]
+async fn the_proof_uses_the_domain_of_a_queue_that_has_opened() {
+    let broker = Scripted::default();
+    let client = broker.connect(proving()).await.unwrap();
+    broker.fail("bmq://missing/a", Fault::IgnoresOpen);
+    let change = async {
+        let _producer = client.producer("bmq://real.~tier/b").await.unwrap();
+        reconnect(&broker).await;
+    };
+    tokio::select! { biased; _ = client.producer("bmq://missing/a") => unreachable!(), () = change => {} }
+    assert!(matches!(&proofs(&broker)[..], [uri] if uri.starts_with("bmq://real.~tier/quorum-")));
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_full_domain_does_not_lock_a_client_out_but_a_node_that_is_not_ready_gives_no_proof() {
+    for (category, goes_on) in [(StatusCategory::E_REFUSED, true), (StatusCategory::E_NOT_READY, false)] {
+        let log = Log::new();
+        let (broker, client, producer, _) = with_messages(leaving(), 0).await;
+        broker.change(|state| (state.refuses_new_queues, state.only_node) = (Some(category), Some(1)));
+        reconnect(&broker).await;
+        assert_eq!((client.is_ready(), log.count(WARNING)), (goes_on, usize::from(goes_on)));
+        if goes_on {
+            cut_off(&broker);
+            broker.change(|state| state.only_node = Some(2));
+            producer.send("a").await.unwrap();
+            assert_eq!(log.count(WARNING), 2);
+        }
+    }
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_long_outage_uses_one_name_and_a_later_one_another() {
+    let (broker, client, producer, _) = with_messages(leaving(), 0).await;
+    broker.change(|state| state.only_node = Some(1));
+    for round in 1..=2 {
+        broker.change(|state| state.silence_leader(1));
+        let receipt = producer.post(&[], round.to_string()).await.unwrap();
+        sleep(SECOND * 200).await;
+        let uris = proofs(&broker);
+        assert!(uris.len() == round && broker.state().queue(&uris[round - 1]).opens > 5);
+        // The cluster creates that queue when it has recovered, so it proves nothing afterwards.
+        broker.change(|state| (state.queue(&uris[round - 1]).exists, state.is_down) = (true, true));
+        broker.change(State::replace_leader);
+        receipt.await.unwrap();
+        sleep(SECOND * 70).await;
+        broker.change(|state| state.is_down = false);
+    }
+    assert_eq!(client.counters().reconnects, 0);
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_proof_that_takes_long_answers_heartbeats_and_leaves_the_stream_whole() {
+    let broker = Scripted::default();
+    broker.change(|state| state.is_chatty = true);
+    let pipes = broker.clone();
+    // Most reads end within an event.
+    let client =
+        proving().connect_timeout(SECOND * 100).connect_with(move || ready(pipes.pipe(203))).await.unwrap();
+    let producer = client.producer(A).await.unwrap();
+    broker.change(|state| state.cut_off = [1].into());
+    reconnect(&broker).await;
+    sleep(SECOND * 60).await;
+    broker.change(|state| state.cut_off.clear());
+    producer.send("a").await.unwrap();
+    assert_eq!(broker.state().connections, [0, 1]);
+}
+
+#[tokio::test(start_paused = true)]
+async fn an_unanswered_proof_is_a_failed_attempt_and_does_not_delay_a_close() {
+    let (broker, client, _producer, _) = with_messages(proving().max_reconnects(1), 0).await;
+    broker.change(|state| state.cut_off = [1].into());
+    reconnect(&broker).await;
+    let state =
+        client.state().wait_for(|state| matches!(state, bmq_tokio::State::Closed(_))).await.unwrap().clone();
+    assert!(format!("{state:?}").contains("the proof of a quorum took too long"), "{state:?}");
+
+    let (broker, client, _producer, _) = with_messages(proving(), 0).await;
+    broker.change(|state| state.cut_off = [1].into());
+    reconnect(&broker).await;
+    let start = Instant::now();
+    client.close().await.unwrap_err();
+    assert!(start.elapsed() < SECOND);
+}
