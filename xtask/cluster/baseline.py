@@ -16,6 +16,8 @@ import threading
 import blazingmq  # type: ignore[import-not-found]
 
 MARKER = b"end"
+# The domain with subscriptions drops a message without this property.
+KEEP = {"keep": 1}
 PATIENCE_SECONDS = 60
 # A node hands the jobs of a consumer that has gone back a moment later.
 QUIET_SECONDS = 3
@@ -50,9 +52,9 @@ def run(address: str, numbers: str, jobs: str) -> None:
     in_work: list[blazingmq.Message] = []
     for line in sys.stdin:
         match line.split():
-            case ["send", number]:
+            case ["send", number, keep]:
                 try:
-                    session.post(numbers, number.encode(), on_ack=functools.partial(say_result, number))
+                    session.post(numbers, number.encode(), {"keep": int(keep)}, on_ack=functools.partial(say_result, number))
                 except blazingmq.Error:
                     say(f"failed {number}")
             case ["take", count]:
@@ -76,7 +78,7 @@ def fill(address: str, jobs: int, uris: list[str]) -> None:
         for uri in uris:
             session.open_queue(uri, write=True)
             for _ in range(jobs):
-                session.post(uri, b"job", on_ack=acks.put)
+                session.post(uri, b"job", KEEP, on_ack=acks.put)
                 if acks.get(timeout=PATIENCE_SECONDS).status != blazingmq.AckStatus.SUCCESS:
                     sys.exit(f"the cluster refuses a job for {uri}")
 
@@ -88,7 +90,7 @@ def count(address: str, uris: list[str]) -> None:
         for uri in uris:
             session.open_queue(uri, read=True, write=True, options=blazingmq.QueueOptions(max_unconfirmed_messages=1_000_000))
             # The marker follows all stored messages, so a slow cluster cannot look like a loss.
-            session.post(uri, MARKER)
+            session.post(uri, MARKER, KEEP)
         unfinished = set(uris)
         with contextlib.suppress(queue.Empty):
             while True:

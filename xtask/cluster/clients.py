@@ -1,9 +1,9 @@
 """The clients under test. Each is a process that takes commands and answers in lines.
 
-send N     sends the message N; answers `ok N` or `failed N` when it has its result
-take N     receives N jobs from a second queue; answers `taken`
-confirm    confirms these jobs; from then on, it prints `again` for each job that it gets, and confirms that too
-drain      ends in order; answers `drained`, or `unfinished` if the client has reported an error
+send N KEEP    sends the message N with the property `keep`; answers `ok N` or `failed N` when it has its result
+take N         receives N jobs from a second queue; answers `taken`
+confirm        confirms these jobs; from then on, it prints `again` for each job that it gets, and confirms that too
+drain          ends in order; answers `drained`, or `unfinished` if the client has reported an error
 """
 
 import asyncio
@@ -16,7 +16,7 @@ from pathlib import Path
 from cluster import Node, Trouble, kill
 from configuration import DOMAINS
 from network import HOST
-from verdict import Kind, Record
+from verdict import KINDS, Kind, Record
 
 OFFICIAL = (sys.executable, str(Path(__file__).with_name("baseline.py")))
 OFFICIAL_SECONDS = 180
@@ -25,7 +25,7 @@ OFFICIAL_SECONDS = 180
 class Client:
     def __init__(self, kind: Kind) -> None:
         self.kind = kind
-        name = f"bmq://{DOMAINS[kind.consistency]}/{'official' if kind.is_official else 'ours'}-{kind.stall_seconds}"
+        name = f"bmq://{DOMAINS[kind.domain]}/client-{KINDS.index(kind)}"
         self.numbers = f"{name}-numbers"
         self.jobs = f"{name}-jobs"
         self.record = Record()
@@ -35,7 +35,7 @@ class Client:
     async def start(self, program: Path, nodes: list[Node], folder: Path) -> None:
         """The official client takes only one address, so it gets the first."""
         addresses = [f"{HOST}:{node.door.port}" for node in nodes]
-        ours = (str(program), self.numbers, self.jobs, str(self.kind.stall_seconds), *addresses)
+        ours = (str(program), self.numbers, self.jobs, str(self.kind.stall_seconds), str(int(self.kind.sets_prove_quorum)), *addresses)
         official = (*OFFICIAL, "run", addresses[0], self.numbers, self.jobs)
         with (folder / "clients.log").open("ab") as log:
             command = official if self.kind.is_official else ours
@@ -47,7 +47,11 @@ class Client:
             self.process.stdin.write(f"{command}\n".encode())
 
     def send(self) -> None:
-        self.tell(f"send {self.record.sent}")
+        # Most messages do not match, so that the oldest one of a stall is usually among them.
+        is_kept = self.kind.domain != "subscriptions" or self.record.sent % 5 == 0
+        if not is_kept:
+            self.record.unmatched.add(self.record.sent)
+        self.tell(f"send {self.record.sent} {int(is_kept)}")
         self.record.sent += 1
         self.record.last_send = time.monotonic()
 

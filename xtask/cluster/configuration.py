@@ -8,8 +8,9 @@ from network import HOST
 
 SAMPLES = Path("docker/cluster/config")
 
-# The sample domains, by their consistency.
-DOMAINS = {"strong": "bmq.test.persistent.priority.sc", "eventual": "bmq.test.persistent.priority"}
+# Each domain is a copy of this sample, with its own consistency.
+SAMPLE_DOMAIN = "bmq.test.persistent.priority"
+DOMAINS = {kind: f"bmq.test.{kind}" for kind in ("strong", "eventual", "subscriptions")}
 
 
 def write(checkout: Path, folder: Path, number: int, ports: dict[int, int]) -> None:
@@ -20,8 +21,8 @@ def write(checkout: Path, folder: Path, number: int, ports: dict[int, int]) -> N
 
     files = {"bmqbrkrcfg.json": broker(read("bmqbrkrcfg.json"), folder, number, ports[number])}
     files["clusters.json"] = clusters(read("clusters.json"), folder, ports)
-    for consistency, name in DOMAINS.items():
-        files[f"domains/{name}.json"] = domain(read(f"domains/{name}.json"), consistency)
+    for kind, name in DOMAINS.items():
+        files[f"domains/{name}.json"] = domain(read(f"domains/{SAMPLE_DOMAIN}.json"), kind)
     for name in ("domains", "logs", "storage/archive"):
         (folder / name).mkdir(parents=True)
     for name, contents in files.items():
@@ -56,10 +57,12 @@ def clusters(sample: Any, folder: Path, ports: dict[int, int]) -> Any:
     return sample
 
 
-def domain(sample: Any, consistency: str) -> Any:
+def domain(sample: Any, kind: str) -> Any:
     parameters = sample["definition"]["parameters"]
     # No message may be refused or expire before it is counted.
-    parameters.update(consistency={consistency: {}}, messageTtl=3600)
+    parameters.update(consistency={"eventual" if kind == "eventual" else "strong": {}}, messageTtl=3600)
     for limits in ("domainLimits", "queueLimits"):
         parameters["storage"][limits].update(bytes=1 << 26, messages=1_000_000)
+    if kind == "subscriptions":
+        parameters["subscriptions"] = [{"appId": "", "expression": {"version": "E_VERSION_1", "text": "keep == 1"}}]
     return sample

@@ -90,7 +90,7 @@ async def judge(name: str, args: argparse.Namespace, scratch: Path, room: asynci
             except Trouble as trouble:
                 print(f"{name}: no result: {trouble}", flush=True)
                 continue
-            found = faults(records, is_healthy=scenario.is_healthy)
+            found = faults(records, is_healthy=scenario.is_healthy, is_double_failure=scenario.is_double_failure)
             print(f"{name}: {'; '.join(found) or 'no fault'} (brokers that ended: {exits})", flush=True)
             return [(name, records)], [f"{name}: {fault}" for fault in found]
     return [], [f"{name}: no result in two runs"]
@@ -127,7 +127,7 @@ def main() -> None:
     if found := asyncio.run(run(args, scratch)):
         sys.exit("\n".join([*found, f"the logs remain in {scratch}"]))
     shutil.rmtree(scratch)
-    print("bmq-tokio lost no message that the official client kept")
+    print("bmq-tokio lost no message that the official client kept, except after a double failure without the proof of a quorum")
 
 
 if __name__ == "__main__":

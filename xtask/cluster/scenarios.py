@@ -20,6 +20,8 @@ class Scenario:
     starts_on_leader: bool = False
     # True if only the clients' connections fail. The clients then drain during that outage.
     is_healthy: bool = False
+    # True if the clients lose their replica while the leader is cut off. Only the proof of a quorum then prevents a loss.
+    is_double_failure: bool = False
 
 
 async def kill_leader(cluster: Cluster) -> None:
@@ -66,6 +68,40 @@ async def reset_clients_later(cluster: Cluster) -> None:
     await sleep(CUT_SECONDS - 5)
 
 
+async def kill_replica_too(cluster: Cluster) -> None:
+    await sleep(3)
+    cluster.replica.send(signal.SIGKILL)
+    await sleep(20)
+    await cluster.replica.start()
+    await sleep(CUT_SECONDS - 20)
+
+
+async def freeze_replica_too(cluster: Cluster) -> None:
+    await sleep(3)
+    cluster.replica.send(signal.SIGSTOP)
+    await sleep(45)
+    cluster.replica.send(signal.SIGCONT)
+    await sleep(45)
+
+
+async def refuse_clients_once(cluster: Cluster) -> None:
+    await sleep(3)
+    cluster.replica.door.close()
+    await sleep(1)
+    await cluster.replica.door.open()
+    await sleep(CUT_SECONDS - 4)
+
+
+async def kill_replica(cluster: Cluster) -> None:
+    # Some messages are now stored, and their acknowledgements do not arrive.
+    cluster.replica.door.answers.clear()
+    await sleep(0.5)
+    cluster.replica.send(signal.SIGKILL)
+    await sleep(0.1)
+    cluster.replica.door.reset()
+    cluster.replica.door.answers.set()
+
+
 async def end_quorum(cluster: Cluster) -> None:
     cluster.third.send(signal.SIGTERM)
     await until(cluster.has_stopped_node, START_SECONDS, "a node did not stop")
@@ -99,10 +135,14 @@ SCENARIOS = {
     "leader-cut-off": Scenario(cut_off_leader, CUT_SECONDS),
     "leader-cannot-send": Scenario(mute_leader, CUT_SECONDS),
     "leader-cut-off-and-reset": Scenario(cut_off_leader, reset_clients_later),
+    "leader-cut-off-and-replica-frozen": Scenario(cut_off_leader, freeze_replica_too, is_double_failure=True),
+    "leader-cut-off-and-replica-killed": Scenario(cut_off_leader, kill_replica_too, is_double_failure=True),
+    "leader-cut-off-and-refused-once": Scenario(cut_off_leader, refuse_clients_once, is_double_failure=True),
     "own-leader-cut-off": Scenario(cut_off_leader, CUT_SECONDS, starts_on_leader=True),
     "replica-cut-off": Scenario(cut_off_replica, CUT_SECONDS),
     "replica-cannot-receive": Scenario(deafen_replica, CUT_SECONDS),
     "leader-frozen": Scenario(freeze_leader, CUT_SECONDS),
     "leader-killed": Scenario(kill_leader, 20),
+    "replica-killed": Scenario(kill_replica, 20),
     "confirm-across-reconnect": Scenario(disconnect_clients, admit_clients_to_other_replica, is_healthy=True),
 }

@@ -12,21 +12,32 @@ LAST_MESSAGES = 10
 @dataclass(frozen=True)
 class Kind:
     is_official: bool
-    consistency: str
+    # `strong` or `eventual` consistency, or strong consistency with `subscriptions`.
+    domain: str
     stall_seconds: int = 0
+    # A stall timeout turns the proof on too.
+    sets_prove_quorum: bool = False
 
     def __str__(self) -> str:
         if self.is_official:
             return "official"
-        return f"bmq-tokio, leaves after {self.stall_seconds} s" if self.stall_seconds else "bmq-tokio"
+        if self.stall_seconds:
+            return f"bmq-tokio, leaves after {self.stall_seconds} s"
+        return "bmq-tokio, proves the quorum" if self.sets_prove_quorum else "bmq-tokio"
+
+    @property
+    def has_proof(self) -> bool:
+        return self.sets_prove_quorum or self.stall_seconds > 0
 
 
 KINDS = [
-    Kind(True, "strong"),
-    Kind(False, "strong"),
-    Kind(False, "strong", stall_seconds=45),
-    Kind(True, "eventual"),
-    Kind(False, "eventual"),
+    *(
+        kind
+        for domain in ("strong", "eventual")
+        for kind in (Kind(True, domain), Kind(False, domain), Kind(False, domain, sets_prove_quorum=True), Kind(False, domain, stall_seconds=45))
+    ),
+    Kind(True, "subscriptions"),
+    Kind(False, "subscriptions", stall_seconds=45),
 ]
 
 
@@ -43,6 +54,8 @@ class Record:
     has_ended: bool = False
     # The time at which the last message was sent.
     last_send: float = 0
+    # The messages that no subscription of the domain matches. The cluster acknowledges and drops them.
+    unmatched: set[int] = field(default_factory=set)
 
     @property
     def waiting(self) -> int:
@@ -50,7 +63,7 @@ class Record:
 
     @property
     def lost(self) -> int:
-        return len(self.acknowledged.keys() - set(self.stored))
+        return len(self.acknowledged.keys() - set(self.stored) - self.unmatched)
 
     @property
     def stored_twice(self) -> int:
@@ -76,15 +89,16 @@ class Record:
 Records = dict[Kind, Record]
 
 
-def faults(records: Records, *, is_healthy: bool) -> list[str]:
-    """Returns the faults of bmq-tokio. `is_healthy` says that only the clients' connections have failed."""
+def faults(records: Records, *, is_healthy: bool, is_double_failure: bool = False) -> list[str]:
+    """Returns the faults of bmq-tokio. `Scenario` explains the flags."""
     found = []
     for kind, record in records.items():
         if kind.is_official:
             continue
-        name = f"{kind}, {kind.consistency} consistency,"
-        official_lost = records[Kind(True, kind.consistency)].lost
-        if record.lost > (official_lost + MARGIN_MESSAGES if official_lost and not is_healthy else 0):
+        name = f"{kind}, in the domain `{kind.domain}`,"
+        official_lost = records[Kind(True, kind.domain)].lost
+        may_lose = is_double_failure and not kind.has_proof
+        if not may_lose and record.lost > (official_lost + MARGIN_MESSAGES if official_lost and not is_healthy else 0):
             found.append(f"{name} lost {record.lost} messages with Ok, and the official client {official_lost}")
         # Each time that a client leaves a node, it may repeat its oldest message under a new GUID. No trouble lasts for three timeouts.
         if record.stored_twice > (2 if kind.stall_seconds else 0):
@@ -110,11 +124,11 @@ def faults(records: Records, *, is_healthy: bool) -> list[str]:
 def table(results: list[tuple[str, Records]]) -> str:
     """Returns a table in Markdown."""
     counted = ["sent", "no `Ok`", "lost with `Ok`", "stored twice", "reordered", "jobs run again"]
-    rows = [["scenario", "consistency", "client", *counted, "outage"]]
+    rows = [["scenario", "domain", "client", *counted, "outage"]]
     for scenario, records in results:
         for index, (kind, record) in enumerate(records.items()):
             counts = [record.sent, record.failed + record.waiting, record.lost, record.stored_twice, record.reordered, record.jobs_again]
-            rows.append(["" if index else scenario, kind.consistency, str(kind), *map(str, counts), f"{record.outage:.0f} s"])
+            rows.append(["" if index else scenario, kind.domain, str(kind), *map(str, counts), f"{record.outage:.0f} s"])
     widths = [max(map(len, column)) for column in zip(*rows, strict=True)]
     rows.insert(1, ["-" * width for width in widths])
     return "\n".join("| " + " | ".join(cell.ljust(width) for cell, width in zip(row, widths, strict=True)) + " |" for row in rows)

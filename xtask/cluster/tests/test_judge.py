@@ -89,6 +89,16 @@ class Faults(unittest.TestCase):
         ours.has_ended = False
         self.assert_fails({OURS: ours}, "did not end")
 
+    def test_a_double_failure_excuses_only_the_loss_of_a_client_without_the_proof(self):
+        for kind, count in ((OURS, 0), (Kind(False, "strong", sets_prove_quorum=True), 1), (LEAVER, 1)):
+            self.assertEqual(len(faults(run_with({kind: record(stored=[])}), is_healthy=False, is_double_failure=True)), count)
+        self.assertEqual(len(faults(run_with({OURS: record(stored=[1, 1])}), is_healthy=False, is_double_failure=True)), 1)
+
+    def test_a_message_that_no_subscription_matches_is_not_lost(self):
+        ours = record(stored=range(2, SENT))
+        ours.unmatched = {0}
+        self.assert_fails({Kind(False, "subscriptions", stall_seconds=45): ours}, "lost 1 messages")
+
     def test_the_official_client_is_not_judged(self):
         self.assert_passes({OFFICIAL: record(ok=[], stored=[2, 1, 1])})
 

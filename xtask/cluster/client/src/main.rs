@@ -1,21 +1,25 @@
 //! bmq-tokio as a client of `cargo xtask cluster`. `clients.py` describes its commands and its output.
 //!
-//! Usage: `cluster-client NUMBERS_URI JOBS_URI STALL_SECONDS ADDRESS...`. With 0 seconds, all options keep their defaults.
+//! Usage: `cluster-client NUMBERS_URI JOBS_URI STALL_SECONDS PROVES ADDRESS...`. With 0 for both numbers, all options keep their
+//! defaults.
 
 use std::error::Error;
 use std::time::Duration;
 
-use bmq_tokio::{Consumer, Options, Receipt};
+use bmq_tokio::{Consumer, NewProperty, Options, Receipt};
 use tokio::sync::mpsc;
 
 #[tokio::main(flavor = "current_thread")]
 async fn main() -> Result<(), Box<dyn Error>> {
     let args: Vec<String> = std::env::args().skip(1).collect();
-    let [numbers, jobs, stall, addresses @ ..] = &args[..] else { return Err("too few arguments".into()) };
+    let [numbers, jobs, stall, proves, addresses @ ..] = &args[..] else {
+        return Err("too few arguments".into());
+    };
     let options = match stall.parse()? {
         0 => Options::new(),
         seconds => Options::new().stall_timeout(Duration::from_secs(seconds)),
     };
+    let options = if proves == "1" { options.prove_quorum(true) } else { options };
     let client = options.connect_any(addresses).await?;
     let numbers = client.producer(numbers).await?;
     let mut consumer = client.consumer(jobs).await?;
@@ -24,8 +28,10 @@ async fn main() -> Result<(), Box<dyn Error>> {
     let mut commands = commands();
     while let Some(command) = commands.recv().await {
         match command.split_once(' ').unwrap_or((&command, "")) {
-            ("send", number) => {
-                let receipt = numbers.post(&[], number.to_owned()).await?;
+            ("send", arguments) => {
+                let (number, keep) = arguments.split_once(' ').ok_or("`send` needs two arguments")?;
+                let properties = [NewProperty::new("keep", keep.parse::<i64>()?.into())];
+                let receipt = numbers.post(&properties, number.to_owned()).await?;
                 tokio::spawn(print_result(number.to_owned(), receipt));
             }
             ("take", count) => {
@@ -46,6 +52,16 @@ async fn main() -> Result<(), Box<dyn Error>> {
     }
     Ok(())
 }
+
+/// Lets `--commit` build this program with a bmq-tokio that lacks the option. A method of `Options` itself takes precedence.
+#[allow(dead_code, reason = "only older commits use it")]
+trait WithoutProof: Sized {
+    fn prove_quorum(self, _: bool) -> Self {
+        self
+    }
+}
+
+impl WithoutProof for Options {}
 
 /// Returns the lines of the standard input.
 fn commands() -> mpsc::UnboundedReceiver<String> {
