@@ -369,12 +369,7 @@ impl Driver {
                 }
                 Ok(None) => return Ok(has_logged_in),
                 Ok(Some(ClientEvent::Connected(broker))) => {
-                    let host = broker.host_name;
-                    state.connection.node = Some(Node { address: self.address, host_name: host.clone() });
-                    state.log.push(Box::new(move |client| tracing::info!(client, ?host, "connected")));
-                    state.connection.is_connected = true;
-                    state.connection.is_changing_node = false;
-                    state.counters.reconnects += u64::from(self.attempts.has_logged_in);
+                    state.connected(Node { address: self.address, host_name: broker.host_name });
                     has_logged_in = true;
                 }
                 Ok(Some(ClientEvent::Refused(refusal))) => break Error::Login(refusal),
@@ -441,6 +436,7 @@ impl Drop for Driver {
         state.finish(result.clone().err().unwrap_or(Error::Closed));
         self.lose_connection(&mut state);
         let _ = self.handle_events(&mut state);
+        state.wake_all_calls();
         let result = state.conclude(result);
         drop(state);
         shared.changed.notify_waiters();

@@ -26,6 +26,16 @@ impl Drop for Owner {
     }
 }
 
+/// Forgets a flush when its future is dropped. Otherwise calls with a timeout would pile up during an outage.
+struct Flushing<'s>(&'s Shared, u64);
+
+impl Drop for Flushing<'_> {
+    fn drop(&mut self) {
+        // #[gamma::skip(stmt, reason = "only memory")]
+        self.0.lock().flushes.remove(self.1);
+    }
+}
+
 impl Client {
     pub(crate) fn new(shared: Arc<Shared>) -> Self {
         Self(Arc::new(Owner(shared)))
@@ -145,8 +155,10 @@ impl Client {
     /// # Cancel safety
     /// If you drop the future, the sends and confirmations continue, and the next flush reports its errors.
     pub async fn flush(&self) -> Result<(), Error> {
-        let mut flush = self.shared().lock().start_flush()?;
-        self.shared().retry(|state| state.continue_flush(&mut flush)).await
+        let (epoch, reported, done) = self.shared().lock().start_flush()?;
+        let _flushing = Flushing(self.shared(), epoch);
+        let _ = done.await;
+        self.shared().lock().finish_flush(reported)
     }
 
     /// Finishes the work in progress, and closes the client. Call this when your program is asked to stop.

@@ -81,8 +81,8 @@ impl Producer {
                 let (accepted, answer) = oneshot::channel();
                 let properties = properties.iter().map(|property| (*property).into()).collect();
                 let deadline = deadline(shared.options.send_timeout);
-                let send = Waiting { properties, payload, len: 0, deadline, accepted };
-                Started::Waiting(state.outbox.wait(self.0.handle, send), answer)
+                let send = Waiting { properties, payload, len: 1, deadline, accepted };
+                Started::Waiting(state.outbox.wait(&state.session, self.0.handle, send), answer)
             }
             result => Started::Done(result),
         });
@@ -165,6 +165,6 @@ struct Place<'s>(&'s Queue, u64);
 impl Drop for Place<'_> {
     fn drop(&mut self) {
         // The next send may fit now. Dropping a payload can run the application's code, so that follows the lock.
-        drop(self.0.shared().call(|state| state.outbox.withdraw(self.0.handle, self.1)));
+        drop(self.0.shared().call(|state| state.outbox.withdraw(&state.session, self.0.handle, self.1)));
     }
 }

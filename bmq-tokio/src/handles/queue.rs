@@ -75,10 +75,13 @@ impl Queue {
     }
 
     pub(crate) async fn close(&self) {
-        self.shared().call(|state| state.close_queue(self.handle));
-        let is_closed =
-            |state: &mut ClientState| Ok((!state.closing.contains_key(&self.handle)).then_some(()));
-        let _ = self.shared().retry(is_closed).await;
+        let closing = self.shared().call(|state| {
+            state.close_queue(self.handle);
+            state.watch_closing(self.handle)
+        });
+        if let Some(mut closing) = closing {
+            let _ = closing.changed().await;
+        }
         // A client that is closing takes no further calls, and waits for the acknowledgements itself.
         if self.shared().lock().end.is_some() {
             let _ = self.client.close().await;

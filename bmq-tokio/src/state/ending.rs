@@ -6,9 +6,11 @@ use std::time::Duration;
 use bmq_codec::schema::QueueFlags;
 use bmq_codec::session::Handle;
 use bmq_codec::session::client::{QueueState, Timeout};
+use tokio::sync::oneshot;
 use tokio::time::Instant;
 
 use super::ClientState;
+use super::flushes::Flushes;
 use super::losses::Totals;
 use crate::Error;
 
@@ -34,46 +36,39 @@ enum Phase {
     Overdue,
 }
 
-/// The progress of a call of `flush`.
-pub(crate) struct Flush {
-    epoch: u64,
-    reported: Totals,
-    /// The number of ended connections, and the transmission that contains the last confirmation.
-    target: Option<(u64, u64)>,
-    is_written: bool,
-}
-
 impl ClientState {
     /// Returns the number of the transmission that contains the last bytes so far.
     pub(crate) fn last_transmission(&self) -> u64 {
         self.connection.taken + u64::from(self.session.fill().unsent_bytes > 0)
     }
 
-    pub(crate) fn start_flush(&mut self) -> Result<Flush, Error> {
+    /// Returns the epoch of a new flush, the losses that it need not report, and a channel that closes when it is done.
+    pub(crate) fn start_flush(&mut self) -> Result<(u64, Totals, oneshot::Receiver<()>), Error> {
         self.end.clone().map_or(Ok(()), Err)?;
-        Ok(Flush {
-            epoch: self.outbox.end_epoch(),
-            reported: self.losses.flushed(),
-            target: None,
-            is_written: false,
-        })
+        let epoch = self.outbox.epochs.end();
+        let done = self.flushes.add(epoch);
+        self.continue_flushes();
+        Ok((epoch, self.losses.flushed(), done))
     }
 
-    /// Returns `None` while the flush must wait.
-    pub(crate) fn continue_flush(&mut self, flush: &mut Flush) -> Result<Option<()>, Error> {
-        if !flush.is_written {
-            // A lost connection gives its unwritten confirmations back.
-            flush.target.take_if(|(ended, _)| *ended != self.connection.ended);
-            if flush.target.is_none() && self.session.held_confirmations() == 0 {
-                flush.target = Some((self.connection.ended, self.last_transmission()));
-            }
-            flush.is_written =
-                flush.target.is_some_and(|(_, transmission)| self.connection.finished >= transmission);
+    pub(super) fn continue_flushes(&mut self) {
+        // #[gamma::skip(cond.always_false, reason = "only speed")]
+        if self.flushes.is_empty() {
+            return;
         }
-        if !flush.is_written || !self.outbox.has_finished(flush.epoch) {
-            return Ok(None);
+        if self.session.held_confirmations() == 0 {
+            self.flushes.await_transmission(self.last_transmission());
         }
-        self.losses.flush(flush.reported, self.session.lost_confirmations()).map(Some)
+        self.flushes.wake(self.connection.finished, &self.outbox.epochs);
+    }
+
+    pub(crate) fn finish_flush(&mut self, reported: Totals) -> Result<(), Error> {
+        self.losses.flush(reported, self.session.lost_confirmations())
+    }
+
+    /// Ends the waits of all calls, because no turn of the driver follows.
+    pub(crate) fn wake_all_calls(&mut self) {
+        self.flushes = Flushes::default();
     }
 
     /// Ends the streams. Returns the queues whose deliveries must be stopped.
@@ -172,7 +167,7 @@ impl ClientState {
     }
 
     fn is_flushed(&self) -> bool {
-        self.outbox.has_finished(u64::MAX)
+        self.outbox.epochs.has_finished(u64::MAX)
             && self.session.held_confirmations() == 0
             && self.connection.finished >= self.last_transmission()
     }

@@ -20,6 +20,7 @@
 //! - This module has no clock of its own, and does no I/O. After a change, a handle must wake the driver: `Shared::call` does.
 //! - Each queue of the application has a [`Slot`]. It stays while a handle exists, and afterwards while closing could lose work.
 //! - Each accepted send gets one result. If its receipt was dropped, a failure is logged and counted in [`Losses`].
+//! - The work of a turn does not grow with the number of queues or calls that wait. So an event wakes only its own call.
 //! - `connection_lost` clears everything that belongs to one connection, also in the slots.
 //!
 //! # The way of a message
@@ -35,7 +36,10 @@
 //! Check it in `proceed`, and add its deadline to the result. The driver calls `proceed` in each turn, also without a connection.
 
 mod ending;
+mod flushes;
+mod heads;
 mod inbox;
+mod lingering;
 mod losses;
 mod outbox;
 mod receipt;
@@ -44,19 +48,23 @@ mod slot;
 mod status;
 mod window;
 
-use std::collections::{BTreeMap, BTreeSet, HashMap};
+use std::collections::{BTreeMap, HashMap};
 use std::net::SocketAddr;
 use std::sync::Arc;
+use std::time::Duration;
 
 use bmq_codec::PushMessage;
 use bmq_codec::session::Handle;
 use bmq_codec::session::client::{Ack, ClientEvent, Output, Unconfirmed};
+use tokio::sync::watch;
 use tokio::time::Instant;
 
 use crate::{Counters, Error, Options, PutError, Refusal};
 use ending::Drain;
 pub(crate) use ending::deadline;
+use flushes::Flushes;
 use inbox::Unclaimed;
+use lingering::Lingering;
 use losses::{Cause, Losses};
 pub(crate) use outbox::Waiting;
 use outbox::{Outbox, ResultSender};
@@ -65,6 +73,9 @@ use receipt::{Failure, Unheard};
 use shared::LogLine;
 pub(crate) use shared::Shared;
 pub(crate) use slot::Slot;
+
+/// The shortest time between two searches for the queues that the broker has not restored.
+const REOPEN_CHECK_PAUSE: Duration = Duration::from_secs(1);
 
 pub(crate) struct ClientState {
     pub(crate) log: Vec<LogLine>,
@@ -75,10 +86,10 @@ pub(crate) struct ClientState {
     pub(crate) queues: BTreeMap<Handle, Slot>,
     /// The newest slot of each URI.
     pub(crate) uris: HashMap<Arc<str>, Handle>,
-    /// The queues without handles that close after their remaining work.
-    pub(crate) lingering: BTreeSet<Handle>,
-    /// The queues that wait for the end of their `close`, with their URIs. Their slots may be gone.
-    pub(crate) closing: BTreeMap<Handle, Arc<str>>,
+    lingering: Lingering,
+    /// The queues that wait for the end of their `close`. Their slots may be gone.
+    closing: BTreeMap<Handle, Closing>,
+    pub(crate) flushes: Flushes,
     pub(crate) unclaimed: Unclaimed,
     pub(crate) counters: Counters,
     pub(crate) losses: Losses,
@@ -87,9 +98,16 @@ pub(crate) struct ClientState {
     pub(crate) confirmations: u64,
     /// The failed reopens that are in the log.
     logged_reopens: u64,
+    next_reopen_check: Option<Instant>,
     pub(crate) drain: Option<Drain>,
     /// The error for all further calls.
     pub(crate) end: Option<Error>,
+}
+
+struct Closing {
+    uri: Arc<str>,
+    /// Dropping this wakes the calls of `close`.
+    done: watch::Sender<()>,
 }
 
 /// The facts about connections that the driver records for the other parts.
@@ -129,7 +147,8 @@ impl ClientState {
             outbox: Outbox::default(),
             queues: BTreeMap::new(),
             uris: HashMap::new(),
-            lingering: BTreeSet::new(),
+            lingering: Lingering::default(),
+            flushes: Flushes::default(),
             closing: BTreeMap::new(),
             unclaimed: Unclaimed::default(),
             counters: Counters::default(),
@@ -137,6 +156,7 @@ impl ClientState {
             unheard: Unheard::default(),
             confirmations: 0,
             logged_reopens: 0,
+            next_reopen_check: None,
             drain: None,
             end: None,
         }
@@ -152,20 +172,33 @@ impl ClientState {
 
     /// Does the work that the events of a turn have made possible. Returns the time at which more is due.
     pub(crate) fn proceed(&mut self, now: Instant) -> Option<Instant> {
-        let expired = self.outbox.proceed(&mut self.session, now);
+        let expired = self.outbox.expire(&self.session, now);
         self.counters.never_sent += expired;
         self.losses.gave_up(expired, Cause::Failed);
-        self.log_failed_reopens();
+        self.outbox.proceed(&mut self.session, now);
+        let reopens = self.check_failed_reopens(now);
         self.close_lingering();
+        self.continue_flushes();
         let drain = self.continue_drain(now);
         let unclaimed = self.unclaimed.check(&mut self.queues, now);
-        [self.outbox.deadline(), drain, unclaimed].into_iter().flatten().min()
+        [self.outbox.deadline(), reopens, drain, unclaimed].into_iter().flatten().min()
     }
 
-    fn log_failed_reopens(&mut self) {
+    /// Logs the queues that are not restored yet. Returns the time of the next check if it has put this one off.
+    ///
+    /// The session only counts the failures, so this must look at all queues. Doing that for each would take quadratic time.
+    fn check_failed_reopens(&mut self, now: Instant) -> Option<Instant> {
+        // #[gamma::skip(cond.always_false, reason = "only speed")]
         if self.logged_reopens == self.session.failed_reopens() {
-            return;
+            return None;
         }
+        // #[gamma::skip(cond.always_false, reason = "only speed")]
+        if self.next_reopen_check.is_some_and(|due| now < due) {
+            return self.next_reopen_check;
+        }
+        // #[gamma::skip(stmt, reason = "only speed")]
+        self.next_reopen_check = Some(now + REOPEN_CHECK_PAUSE);
+        self.lingering.check_all();
         self.logged_reopens = self.session.failed_reopens();
         for (handle, slot) in &mut self.queues {
             if let Some(refusal) = self.session.queue_status(*handle).and_then(|status| status.refusal)
@@ -178,6 +211,17 @@ impl ClientState {
                 }));
             }
         }
+        None
+    }
+
+    /// Records that a node has accepted the session.
+    pub(crate) fn connected(&mut self, node: Node) {
+        let host = node.host_name.clone();
+        self.log.push(Box::new(move |client| tracing::info!(client, ?host, "connected")));
+        self.counters.reconnects += u64::from(self.connection.node.replace(node).is_some());
+        self.connection.is_connected = true;
+        self.connection.is_changing_node = false;
+        self.lingering.check_all();
     }
 
     /// Returns false if the stall has ended.
@@ -191,7 +235,9 @@ impl ClientState {
         self.count_unproven_confirmations();
         self.connection.is_connected = false;
         self.connection.ended += 1;
+        self.flushes.connection_lost(self.connection.finished);
         self.connection.finished = self.connection.taken;
+        self.lingering.check_all();
         for slot in self.queues.values_mut() {
             slot.inbox.discard_repeatable();
             slot.window = Default::default();
@@ -214,7 +260,10 @@ impl ClientState {
                     let _ = sender.send(result);
                 }
             }
-            ClientEvent::Closed(handle) => _ = self.closing.remove(&handle),
+            ClientEvent::Closed(handle) => {
+                self.closing.remove(&handle);
+                self.lingering.check(handle);
+            }
             ClientEvent::Connected(_) | ClientEvent::Refused(_) | ClientEvent::Disconnected => {}
         }
     }
@@ -227,7 +276,8 @@ impl ClientState {
             Err(PutError::NeverSent) => &mut self.counters.never_sent,
             Err(_) => &mut self.counters.unknown,
         } += 1;
-        let sender = self.outbox.take_sender(ack.number);
+        let sender = self.outbox.finish_message(&self.session, ack);
+        self.lingering.check(ack.handle);
         match outcome {
             Ok(guid) => drop(sender.map(|sender| sender.send(Ok(guid)))),
             Err(error) => self.failed(ack, error, sender, shared),
@@ -241,7 +291,11 @@ impl ClientState {
             if is_dropped && self.slot(ack.handle).is_err() { Cause::Orphaned } else { Cause::Failed };
         // An answer of the broker is no lost work.
         let is_uncounted = ack.status.is_none() && !self.losses.gave_up(1, cause);
-        let uri = self.queues.get(&ack.handle).map(|slot| &slot.uri).or(self.closing.get(&ack.handle));
+        let uri = self
+            .queues
+            .get(&ack.handle)
+            .map(|slot| &slot.uri)
+            .or(self.closing.get(&ack.handle).map(|closing| &closing.uri));
         let failure = Box::new(Failure {
             error,
             uri: uri.cloned().unwrap_or_default(),
@@ -273,6 +327,7 @@ impl ClientState {
                 self.log.push(Box::new(move |client| tracing::debug!(client, uri = &*uri, "opened a queue")));
                 slot.was_open = true;
                 slot.has_logged_refusal = false;
+                self.lingering.check(handle);
             }
             Err(refusal) => {
                 self.end_queue(handle, &Error::Queue(refusal.clone()));

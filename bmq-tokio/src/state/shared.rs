@@ -21,7 +21,7 @@ pub(crate) struct Shared {
     pub(crate) published: watch::Sender<State>,
     /// Wakes the driver after a call.
     pub(crate) called: Notify,
-    /// Wakes waiting calls after a turn of the driver.
+    /// Wakes the calls of [`retry`](Self::retry) after a turn of the driver.
     pub(crate) changed: Notify,
     /// Wakes the search for another node.
     pub(crate) stalled: Notify,
@@ -73,7 +73,8 @@ impl Shared {
         result
     }
 
-    /// Repeats a call after each turn of the driver, until it has a result.
+    /// Repeats a call after each turn of the driver, until it has a result. Each turn wakes all such calls, so this is
+    /// only for the rare one that finds its queue busy.
     pub(crate) async fn retry<T>(
         &self,
         mut call: impl FnMut(&mut ClientState) -> Result<Option<T>, Error>,

@@ -7,12 +7,12 @@ use std::sync::Arc;
 use bmq_codec::schema::{QueueFlags, StatusCategory};
 use bmq_codec::session::Handle;
 use bmq_codec::session::client::Unconfirmed;
-use tokio::sync::oneshot;
+use tokio::sync::{oneshot, watch};
 
-use super::ClientState;
 use super::inbox::Inbox;
 use super::losses::Cause;
 use super::window::Window;
+use super::{ClientState, Closing};
 use crate::{Error, Refusal, Subscription};
 
 #[derive(Default)]
@@ -132,7 +132,7 @@ impl ClientState {
         let Some(slot) = self.queues.get_mut(&handle) else { return };
         slot.end.get_or_insert_with(|| error.clone());
         slot.inbox.stop();
-        let failed = self.outbox.fail_waiting(handle, error);
+        let failed = self.outbox.fail_waiting(&self.session, handle, error);
         self.counters.never_sent += failed;
         self.losses.gave_up(failed, Cause::Failed);
     }
@@ -141,18 +141,25 @@ impl ClientState {
         self.end_queue(handle, &Error::Closed);
         // This fails only if the queue or the session has ended already.
         if self.session.close(handle).is_ok() {
-            let uri = self.queues.get(&handle).map(|slot| slot.uri.clone());
-            self.closing.insert(handle, uri.unwrap_or_default());
+            let uri = self.queues.get(&handle).map(|slot| slot.uri.clone()).unwrap_or_default();
+            self.closing.insert(handle, Closing { uri, done: watch::Sender::default() });
         }
+    }
+
+    /// Returns a channel that closes when the queue has; `None` if the queue is not closing.
+    pub(crate) fn watch_closing(&self, handle: Handle) -> Option<watch::Receiver<()>> {
+        Some(self.closing.get(&handle)?.done.subscribe())
     }
 
     /// Closes a queue if nobody wants it any more, now or after its remaining work.
     pub(crate) fn release(&mut self, handle: Handle) {
-        if self.queues.get(&handle).is_none_or(Slot::is_wanted) {
-            return;
-        }
-        if self.must_linger(handle) {
-            self.lingering.insert(handle);
+        self.lingering.remove(handle);
+        let Some(slot) = self.queues.get(&handle).filter(|slot| !slot.is_wanted()) else { return };
+        // Confirming the last message often drops the last handle. If the connection is lost before that confirmation is
+        // written, it comes back, and needs its queue.
+        let unwritten = (slot.confirmed_in > self.connection.finished).then_some(slot.confirmed_in);
+        if unwritten.is_some() || self.must_linger(handle) {
+            self.lingering.insert(handle, unwritten);
             return;
         }
         self.close_queue(handle);
@@ -165,17 +172,13 @@ impl ClientState {
     }
 
     pub(crate) fn close_lingering(&mut self) {
-        for handle in mem::take(&mut self.lingering) {
+        while let Some(handle) = self.lingering.take_due(self.connection.finished) {
             self.release(handle);
         }
     }
 
-    /// Returns true if closing could lose work. Confirming the last message often drops the last handle.
+    /// Returns true if closing could lose work that waits in the session.
     fn must_linger(&self, handle: Handle) -> bool {
-        // A confirmation that is not written comes back if the connection is lost.
-        if self.queues.get(&handle).is_some_and(|slot| slot.confirmed_in > self.connection.finished) {
-            return true;
-        }
         self.session.queue_status(handle).is_some_and(|status| {
             let is_ignored =
                 status.refusal.is_some_and(|refusal| refusal.category == StatusCategory::E_TIMEOUT);

@@ -198,3 +198,63 @@ async fn a_send_that_waits_in_a_stuck_queue_does_not_delay_a_later_one_of_anothe
     assert!(matches!(timeout(SECOND, sends).await, Ok(Err(Error::Closed))));
     assert_eq!(client.counters().never_sent, 1);
 }
+
+#[tokio::test(start_paused = true)]
+async fn a_long_send_that_can_never_fit_does_not_limit_a_busy_queue_to_one_message_at_a_time() {
+    let (broker, client, healthy, _) = with_messages(Options::new().max_unacknowledged_bytes(4000), 0).await;
+    let stuck = client.producer(B).await.unwrap();
+    broker.fail(B, Fault::Swallows);
+    drop(stuck.try_post(&[], "stored").unwrap());
+    let mut sends = tokio::task::JoinSet::new();
+    sends.spawn(async move { stuck.send(vec![7; 4000]).await });
+    sleep(SECOND).await;
+    broker.change(|state| state.writes_slowly = true);
+    for producer in vec![healthy; 200] {
+        sends.spawn(async move { producer.send("short").await });
+    }
+    for _ in 0..5 {
+        sleep(SECOND).await;
+        assert!(client.fill().stored_bytes > 3900, "{:?}", client.fill());
+    }
+}
+
+#[tokio::test(start_paused = true)]
+async fn an_idle_queue_sends_although_older_sends_of_stuck_queues_fit_neither_limit() {
+    let (broker, client, healthy, _) = with_messages(Options::new().max_unacknowledged_bytes(1), 0).await;
+    let mut sends = tokio::task::JoinSet::new();
+    // The first two take both limits. The third is idle, and too long for the rest of the second limit.
+    for (uri, lens) in [("bmq://d/1", &[9, 9][..]), ("bmq://d/2", &[9]), ("bmq://d/3", &[70_000])] {
+        let stuck = client.producer(uri).await.unwrap();
+        broker.fail(uri, Fault::Swallows);
+        for (stuck, len) in std::iter::repeat(stuck).zip(lens) {
+            sends.spawn(async move { stuck.send(vec![7; *len]).await });
+        }
+        sleep(SECOND).await;
+    }
+    let both = async { tokio::try_join!(healthy.send("first"), healthy.send("waits for the first")) };
+    timeout(SECOND, both).await.unwrap().unwrap();
+}
+
+#[tokio::test(start_paused = true)]
+async fn no_queue_starves_while_many_keep_a_client_full() {
+    let (broker, client, ..) = with_messages(Options::new().max_unacknowledged_bytes(1), 0).await;
+    let mut tasks = tokio::task::JoinSet::new();
+    let counts = Arc::new([(); 30].map(|()| AtomicUsize::new(0)));
+    let stuck = client.producer(B).await.unwrap();
+    broker.fail(B, Fault::Swallows);
+    drop(stuck.try_post(&[], "stored").unwrap());
+    tasks.spawn(async move { drop(stuck.send("the oldest for ever").await) });
+    for queue in 0..counts.len() {
+        let (producer, counts) = (client.producer(&format!("{A}{queue}")).await.unwrap(), counts.clone());
+        // The second limit of 64 KiB takes about ten messages. Each queue has another length.
+        tasks.spawn(async move {
+            sleep(SECOND).await;
+            while counts.iter().map(|count| count.load(Ordering::Relaxed)).sum::<usize>() < 150 {
+                drop(producer.post(&[], vec![7; 6000 + 4 * queue]).await.unwrap());
+                counts[queue].fetch_add(1, Ordering::Relaxed);
+            }
+        });
+    }
+    sleep(SECOND * 2).await;
+    assert!(counts.iter().all(|count| count.load(Ordering::Relaxed) >= 4), "{counts:?}");
+}
