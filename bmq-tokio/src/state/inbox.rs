@@ -15,8 +15,8 @@ use crate::{Bytes, Error};
 /// The time after which a message that its reader has not taken is offered to all others.
 const PATIENCE: Duration = Duration::from_millis(20);
 
-/// The number of messages for which an empty inbox keeps room.
-const KEPT_DELIVERIES: usize = 1024;
+/// The number of messages for which an empty inbox keeps room. Each queue has one, so this must be small.
+const KEPT_DELIVERIES: usize = 16;
 
 /// A message as it arrived. The consumer inflates it, so that this costs the driver neither time nor memory.
 pub(crate) type Delivery = (Unconfirmed, Bytes);

@@ -7,7 +7,7 @@ use std::sync::atomic::{AtomicUsize, Ordering::Relaxed};
 use std::task::{Context, Poll};
 use std::time::Duration;
 
-use bmq_tokio::{Bytes, Client, NewProperty, Options, Producer, Subscription};
+use bmq_tokio::{Bytes, Client, Consumer, NewProperty, Options, Producer, Subscription};
 use codec_testkit::alloc_count::{count, owned_by};
 use mini_broker::MiniBroker;
 use tokio::io::{AsyncRead, AsyncWrite, ReadBuf};
@@ -245,4 +245,34 @@ async fn long_messages_arrive_whole_after_a_lost_connection() {
         message.confirm();
     }
     client.close().await.unwrap();
+}
+
+#[test]
+fn an_idle_queue_gives_back_the_memory_of_a_burst() {
+    let (_broker, runtime, client) = connect(Options::new());
+    let open = |queue| runtime.block_on(client.open(&format!("{QUEUE}{queue}"))).unwrap();
+    let mut queues: Vec<_> = (0..2).map(open).collect();
+    runtime.block_on(async {
+        for (producer, consumer) in &mut queues {
+            send(producer, &Bytes::from_static(b"a"), 1000).await;
+            for _ in 0..1000 {
+                soon(consumer.receive()).await.unwrap().confirm();
+            }
+        }
+        client.flush().await.unwrap();
+    });
+    // The client's buffers remain, so only the memory that closing a queue frees is that queue's own.
+    let last = queues.pop().unwrap();
+    let kept = owned_by(Closes(&runtime, Some(last)));
+    assert!(kept < 12_000, "{kept}");
+}
+
+/// Closes a queue when it is dropped.
+struct Closes<'r>(&'r Runtime, Option<(Producer, Consumer)>);
+
+impl Drop for Closes<'_> {
+    fn drop(&mut self) {
+        let (producer, _consumer) = self.1.take().unwrap();
+        self.0.block_on(producer.close());
+    }
 }

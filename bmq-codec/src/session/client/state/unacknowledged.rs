@@ -16,6 +16,9 @@ const MAX_UNTRACKED: usize = 1 << 16;
 /// The smallest limit for messages beyond the limit.
 const MIN_EXTRA_BYTES: usize = 64 * 1024;
 
+/// The number of messages for which an empty backlog keeps room. Each queue has one, so this must be small.
+const KEPT_BACKLOG: usize = 16;
+
 /// The capacity of all buffers that are kept for later messages.
 const MAX_SPARE_BYTES: usize = 256 * 1024;
 
@@ -325,10 +328,10 @@ impl Backlog {
     pub(crate) fn removed(&mut self) {
         debug_assert!(self.len > 0);
         self.len = self.len.saturating_sub(1);
-        // #[gamma::skip(cond.always_false, stmt, reason = "only memory")]
         if self.len == 0 {
+            // #[gamma::skip(stmt, reason = "only memory")]
             self.entries.clear();
-            self.entries.shrink_to(1024);
+            self.entries.shrink_to(KEPT_BACKLOG);
         }
     }
 
