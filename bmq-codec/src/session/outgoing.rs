@@ -3,6 +3,7 @@
 use super::Transmission;
 use crate::build::{Build, EventBuilder};
 use crate::{EventHeader, EventType, Kind, MessageGuid, Put};
+use alloc::boxed::Box;
 use alloc::vec::Vec;
 use bytes::Bytes;
 use codec_common::invariant::{certain, lossless};
@@ -17,14 +18,14 @@ const LONG: usize = 64 * 1024;
 #[derive(Debug)]
 pub(super) struct PutEvent {
     pub(super) bytes: Secret<Vec<u8>>,
-    /// A payload that is missing from `bytes`, where it belongs before the padding.
-    pub(super) payload: Secret<Option<Bytes>>,
+    /// A payload that is missing from `bytes`, where it belongs before the padding. The box keeps short messages small.
+    pub(super) payload: Secret<Option<Box<Bytes>>>,
 }
 
 impl PutEvent {
     #[inline]
     pub(super) fn len(&self) -> usize {
-        self.bytes.0.len().saturating_add(self.payload.0.as_ref().map_or(0, Bytes::len))
+        self.bytes.0.len().saturating_add(self.payload.0.as_deref().map_or(0, Bytes::len))
     }
 
     /// Replaces the GUID, which the checksum does not cover.
@@ -72,7 +73,7 @@ impl Outgoing {
         let Last { start, preceding, .. } = self.event(EventType::PUT);
         let skipped = if start == self.buffer.own.len() { 0 } else { EventHeader::LEN };
         let mut rest = certain(event.bytes.0.get(skipped..));
-        if let Some(payload) = &event.payload.0 {
+        if let Some(payload) = event.payload.0.as_deref() {
             let (head, padding) = split_padding(rest);
             self.buffer.own.extend_from_slice(head);
             self.buffer.share(payload.clone());

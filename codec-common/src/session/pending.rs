@@ -42,24 +42,38 @@ fn hash(id: Option<impl Hash>) -> u64 {
     id.map_or(0, |id| FxBuildHasher.hash_one(id))
 }
 
+/// A waiting message has one or two of these, so they are kept to 16 bytes.
 #[derive(Debug, PartialEq, Eq, PartialOrd, Ord)]
 struct Timer {
-    /// The timeout until the timer starts, then the deadline.
-    time: Duration,
-    serial: u64,
+    /// The timeout until the timer starts, and then the deadline, counted from [`Running::origin`]. The maximum is 584 years,
+    /// and means never.
+    nanos: u64,
+    /// The low half of the value's serial number. A stale timer is discarded long before that repeats.
+    serial: u32,
     slot: u32,
+}
+
+fn nanos(time: Duration) -> u64 {
+    u64::try_from(time.as_nanos()).unwrap_or(u64::MAX)
+}
+
+fn low_half(serial: u64) -> u32 {
+    lossless(serial & u64::from(u32::MAX))
 }
 
 impl Timer {
     /// Returns the id of the value, unless that was removed.
     fn id<K: Copy, V>(&self, slots: &[Option<Slot<K, V>>]) -> Option<K> {
-        Some(slots.get(lossless::<usize>(self.slot))?.as_ref().filter(|slot| slot.serial == self.serial)?.id)
+        let slot = slots.get(lossless::<usize>(self.slot))?.as_ref()?;
+        (low_half(slot.serial) == self.serial).then_some(slot.id)
     }
 }
 
 /// Timers by their deadlines. Most have the same timeout, so they arrive in order and need no heap.
 #[derive(Debug, Default)]
 struct Running {
+    /// The time at which the first of these timers started. The application's clock may count from any date.
+    origin: Duration,
     in_order: VecDeque<Timer>,
     others: BinaryHeap<Reverse<Timer>>,
 }
@@ -72,7 +86,7 @@ impl Running {
     #[inline]
     fn push(&mut self, timer: Timer) {
         match self.in_order.back() {
-            Some(last) if last.time > timer.time => self.others.push(Reverse(timer)),
+            Some(last) if last.nanos > timer.nanos => self.others.push(Reverse(timer)),
             _ => self.in_order.push_back(timer),
         }
     }
@@ -86,6 +100,14 @@ impl Running {
     #[inline]
     fn peek(&self) -> Option<&Timer> {
         self.overtaker().or(self.in_order.front())
+    }
+
+    #[inline]
+    fn deadline(&self) -> Option<Duration> {
+        Some(match self.peek()?.nanos {
+            u64::MAX => Duration::MAX,
+            nanos => self.origin.saturating_add(Duration::from_nanos(nanos)),
+        })
     }
 
     #[inline]
@@ -138,7 +160,7 @@ impl<K: Copy + Ord + Hash, V> Pending<K, V> {
         if timeout.is_zero() {
             return;
         }
-        self.unstarted.push(Timer { time: timeout, serial: self.last_serial, slot });
+        self.unstarted.push(Timer { nanos: nanos(timeout), serial: low_half(self.last_serial), slot });
         // Cleaning up only if most timers are stale keeps the average cost constant.
         if self.unstarted.len().saturating_add(self.running.len()) / 4 > self.index.len() {
             self.unstarted.retain(|timer| timer.id(&self.slots).is_some());
@@ -198,8 +220,12 @@ impl<K: Copy + Ord + Hash, V> Pending<K, V> {
     }
 
     fn start_timers(&mut self, now: Duration) {
+        if self.running.len() == 0 {
+            self.running.origin = now;
+        }
+        let start = nanos(now.saturating_sub(self.running.origin));
         for timer in self.unstarted.drain(..) {
-            self.running.push(Timer { time: now.saturating_add(timer.time), ..timer });
+            self.running.push(Timer { nanos: start.saturating_add(timer.nanos), ..timer });
         }
     }
 
@@ -211,7 +237,7 @@ impl<K: Copy + Ord + Hash, V> Pending<K, V> {
         if self.is_empty() {
             return None;
         }
-        if self.unstarted.is_empty() { self.running.peek().map(|timer| timer.time) } else { Some(now) }
+        if self.unstarted.is_empty() { self.running.deadline() } else { Some(now) }
     }
 
     /// Removes the value with the earliest deadline, if that has passed.
@@ -224,7 +250,10 @@ impl<K: Copy + Ord + Hash, V> Pending<K, V> {
         while self.running.peek()?.id(&self.slots).is_none() {
             self.running.pop();
         }
-        let id = self.running.peek().filter(|timer| timer.time <= now)?.id(&self.slots)?;
+        let id = self.running.peek()?.id(&self.slots)?;
+        if self.running.deadline()? > now {
+            return None;
+        }
         Some((id, self.remove(id)?))
     }
 
@@ -257,6 +286,19 @@ mod tests {
     use super::*;
 
     const SECOND: Duration = Duration::from_secs(1);
+
+    #[test]
+    fn deadlines_are_exact_with_a_clock_that_counts_from_any_date() {
+        let (mut pending, year_2026) = (Pending::default(), SECOND * 86_400 * 365 * 2026);
+        for (id, timeout) in [(0, Duration::MAX), (1, SECOND * 9), (2, SECOND * 2)] {
+            pending.insert(id, (), timeout);
+            pending.start(year_2026 + SECOND * id);
+        }
+        for (id, due) in [(2, year_2026 + SECOND * 4), (1, year_2026 + SECOND * 10), (0, Duration::MAX)] {
+            assert_eq!(pending.expire(due - Duration::from_nanos(1)), None);
+            assert_eq!((pending.deadline(year_2026), pending.expire(due)), (Some(due), Some((id, ()))));
+        }
+    }
 
     #[test]
     fn timeouts_begin_when_the_time_is_known_and_end_in_order() {

@@ -7,6 +7,7 @@ use crate::schema::QueueFlags;
 use crate::session::outgoing::PutEvent;
 use crate::session::{Error, Handle};
 use crate::{AckMessage, AckStatus, MessageGuid, NewProperty, NewPut, PutBuilder, PutFlags, SchemaId};
+use alloc::boxed::Box;
 use alloc::vec::Vec;
 use bytes::Bytes;
 use codec_common::Secret;
@@ -111,7 +112,8 @@ impl Output {
         } else {
             event.push(&put)?;
         }
-        let event = PutEvent { bytes: Secret(event.into_buffer()), payload: Secret(shared.cloned()) };
+        let event =
+            PutEvent { bytes: Secret(event.into_buffer()), payload: Secret(shared.cloned().map(Box::new)) };
         let is_extra = !self.has_room(event.len());
         // #[gamma::skip(logical.and_remove_left, reason = "only speed")]
         if is_extra && !self.fits(handle, event.len()) {
@@ -123,8 +125,9 @@ impl Output {
         self.refused_len = 0;
         let number = self.unacknowledged.take_number();
         self.queues.wanted(handle)?.backlog.push(id, number, &self.unacknowledged);
+        let queue_id = handle.queue_id;
         let message =
-            Message { handle, number, event, wants_ack, is_extra, has_new_properties, transmission: None };
+            Message { queue_id, number, event, wants_ack, is_extra, has_new_properties, transmission: None };
         self.unacknowledged.set_time_limit(id, options.timeout);
         if is_ready {
             self.send_first_time(id, message, deduplication);
@@ -160,7 +163,7 @@ impl Output {
         if message.wants_ack {
             let timeout = if deduplication.is_zero() { self.settings.timeout } else { deduplication };
             self.unacknowledged.insert(id, message, timeout);
-        } else if let Some(queue) = self.queues.get_mut(message.handle) {
+        } else if let Some(queue) = self.queues.get_mut(message.handle()) {
             queue.backlog.removed();
             self.unacknowledged.untrack(id, message);
         }
@@ -230,9 +233,9 @@ impl Output {
         let mut unblocked = Vec::new();
         while let Some((id, message)) = self.unacknowledged.expire(self.guard.now()) {
             if message.was_sent() {
-                self.channel.silence.message_expired(message.handle);
-                if self.forget_repetition(message.handle) {
-                    unblocked.push(message.handle);
+                self.channel.silence.message_expired(message.handle());
+                if self.forget_repetition(message.handle()) {
+                    unblocked.push(message.handle());
                 }
             }
             if let Some(closing) = self.give_up(id, message) {
@@ -261,7 +264,8 @@ impl Output {
     /// Reports the result of a message. Returns its queue if that waited for it in order to close.
     #[inline]
     fn report(&mut self, message: Message, guid: MessageGuid, status: Option<AckStatus>) -> Option<Handle> {
-        let Message { handle, number, event, .. } = message;
+        let handle = message.handle();
+        let Message { number, event, .. } = message;
         // #[gamma::skip(stmt, reason = "only speed")]
         self.unacknowledged.recycle(event);
         self.events.push_back(ClientEvent::Ack(Ack { handle, number, guid, status }));

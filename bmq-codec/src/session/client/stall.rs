@@ -81,7 +81,7 @@ impl Output {
             Some(timeout) if can_watch => {
                 let seen = Observation {
                     now: self.guard.now(),
-                    transmission: self.transmission,
+                    transmission: self.transmission.get(),
                     has_written: self.guard.has_progress(),
                     has_work: !self.unacknowledged.is_empty() || !self.channel.requests.is_empty(),
                 };

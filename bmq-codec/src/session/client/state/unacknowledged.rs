@@ -8,6 +8,7 @@ use alloc::collections::{BTreeSet, VecDeque};
 use alloc::vec::Vec;
 use codec_common::Secret;
 use codec_common::session::{IdMap, Pending, earlier};
+use core::num::NonZeroU64;
 use core::time::Duration;
 
 /// The number of messages without an acknowledgement whose refusal can still be reported.
@@ -51,9 +52,11 @@ pub(crate) struct Unacknowledged {
     spare_bytes: usize,
 }
 
+/// A full session has half a million of these, so each byte counts.
 #[derive(Debug)]
 pub(crate) struct Message {
-    pub(crate) handle: Handle,
+    /// A producer has no application, so this is all of its handle.
+    pub(crate) queue_id: u32,
     pub(crate) number: u64,
     pub(crate) event: PutEvent,
     pub(crate) wants_ack: bool,
@@ -61,10 +64,14 @@ pub(crate) struct Message {
     pub(crate) is_extra: bool,
     pub(crate) has_new_properties: bool,
     /// The number of the transmission that first contained the message.
-    pub(crate) transmission: Option<u64>,
+    pub(crate) transmission: Option<NonZeroU64>,
 }
 
 impl Message {
+    pub(crate) const fn handle(&self) -> Handle {
+        Handle { queue_id: self.queue_id, sub_queue_id: 0 }
+    }
+
     pub(crate) const fn was_sent(&self) -> bool {
         self.transmission.is_some()
     }
@@ -268,7 +275,7 @@ impl Unacknowledged {
         }
         self.stop_time_limit(id);
         self.untracked_order.push_back(id);
-        self.untracked.insert(id, (message.handle, message.number));
+        self.untracked.insert(id, (message.handle(), message.number));
         self.recycle(message.event);
     }
 
@@ -373,7 +380,7 @@ mod tests {
 
     fn message(number: u64) -> Message {
         Message {
-            handle: Handle::default(),
+            queue_id: 0,
             number,
             event: PutEvent { bytes: Secret([0; 9].into()), payload: Secret(None) },
             wants_ack: true,
@@ -437,7 +444,7 @@ mod tests {
         let mut backlog = Backlog::default();
         let [first, second] = [(); 2].map(|()| {
             let (id, number) = (store.next_id(Duration::ZERO), store.take_number());
-            let mut message = Message { transmission: Some(1), ..message(number) };
+            let mut message = Message { transmission: Some(NonZeroU64::MIN), ..message(number) };
             message.event.bytes.0.resize(48, 0);
             backlog.push(id, number, &store);
             store.insert(id, message, Duration::ZERO);
