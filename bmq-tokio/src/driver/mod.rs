@@ -431,16 +431,25 @@ impl Driver {
 impl Drop for Driver {
     fn drop(&mut self) {
         let shared = self.shared.clone();
+        let _last = WakeAllCalls(&shared);
         let mut state = shared.lock();
         let result = if state.has_ended_cleanly() { Ok(()) } else { self.result.clone() };
         state.finish(result.clone().err().unwrap_or(Error::Closed));
         self.lose_connection(&mut state);
         let _ = self.handle_events(&mut state);
-        state.wake_all_calls();
         let result = state.conclude(result);
         drop(state);
         shared.changed.notify_waiters();
         shared.published.send_replace(State::Closed(result));
+    }
+}
+
+/// Ends the waits that remain, even if the `Drop` of a payload panics in that of the driver.
+struct WakeAllCalls<'s>(&'s Shared);
+
+impl Drop for WakeAllCalls<'_> {
+    fn drop(&mut self) {
+        self.0.lock().wake_all_calls();
     }
 }
 

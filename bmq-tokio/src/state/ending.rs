@@ -69,6 +69,7 @@ impl ClientState {
     /// Ends the waits of all calls, because no turn of the driver follows.
     pub(crate) fn wake_all_calls(&mut self) {
         self.flushes = Flushes::default();
+        self.outbox.results.close();
     }
 
     /// Ends the streams. Returns the queues whose deliveries must be stopped.

@@ -43,6 +43,7 @@ mod lingering;
 mod losses;
 mod outbox;
 mod receipt;
+mod results;
 mod shared;
 mod slot;
 mod status;
@@ -66,8 +67,8 @@ use flushes::Flushes;
 use inbox::Unclaimed;
 use lingering::Lingering;
 use losses::{Cause, Losses};
+use outbox::Outbox;
 pub(crate) use outbox::Waiting;
-use outbox::{Outbox, ResultSender};
 pub use receipt::Receipt;
 use receipt::{Failure, Unheard};
 use shared::LogLine;
@@ -276,17 +277,17 @@ impl ClientState {
             Err(PutError::NeverSent) => &mut self.counters.never_sent,
             Err(_) => &mut self.counters.unknown,
         } += 1;
-        let sender = self.outbox.finish_message(&self.session, ack);
+        self.outbox.finish_message(&self.session, ack);
         self.lingering.check(ack.handle);
         match outcome {
-            Ok(guid) => drop(sender.map(|sender| sender.send(Ok(guid)))),
-            Err(error) => self.failed(ack, error, sender, shared),
+            Ok(guid) => drop(self.outbox.results.send(ack.number, Ok(guid))),
+            Err(error) => self.failed(ack, error, shared),
         }
     }
 
     #[cold]
-    fn failed(&mut self, ack: &Ack, error: PutError, sender: Option<ResultSender>, shared: &Arc<Shared>) {
-        let is_dropped = sender.as_ref().is_none_or(ResultSender::is_closed);
+    fn failed(&mut self, ack: &Ack, error: PutError, shared: &Arc<Shared>) {
+        let is_dropped = self.outbox.results.is_dropped(ack.number);
         let cause =
             if is_dropped && self.slot(ack.handle).is_err() { Cause::Orphaned } else { Cause::Failed };
         // An answer of the broker is no lost work.
@@ -302,7 +303,7 @@ impl ClientState {
             fails_drain: is_uncounted,
             client: Arc::downgrade(shared),
         });
-        if let Some(Err(Err(failure))) = sender.map(|sender| sender.send(Err(failure))) {
+        if let Some(Err(failure)) = self.outbox.results.send(ack.number, Err(failure)) {
             self.report_unheard(*failure);
         }
     }

@@ -1,25 +1,19 @@
 //! The sends that wait for room in the session, or for their acknowledgement.
 
 use std::collections::BTreeMap;
+use std::sync::Arc;
 use std::time::Duration;
 
 use bmq_codec::OwnedProperty;
 use bmq_codec::session::client::{Ack, Output, PutOptions};
 use bmq_codec::session::{self, Handle};
-use rustc_hash::FxHashMap;
 use tokio::sync::oneshot;
 use tokio::time::Instant;
 
 use super::flushes::Epochs;
 use super::heads::{Head, Heads};
-use super::receipt::Failure;
-use crate::{Bytes, Error, MessageGuid, NewProperty, PutError, Receipt};
-
-/// The number of receipts for which an idle client keeps room.
-const KEPT_RECEIPTS: usize = 4096;
-
-pub(crate) type Outcome = Result<MessageGuid, Box<Failure>>;
-pub(crate) type ResultSender = oneshot::Sender<Outcome>;
+use super::results::Results;
+use crate::{Bytes, Error, NewProperty, PutError, Receipt};
 
 /// Each queue has its own line of waiting sends, so that it stops no other.
 ///
@@ -31,7 +25,7 @@ pub(crate) struct Outbox {
     waiting: BTreeMap<(Handle, u64), (Waiting, u64)>,
     heads: Heads,
     last_ticket: u64,
-    receipts: FxHashMap<u64, ResultSender>,
+    pub(super) results: Arc<Results>,
     pub(super) epochs: Epochs,
     /// The number of messages that the session has accepted.
     pub(super) sent: u64,
@@ -69,9 +63,7 @@ impl Outbox {
     fn receipt(&mut self, number: u64, epoch: u64) -> Receipt {
         self.sent += 1;
         self.epochs.add_message(number, epoch);
-        let (sender, receiver) = oneshot::channel();
-        self.receipts.insert(number, sender);
-        Receipt(receiver)
+        Receipt { results: Some(self.results.clone()), number }
     }
 
     /// Adds a send to the end of its line, and returns its ticket.
@@ -131,9 +123,6 @@ impl Outbox {
 
     /// Passes the waiting sends that fit to the session. Call `expire` first.
     pub(super) fn proceed(&mut self, session: &mut Output, now: Instant) {
-        if self.receipts.capacity() > KEPT_RECEIPTS && self.receipts.capacity() / 8 > self.receipts.len() {
-            self.receipts.shrink_to_fit();
-        }
         while let Some(Head { handle, ticket, .. }) =
             self.heads.next(|head| session.fits(head.handle, head.len))
             && let Some((send, epoch)) = self.waiting.get_mut(&(handle, ticket))
@@ -162,10 +151,9 @@ impl Outbox {
     }
 
     /// Counts a message as finished.
-    pub(super) fn finish_message(&mut self, session: &Output, ack: &Ack) -> Option<ResultSender> {
+    pub(super) fn finish_message(&mut self, session: &Output, ack: &Ack) {
         self.epochs.finish_message(ack.number);
         self.update_head(session, ack.handle);
-        self.receipts.remove(&ack.number)
     }
 }
 

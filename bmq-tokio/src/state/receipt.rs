@@ -1,17 +1,15 @@
-//! The way of a result to its receipt, and the failures that nobody hears because their receipts were dropped.
+//! Receipts, and the failures that nobody hears because their receipts were dropped.
 
 use std::pin::Pin;
 use std::sync::{Arc, Weak};
-use std::task::{Context, Poll};
+use std::task::{Context, Poll, ready};
 use std::time::Duration;
 
-use tokio::sync::oneshot;
-use tokio::task::coop;
 use tokio::time::Instant;
 
 use super::ClientState;
 use super::losses::Cause;
-use super::outbox::Outcome;
+use super::results::Results;
 use super::shared::Shared;
 use crate::{Error, MessageGuid, PutError};
 
@@ -25,16 +23,26 @@ const QUIET: Duration = Duration::from_secs(10);
 /// fails too. A refusal by the broker is only logged and [counted](crate::Counters::refused).
 #[derive(Debug)]
 #[must_use = "only the receipt says whether the message was stored"]
-pub struct Receipt(pub(crate) oneshot::Receiver<Outcome>);
+pub struct Receipt {
+    /// `None` after the result was taken.
+    pub(super) results: Option<Arc<Results>>,
+    pub(super) number: u64,
+}
 
 impl Future for Receipt {
     type Output = Result<MessageGuid, Error>;
 
+    // This costs no budget of the task, so that it does not yield in the middle of a batch.
     fn poll(mut self: Pin<&mut Self>, context: &mut Context<'_>) -> Poll<Self::Output> {
-        // A result that has arrived costs no budget, so that the task does not yield in the middle of a batch.
-        Pin::new(&mut coop::unconstrained(&mut self.0)).poll(context).map(|result| match result {
-            Ok(outcome) => outcome.map_err(|failure| failure.error.into()),
-            Err(_) => Err(PutError::Unknown.into()),
+        let outcome = match &self.results {
+            Some(results) => ready!(results.take(self.number, Some(context.waker()))),
+            None => None,
+        };
+        // #[gamma::skip(stmt, reason = "only memory")]
+        self.results = None;
+        Poll::Ready(match outcome {
+            Some(outcome) => outcome.map_err(|failure| failure.error.into()),
+            None => Err(PutError::Unknown.into()),
         })
     }
 }
@@ -42,8 +50,8 @@ impl Future for Receipt {
 impl Drop for Receipt {
     fn drop(&mut self) {
         // After this, the driver notices a later failure itself.
-        self.0.close();
-        if let Ok(Err(failure)) = self.0.try_recv()
+        if let Some(results) = &self.results
+            && let Poll::Ready(Some(Err(failure))) = results.take(self.number, None)
             && let Some(shared) = failure.client.upgrade()
         {
             shared.lock().report_unheard(*failure);

@@ -7,7 +7,7 @@ use std::sync::atomic::{AtomicUsize, Ordering::Relaxed};
 use std::task::{Context, Poll};
 use std::time::Duration;
 
-use bmq_tokio::{Bytes, Client, Consumer, NewProperty, Options, Producer, Subscription};
+use bmq_tokio::{Bytes, Client, Consumer, NewProperty, Options, Producer, State, Subscription};
 use codec_testkit::alloc_count::{count, owned_by};
 use mini_broker::MiniBroker;
 use tokio::io::{AsyncRead, AsyncWrite, ReadBuf};
@@ -275,4 +275,18 @@ impl Drop for Closes<'_> {
         let (producer, _consumer) = self.1.take().unwrap();
         self.0.block_on(producer.close());
     }
+}
+
+#[test]
+fn a_short_message_that_waits_needs_little_more_than_its_bytes() {
+    // The tables are nearly full with this many.
+    const COUNT: u64 = 7000;
+    let (broker, runtime, client) = connect(Options::new());
+    let producer = runtime.block_on(client.producer(QUEUE)).unwrap();
+    drop(broker);
+    runtime.block_on(client.state().wait_for(|state| matches!(state, State::Reconnecting(_)))).unwrap();
+    let payload = Bytes::from_static(&[7; 100]);
+    let ((), made) =
+        count(|| (0..COUNT).for_each(|_| drop(producer.try_post(&[], payload.clone()).unwrap())));
+    assert!(made.peak < 318 * COUNT, "{}", made.peak / COUNT);
 }

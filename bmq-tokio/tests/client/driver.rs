@@ -14,8 +14,8 @@ use tokio::sync::watch;
 use tokio::time::{Instant, advance, sleep, sleep_until};
 
 use crate::log::Log;
-use crate::now;
 use crate::scripted::{A, SECOND, Scripted, with_messages};
+use crate::{now, soon};
 
 #[derive(Default)]
 struct Tricks {
@@ -221,5 +221,56 @@ async fn short_connections_keep_the_backoff_short_only_if_they_store_a_message()
             sleep(SECOND / 10).await;
         }
         assert_eq!(start.elapsed() < SECOND * 6, sends);
+    }
+}
+
+/// A payload whose `Drop` panics.
+struct Explosive([u8; 2000]);
+
+impl AsRef<[u8]> for Explosive {
+    fn as_ref(&self) -> &[u8] {
+        &self.0
+    }
+}
+
+impl Drop for Explosive {
+    fn drop(&mut self) {
+        panic!("the application's payload");
+    }
+}
+
+#[tokio::test(start_paused = true)]
+async fn each_receipt_and_flush_gets_a_result_if_the_task_of_the_client_panics() {
+    let (broker, client, producer, _) = with_messages(Options::new(), 0).await;
+    broker.change(|state| state.cut_off = [0].into());
+    let receipts =
+        [Bytes::from_owner(Explosive([7; 2000])), "b".into()].map(|bytes| producer.try_post(&[], bytes));
+    let receipts = receipts.map(|receipt| tokio::spawn(receipt.unwrap()));
+    let acknowledge = async {
+        sleep(SECOND * 10).await;
+        broker.change(|state| state.cut_off.clear());
+    };
+    let _ = soon(async { tokio::join!(client.flush(), acknowledge) }).await;
+    let [first, second] = receipts;
+    assert!(matches!(soon(first).await, Ok(Ok(_))));
+    assert!(matches!(soon(second).await, Ok(Err(Error::Put(PutError::Unknown)))));
+}
+
+#[test]
+fn a_receipt_gets_a_result_if_a_payload_panics_while_the_runtime_ends() {
+    let runtime =
+        || tokio::runtime::Builder::new_current_thread().enable_time().start_paused(true).build().unwrap();
+    let (first, second) = (runtime(), runtime());
+    let (_producer, receipts) = first.block_on(async {
+        let (broker, _, producer, _) = with_messages(Options::new(), 0).await;
+        broker.go_down().await;
+        let payloads = [Bytes::from_owner(Explosive([7; 2000])), "b".into()];
+        let receipts = payloads.map(|bytes| second.spawn(producer.try_post(&[], bytes).unwrap()));
+        (producer, receipts)
+    });
+    second.block_on(async { sleep(SECOND).await });
+    drop(first);
+    for receipt in receipts {
+        assert!(matches!(second.block_on(soon(receipt)), Ok(Err(Error::Put(_)))));
     }
 }

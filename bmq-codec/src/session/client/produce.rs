@@ -265,12 +265,12 @@ impl Output {
     #[inline]
     fn report(&mut self, message: Message, guid: MessageGuid, status: Option<AckStatus>) -> Option<Handle> {
         let handle = message.handle();
-        let Message { number, event, .. } = message;
-        // #[gamma::skip(stmt, reason = "only speed")]
-        self.unacknowledged.recycle(event);
-        self.events.push_back(ClientEvent::Ack(Ack { handle, number, guid, status }));
+        self.events.push_back(ClientEvent::Ack(Ack { handle, number: message.number, guid, status }));
         let queue = self.queues.get_mut(handle)?;
         queue.backlog.removed();
+        // This can run the `Drop` of the application's payload. If that panics, the message must have its result already.
+        // #[gamma::skip(stmt, reason = "only speed")]
+        self.unacknowledged.recycle(message.event);
         // A node that is cut off acknowledges a broadcast, and answers `UNKNOWN` when a message expires.
         if !queue.is_broadcast && status.is_some_and(|status| status != AckStatus::UNKNOWN) {
             queue.remote.has_ack = true;
