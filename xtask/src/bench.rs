@@ -1,4 +1,4 @@
-//! `cargo xtask bench`: prints the table of all workloads, and optionally records it.
+//! `cargo xtask bench`: prints the table of all workloads, and optionally records it. Then it measures bmq-tokio under load.
 
 use std::fs;
 
@@ -10,7 +10,7 @@ use crate::workspace::Workspace;
 /// Options of `bench`.
 #[derive(clap::Args)]
 pub(crate) struct Args {
-    /// Run only benchmarks whose names match this regular expression
+    /// Run only the workloads of the codecs and sessions whose names match this regular expression
     filter: Option<String>,
     /// Update the rows and the plot of docs/performance.md
     #[arg(long, conflicts_with = "filter")]
@@ -31,6 +31,9 @@ pub(crate) fn run(ws: &Workspace, args: &Args) -> Result<()> {
     print!("{table}");
     if args.record {
         record::write(ws, &table)?;
+    }
+    if args.filter.is_none() && !args.no_run {
+        ws.cmd("cargo bench -p bmq-tokio --bench load").run()?;
     }
     Ok(())
 }
