@@ -12,6 +12,7 @@ use crate::workspace::Workspace;
 /// The modules at the root of a crate, from the lowest layer to the highest.
 struct Layers(&'static [&'static [&'static str]]);
 
+/// The folders of `wirescope/src`.
 const WIRESCOPE: Layers = Layers(&[
     &["text"],
     &["model"],
@@ -23,6 +24,7 @@ const WIRESCOPE: Layers = Layers(&[
     &["cli"],
 ]);
 
+/// The files and folders of `bmq-tokio/src`.
 const BMQ_TOKIO: Layers =
     Layers(&[&["error"], &["options", "status"], &["state"], &["driver"], &["handles"]]);
 
