@@ -34,7 +34,12 @@ KINDS = [
     *(
         kind
         for domain in ("strong", "eventual")
-        for kind in (Kind(True, domain), Kind(False, domain), Kind(False, domain, sets_prove_quorum=True), Kind(False, domain, stall_seconds=45))
+        for kind in (
+            Kind(True, domain),
+            Kind(False, domain),
+            Kind(False, domain, sets_prove_quorum=True),
+            Kind(False, domain, stall_seconds=45),
+        )
     ),
     Kind(True, "subscriptions"),
     Kind(False, "subscriptions", stall_seconds=45),
