@@ -318,6 +318,7 @@ impl ClientState {
     }
 
     fn opened(&mut self, handle: Handle, result: Result<(), Refusal>) {
+        let transmission = self.last_transmission();
         let Some(slot) = self.queues.get_mut(&handle) else { return };
         for sender in slot.opened.drain(..) {
             let _ = sender.send(result.clone());
@@ -328,6 +329,8 @@ impl ClientState {
                 self.log.push(Box::new(move |client| tracing::debug!(client, uri = &*uri, "opened a queue")));
                 slot.was_open = true;
                 slot.has_logged_refusal = false;
+                // The session has just sent the confirmations that it held during the outage.
+                slot.confirmed_in = transmission;
                 self.lingering.check(handle);
             }
             Err(refusal) => {

@@ -25,6 +25,25 @@ async fn the_last_confirmations_keep_their_queue_until_they_are_written() {
 }
 
 #[tokio::test(start_paused = true)]
+async fn confirmations_from_an_outage_keep_their_queue_until_they_are_written() {
+    for seconds in 0..10 {
+        let (broker, client, producer, jobs) = with_jobs(Options::new(), 50).await;
+        broker.go_down().await;
+        jobs.into_iter().for_each(Message::confirm);
+        drop(producer);
+        // One of these connections ends in the middle of the confirmations.
+        broker.change(|state| state.is_slow = true);
+        broker.come_up().await;
+        sleep(SECOND * seconds).await;
+        broker.change(|state| state.is_slow = false);
+        broker.go_down().await;
+        broker.come_up().await;
+        client.flush().await.unwrap();
+        assert_eq!(broker.state().queue(A).confirmed.len(), 50, "after {seconds} s");
+    }
+}
+
+#[tokio::test(start_paused = true)]
 async fn opening_a_uri_again_waits_until_its_old_queue_has_confirmed_and_closed() {
     let (broker, client, producer, mut jobs) = with_jobs(Options::new(), 1).await;
     let invalid = Subscription { expression: "(".into(), ..Subscription::default() };
