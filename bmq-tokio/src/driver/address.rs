@@ -24,8 +24,8 @@ pub(crate) trait Addresses: Send + 'static {
     /// another turn, the client would repeat it without end.
     fn take_extra_turn(&mut self, index: usize) -> bool;
 
-    /// Makes the next `open` of a name start with the address that it has used last.
-    fn prefer_last(&mut self, index: usize);
+    /// Makes the next `open` of a name start with this address.
+    fn prefer(&mut self, index: usize, address: Option<SocketAddr>);
 
     /// Returns the address that the last `open` of a name has used.
     fn last_used(&self, index: usize) -> Option<SocketAddr>;
@@ -54,7 +54,7 @@ where
         false
     }
 
-    fn prefer_last(&mut self, _: usize) {}
+    fn prefer(&mut self, _: usize, _: Option<SocketAddr>) {}
 
     fn last_used(&self, _: usize) -> Option<SocketAddr> {
         None
@@ -76,8 +76,8 @@ impl<N: ToSocketAddrs + Debug + Send + Sync + 'static> Addresses for Vec<Host<N>
         mem::take(&mut self[index].has_extra_turn)
     }
 
-    fn prefer_last(&mut self, index: usize) {
-        self[index].preferred = self.last_used(index);
+    fn prefer(&mut self, index: usize, address: Option<SocketAddr>) {
+        self[index].preferred = address;
     }
 
     fn last_used(&self, index: usize) -> Option<SocketAddr> {
@@ -182,7 +182,7 @@ mod tests {
             assert_eq!(host.connect_to_one(&found).await.unwrap().peer_addr().unwrap(), expected);
         }
         let mut hosts = vec![host];
-        hosts.prefer_last(0);
+        hosts.prefer(0, Some(b));
         for expected in [b, a] {
             assert_eq!(hosts[0].connect_to_one(&[a, b]).await.unwrap().peer_addr().unwrap(), expected);
         }
@@ -218,6 +218,32 @@ mod tests {
         drop(first);
         state.changed().await.unwrap();
         assert!(matches!(*state.borrow(), crate::State::Closed(Err(_))));
+    }
+
+    #[tokio::test]
+    async fn a_broken_connection_leads_to_its_own_address_after_a_search_has_tried_another() {
+        let broker = mini_broker::MiniBroker::start().unwrap();
+        let own = tokio::net::TcpListener::bind("127.0.0.1:0").await.unwrap();
+        let other = tokio::net::TcpListener::bind("127.0.0.1:0").await.unwrap();
+        let name: &'static [SocketAddr] =
+            Box::leak(Box::new([own.local_addr().unwrap(), other.local_addr().unwrap()]));
+        let options = Options::new().stall_timeout(Duration::from_secs(2)).connect_timeout(Duration::ZERO);
+        let connecting = tokio::spawn(options.start(vec![Host::new(name)]));
+        let (mut near, _) = own.accept().await.unwrap();
+        let mut far = TcpStream::connect(broker.bmq_address()).await.unwrap();
+        let opening = async { connecting.await.unwrap().unwrap().producer("bmq://d/a").await.unwrap() };
+        // The node stalls when this stops forwarding.
+        let producer = tokio::select! {
+            _ = tokio::io::copy_bidirectional(&mut near, &mut far) => unreachable!(),
+            producer = opening => producer,
+        };
+        let _receipt = producer.post(&[], "a").await.unwrap();
+        let _search = other.accept().await.unwrap();
+        drop(near);
+        tokio::select! {
+            _ = own.accept() => {}
+            _ = other.accept() => panic!("the client has changed its node"),
+        }
     }
 
     /// Connects to a name whose first address hangs. The function for credentials works once, and then fails

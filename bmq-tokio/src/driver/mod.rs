@@ -151,7 +151,7 @@ impl Driver {
                 // A broken connection says nothing against its node, unlike silence or a wrong answer.
                 let stays = matches!(error, Error::Io(_));
                 if stays {
-                    nodes.stay();
+                    nodes.stay(self.address);
                 }
                 self.attempts.start_round(stays);
             }

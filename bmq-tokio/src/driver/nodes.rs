@@ -53,7 +53,7 @@ impl<A: Addresses> Nodes<A> {
         Ok(fresh)
     }
 
-    /// Returns the address of the last connection that the client has taken; `None` for its own transport.
+    /// Returns the address of a connection that the client has just taken; `None` for its own transport.
     pub(super) fn current_address(&self) -> Option<SocketAddr> {
         self.addresses.last_used(self.current())
     }
@@ -73,9 +73,11 @@ impl<A: Addresses> Nodes<A> {
 
     /// Gives the current node the next turn. Another one may be a leader without a quorum, which would acknowledge
     /// the repeated messages and lose them.
-    pub(super) fn stay(&mut self) {
+    ///
+    /// `address` is that of the lost connection. A search for another node may have used others of the same name since.
+    pub(super) fn stay(&mut self, address: Option<SocketAddr>) {
         self.next = self.current();
-        self.addresses.prefer_last(self.next);
+        self.addresses.prefer(self.next, address);
     }
 
     /// Waits for a stall, and returns a connection to another node once the session has begun to leave.
