@@ -123,8 +123,8 @@ impl Options {
     /// A leader that is cut off from its cluster acknowledges messages, and loses them when it is replaced. A client that
     /// has lost its own node can reach that leader. With this option, it first opens and closes a queue that does not exist
     /// yet. Only a node with a quorum answers that, with either consistency. If there is no answer within the
-    /// [`connect_timeout`](Self::connect_timeout), or the node is not ready, the attempt has failed, and the client takes the
-    /// next address.
+    /// [`connect_timeout`](Self::connect_timeout), or the node reports a timeout or that it is not ready, the attempt has
+    /// failed, and the client takes the next address.
     ///
     /// **Each proof leaves an empty queue in your domain**, named `quorum-CLIENT-NUMBER`. The broker removes it after its
     /// `keepaliveDurationMs`, which is half an hour by default. Until then it counts towards the domain's `maxQueues`. If a

@@ -29,6 +29,14 @@ const REQUEST_ID: i32 = 0;
 /// The pause after an unanswered proof from which the next one takes a new name.
 const SAME_OUTAGE: Duration = Duration::from_secs(60);
 
+/// The answers of a node that could not ask its leader. It may have lost the quorum, so they are no refusal of the queue.
+const UNDECIDED: [StatusCategory; 4] = [
+    StatusCategory::E_NOT_READY,
+    StatusCategory::E_NOT_CONNECTED,
+    StatusCategory::E_TIMEOUT,
+    StatusCategory::E_CANCELED,
+];
+
 /// Chooses the names of the queues.
 ///
 /// A replica creates the queue of an unanswered proof when its leader returns. If each attempt had its own name, a long
@@ -55,7 +63,7 @@ impl Proofs {
         let result = in_time("the proof of a quorum", open_and_close(fresh, &uri), &shared.options).await;
         match result {
             // A domain that takes no further queue must not lock the client out.
-            Err(Error::Queue(refusal)) if refusal.category != StatusCategory::E_NOT_READY => {
+            Err(Error::Queue(refusal)) if !UNDECIDED.contains(&refusal.category) => {
                 tracing::warn!(client = &*shared.name, uri, %refusal, "going on without the proof of a quorum");
                 Ok(())
             }

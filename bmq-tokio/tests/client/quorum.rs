@@ -134,7 +134,14 @@ async fn the_proof_uses_the_domain_of_a_queue_that_has_opened() {
 
 #[tokio::test(start_paused = true)]
 async fn a_full_domain_does_not_lock_a_client_out_but_a_node_that_is_not_ready_gives_no_proof() {
-    for (category, goes_on) in [(StatusCategory::E_REFUSED, true), (StatusCategory::E_NOT_READY, false)] {
+    let answers = [
+        (StatusCategory::E_REFUSED, true),
+        (StatusCategory::E_UNKNOWN, true),
+        (StatusCategory::E_NOT_READY, false),
+        (StatusCategory::E_NOT_CONNECTED, false),
+        (StatusCategory::E_TIMEOUT, false),
+    ];
+    for (category, goes_on) in answers {
         let log = Log::new();
         let (broker, client, producer, _) = with_messages(leaving(), 0).await;
         broker.change(|state| (state.refuses_new_queues, state.only_node) = (Some(category), Some(1)));
