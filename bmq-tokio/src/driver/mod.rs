@@ -7,13 +7,14 @@
 //! ```text
 //!              a socket is open              the connection ends
 //!   connecting ────────────────► online ─────────────────────────► waiting for the backoff ──► connecting
-//!       │                        │  ▲                                 ▲       │
-//!       │                        └──┘ it leaves a stalled node        │       ▼ the client is closed, or gives up
+//!       │                                                             ▲       │
+//!       │                                                             │       ▼ the client is closed, or gives up
 //!       └────────────────────────── the attempt fails ────────────────┘      Drop
 //! ```
 //!
 //! `attempts` decides whether and when to try again, and `nodes` decides where. With `prove_quorum`, connecting
-//! to another node includes its `login` and its `proof`.
+//! to another node includes its `login` and its `proof`. To leave a stalled node, the client connects while it is still
+//! online. It then takes the same way round, but with that connection and without a wait.
 //!
 //! # Invariants
 //!
@@ -434,7 +435,7 @@ impl Drop for Driver {
         let _last = WakeAllCalls(&shared);
         let mut state = shared.lock();
         let result = if state.has_ended_cleanly() { Ok(()) } else { self.result.clone() };
-        state.finish(result.clone().err().unwrap_or(Error::Closed));
+        state.shut_down(result.clone().err().unwrap_or(Error::Closed));
         self.lose_connection(&mut state);
         let _ = self.handle_events(&mut state);
         let result = state.conclude(result);

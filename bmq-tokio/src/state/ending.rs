@@ -185,11 +185,11 @@ impl ClientState {
     }
 
     pub(crate) fn disconnect(&mut self) {
-        self.finish(Error::Closed);
+        self.shut_down(Error::Closed);
     }
 
     /// Ends all consumers at once, because their further messages could not be confirmed.
-    pub(crate) fn finish(&mut self, error: Error) {
+    pub(crate) fn shut_down(&mut self, error: Error) {
         if self.end.is_some() {
             return;
         }

@@ -6,22 +6,29 @@
 //!
 //! ```text
 //!             drain               no job is in work            all is written and acknowledged
-//!   running ─────────► Working ─────────────────────► Flushing ───────────────────────────────► ending
-//!      │                  └──────── the time is up ──────┴──► Expired ──► Overdue                 ▲
-//!      └──────────────────────────── close, or the last handle is dropped ────────────────────────┘
+//!   running ─────────► Working ─────────────────────► Flushing ───────────────────────────────► disconnecting
+//!      │                  │                              │ └─► DoneOffline, without a connection     │ ▲
+//!      │                  └──────── the time is up ──────┴──► Expired ◄──── a drain's time is up ────┘ │
+//!      │                                                         └──► Overdue                          │
+//!      └──────────────────────────── close, or the last handle is dropped ─────────────────────────────┘
 //! ```
 //!
-//! Every way to end calls `finish`, which sets `end` and disconnects the session; an expired drain does too. The driver then
-//! stops, and its `Drop` publishes the result that `conclude` computes. A new way to end needs only a call of `finish`.
+//! Only the capitalised states are phases of a drain. The client is disconnecting once `shut_down` has set `end`, which an
+//! expired drain does too. The driver then stops, and its `Drop` publishes the result that `conclude` computes.
+//!
+//! `end` is only the error of later calls. The published result is `Ok` if the broker answers the disconnect, and otherwise the
+//! driver's last error. So to end with an error of your own, let the driver return; `Attempts::next` does that after failures.
 //!
 //! # Invariants
 //!
 //! - Nothing awaits under the lock, and nothing logs there: a subscriber of `tracing` may use this client. Push to `log`.
-//! - This module has no clock of its own, and does no I/O. After a change, a handle must wake the driver: `Shared::call` does.
+//! - This module never sleeps, and does no I/O. After a change, a handle must wake the driver: `Shared::call` does.
 //! - Each queue of the application has a [`Slot`]. It stays while a handle exists, and afterwards while closing could lose work.
 //! - Each accepted send gets one result. If its receipt was dropped, a failure is logged and counted in [`Losses`].
 //! - The work of a turn does not grow with the number of queues or calls that wait. So an event wakes only its own call.
-//! - `connection_lost` clears everything that belongs to one connection, also in the slots.
+//!   The exception are the rare calls in `Shared::retry`, which every turn wakes.
+//! - `connection_lost` must clear each field that belongs to one connection, also in the slots. It runs after failed attempts
+//!   too, and twice after a fatal error, so it must not count failures.
 //!
 //! # The way of a message
 //!
@@ -121,7 +128,7 @@ pub(crate) struct ConnectionInfo {
     pub(crate) nodes_to_try: usize,
     /// True from the moment that the client leaves a stalled node until the next login.
     pub(crate) is_changing_node: bool,
-    /// The number of connections and attempts that have ended.
+    /// Grows whenever a connection ends, so that a message knows whether its connection still exists.
     pub(crate) ended: u64,
     /// The number of transmissions that the driver has taken.
     pub(crate) taken: u64,
@@ -265,6 +272,7 @@ impl ClientState {
                 self.closing.remove(&handle);
                 self.lingering.check(handle);
             }
+            // The driver handles these.
             ClientEvent::Connected(_) | ClientEvent::Refused(_) | ClientEvent::Disconnected => {}
         }
     }

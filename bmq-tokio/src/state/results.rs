@@ -16,7 +16,7 @@ pub(super) type Outcome = Result<MessageGuid, Box<Failure>>;
 
 /// The receipts of a client. They have their own lock, so that polling one never waits for a turn of the driver.
 ///
-/// Waking or dropping a waker can drop another receipt, so both must follow the lock.
+/// Waking or dropping a waker can drop another receipt, which takes this lock. So release it first.
 #[derive(Default)]
 pub(super) struct Results(Mutex<Table>);
 

@@ -84,7 +84,7 @@ impl Output {
     pub(super) fn hold_confirmation(&mut self, handle: Handle, guid: MessageGuid) -> Result<(), Error> {
         let error = match self.queues.get_mut(handle) {
             Some(queue) if queue.is_broadcast => return Ok(()),
-            _ if self.link.has_left() => DISCONNECTED,
+            _ if self.link.has_sent_all() => DISCONNECTED,
             Some(queue) if queue.goal != Goal::Forget && queue.remote.stage != Stage::Released => {
                 self.confirmations.hold(&mut queue.confirmations, guid);
                 return Ok(());

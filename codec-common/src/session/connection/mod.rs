@@ -16,6 +16,9 @@
 //! run or wait for a read. The connection's own time limits are deadlines of a `Plan`.
 //! Each `plan_` method returns what to offer the loop, or `None` after it has changed a state.
 //!
+//! `Closed` ends only one socket; `may_reconnect` says whether that is final. Only the session knows about logins and requests,
+//! so a new way to end that depends on those belongs there.
+//!
 //! # Invariants
 //!
 //! - The application may call in any order, so no result may depend on whether it has taken its events yet.

@@ -55,7 +55,8 @@ pub(super) struct Socket {
     pub(super) news: Option<News>,
     /// The number of bytes of the transmission that are written.
     pub(super) written: usize,
-    /// The time of the last write, also of one that failed, of the shutdown, or of the start of closing.
+    /// The time of the last write, also of one that failed, of the shutdown, or of the start of closing. It is 0 before
+    /// the first of these.
     pub(super) wrote_at: Duration,
 }
 

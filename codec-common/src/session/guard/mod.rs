@@ -9,6 +9,7 @@
 //!
 //! Sessions call the first three parts directly. The `Guard` itself has the time, and the methods that need the time or
 //! several parts. `reset` and `close` start the parts again, so a new field for one connection belongs into a part.
+//! They do not clear the fields of the `Guard` itself.
 
 mod buffers;
 mod limits;

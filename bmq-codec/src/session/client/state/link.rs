@@ -42,7 +42,8 @@ impl Link {
         matches!(self, Self::Authenticating | Self::Negotiating)
     }
 
-    pub(crate) const fn is_leaving(&self) -> bool {
+    /// Returns true from the call of `disconnect` until it is complete.
+    pub(crate) const fn is_ending(&self) -> bool {
         matches!(self, Self::Draining | Self::Disconnecting(_))
     }
 
@@ -62,7 +63,7 @@ impl Link {
     }
 
     /// Returns true if `disconnect` has reached the point from which nothing more is sent.
-    pub(crate) const fn has_left(&self) -> bool {
+    pub(crate) const fn has_sent_all(&self) -> bool {
         matches!(self, Self::Disconnecting(_) | Self::Disconnected { .. })
     }
 
