@@ -47,6 +47,7 @@ impl ClientState {
         self.end.clone().map_or(Ok(()), Err)?;
         let epoch = self.outbox.epochs.end();
         let done = self.flushes.add(epoch);
+        // #[gamma::skip(stmt, reason = "only speed: the next turn would do it")]
         self.continue_flushes();
         Ok((epoch, self.losses.flushed(), done))
     }

@@ -57,6 +57,7 @@ impl Epochs {
     pub(super) fn finish_message(&mut self, number: u64) {
         let Some((&first, run)) = self.runs.range_mut(..=number).next_back() else { return };
         let epoch = run.epoch;
+        // #[gamma::skip(stmt, reason = "only memory")]
         run.unfinished -= 1;
         // #[gamma::skip(cond.always_false, stmt, reason = "only memory")]
         if run.unfinished == 0 {

@@ -245,7 +245,6 @@ impl ClientState {
         self.connection.ended += 1;
         self.flushes.connection_lost(self.connection.finished);
         self.connection.finished = self.connection.taken;
-        self.lingering.check_all();
         for slot in self.queues.values_mut() {
             slot.inbox.discard_repeatable();
             slot.window = Default::default();
@@ -270,6 +269,7 @@ impl ClientState {
             }
             ClientEvent::Closed(handle) => {
                 self.closing.remove(&handle);
+                // #[gamma::skip(stmt, reason = "only memory: the slot of a closed queue")]
                 self.lingering.check(handle);
             }
             // The driver handles these.

@@ -47,7 +47,7 @@ impl Results {
     pub(super) fn send(&self, number: u64, outcome: Outcome) -> Option<Outcome> {
         let mut table = self.lock();
         if table.dropped.remove(&number) {
-            // #[gamma::skip(cond, stmt, reason = "only memory")]
+            // #[gamma::skip(call, cond, stmt, reason = "only memory")]
             if is_sparse(table.dropped.len(), table.dropped.capacity()) {
                 table.dropped.shrink_to_fit();
             }
@@ -66,7 +66,7 @@ impl Results {
     pub(super) fn take(&self, number: u64, waker: Option<&Waker>) -> Poll<Option<Outcome>> {
         let mut table = self.lock();
         let old = table.states.remove(&number);
-        // #[gamma::skip(cond, stmt, reason = "only memory")]
+        // #[gamma::skip(call, cond, stmt, reason = "only memory")]
         if is_sparse(table.states.len(), table.states.capacity()) {
             table.states.shrink_to_fit();
         }

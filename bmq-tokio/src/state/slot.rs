@@ -153,6 +153,7 @@ impl ClientState {
 
     /// Closes a queue if nobody wants it any more, now or after its remaining work.
     pub(crate) fn release(&mut self, handle: Handle) {
+        // #[gamma::skip(stmt, reason = "only memory")]
         self.lingering.remove(handle);
         let Some(slot) = self.queues.get(&handle).filter(|slot| !slot.is_wanted()) else { return };
         // Confirming the last message often drops the last handle. If the connection is lost before that confirmation is

@@ -94,7 +94,9 @@ async fn all_answers_in_the_socket_beat_their_timeouts_even_after_a_second_stall
     tokio::spawn(async move {
         sleep_until(due).await;
         let_others_run().await;
+        // The thread stalls while the driver yields. The input stays hidden until the driver has yielded again.
         advance(SECOND / 10).await;
+        tokio::task::yield_now().await;
         let_others_run().await;
         tricks.lock().unwrap().hides_input = false;
     });

@@ -210,6 +210,19 @@ async fn a_producer_that_is_dropped_between_two_nodes_keeps_its_messages() {
 }
 
 #[tokio::test(start_paused = true)]
+async fn a_producer_that_is_dropped_between_two_nodes_closes_although_the_new_one_ignores_it() {
+    let (broker, _client, producer, _) = with_messages(leaving().close_timeout(SECOND * 20), 0).await;
+    cut_off(&broker);
+    let receipt = producer.post(&[], "a").await.unwrap();
+    sleep(STALL - SECOND).await;
+    broker.change(|state| state.frozen_node = Some(0));
+    broker.fail(A, Fault::IgnoresOpen);
+    sleep(SECOND * 2).await;
+    drop(producer);
+    assert!(matches!(timeout(SECOND * 30, receipt).await, Ok(Err(Error::Put(PutError::Unknown)))));
+}
+
+#[tokio::test(start_paused = true)]
 async fn a_slow_neighbour_does_not_restart_the_search_for_a_stuck_queue() {
     let (broker, client, producer, _) = with_messages(leaving().send_timeout(SECOND * 200), 0).await;
     let stuck = client.producer(B).await.unwrap();

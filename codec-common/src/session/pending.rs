@@ -86,6 +86,7 @@ impl Running {
     #[inline]
     fn push(&mut self, timer: Timer) {
         match self.in_order.back() {
+            // #[gamma::skip(match_guard.always_true, reason = "only speed")]
             Some(last) if last.nanos > timer.nanos => self.others.push(Reverse(timer)),
             _ => self.in_order.push_back(timer),
         }
