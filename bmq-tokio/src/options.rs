@@ -215,7 +215,7 @@ impl Options {
     /// A queue without such a message can still send one, so that no queue stops the others. These messages have
     /// a second limit of the same size, and of at least 64 KiB.
     ///
-    /// Each message needs up to 350 bytes more, which the limit does not count. With payloads of 100 bytes or less, a
+    /// Each message needs up to 500 bytes more, which the limit does not count. With payloads of 100 bytes or less, a
     /// full client therefore needs several times the limit.
     pub fn max_unacknowledged_bytes(mut self, bytes: usize) -> Self {
         self.settings.max_unacknowledged_bytes = bytes;
