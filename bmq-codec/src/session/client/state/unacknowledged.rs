@@ -17,8 +17,9 @@ const MAX_UNTRACKED: usize = 1 << 16;
 /// The smallest limit for messages beyond the limit.
 const MIN_EXTRA_BYTES: usize = 64 * 1024;
 
-/// The number of messages for which an empty backlog keeps room. Each queue has one, so this must be small.
-const KEPT_BACKLOG: usize = 16;
+/// The number of messages for which an empty backlog keeps room. This takes 3 KiB in each queue, and lets a usual batch of
+/// messages pass without an allocation.
+const KEPT_BACKLOG: usize = 128;
 
 /// The capacity of all buffers that are kept for later messages.
 const MAX_SPARE_BYTES: usize = 256 * 1024;
