@@ -137,8 +137,9 @@ impl Options {
     /// [`connect_with`](Self::connect_with), the nodes therefore need different host names in their configurations. The
     /// client asks in the domain of one of its producers, so all its domains must belong to one cluster.
     ///
-    /// The client asks for no proof on its first connection, on its own node, or while it has no producer. It cannot see a
-    /// change of node behind BlazingMQ's proxy broker. `docs/cluster.md` in the repository has the details.
+    /// The client asks for no proof on its first connection, on its own node, or before it has opened its first producer. So
+    /// open one at the start; you may close it again. The client cannot see a change of node behind BlazingMQ's proxy broker.
+    /// `docs/cluster.md` in the repository has the details.
     ///
     /// ```
     /// # async fn example() -> Result<(), bmq_tokio::Error> {

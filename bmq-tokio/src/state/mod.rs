@@ -62,6 +62,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use bmq_codec::PushMessage;
+use bmq_codec::schema::QueueFlags;
 use bmq_codec::session::Handle;
 use bmq_codec::session::client::{Ack, ClientEvent, Output, Unconfirmed};
 use tokio::sync::watch;
@@ -94,6 +95,8 @@ pub(crate) struct ClientState {
     pub(crate) queues: BTreeMap<Handle, Slot>,
     /// The newest slot of each URI.
     pub(crate) uris: HashMap<Arc<str>, Handle>,
+    /// The last queue that was opened for sending, which may be closed by now.
+    last_producer: Option<Arc<str>>,
     lingering: Lingering,
     /// The queues that wait for the end of their `close`. Their slots may be gone.
     closing: BTreeMap<Handle, Closing>,
@@ -155,6 +158,7 @@ impl ClientState {
             outbox: Outbox::default(),
             queues: BTreeMap::new(),
             uris: HashMap::new(),
+            last_producer: None,
             lingering: Lingering::default(),
             flushes: Flushes::default(),
             closing: BTreeMap::new(),
@@ -335,6 +339,9 @@ impl ClientState {
         match result {
             Ok(()) => {
                 self.log.push(Box::new(move |client| tracing::debug!(client, uri = &*uri, "opened a queue")));
+                if slot.flags.contains(QueueFlags::WRITE) {
+                    self.last_producer = Some(slot.uri.clone());
+                }
                 slot.was_open = true;
                 slot.has_logged_refusal = false;
                 // The session has just sent the confirmations that it held during the outage.

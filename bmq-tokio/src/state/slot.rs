@@ -73,12 +73,14 @@ impl ClientState {
     }
 
     /// Returns `bmq://` and the domain of a queue to which the client can send.
+    ///
+    /// A closed producer counts if there is no other, because an application may open one for each request.
     pub(crate) fn domain_of_a_producer(&self) -> Option<String> {
         let producers =
             self.queues.values().filter(|slot| slot.flags.contains(QueueFlags::WRITE) && slot.end.is_none());
         // The domain of a queue that has never opened may not exist.
-        let slot = producers.min_by_key(|slot| !slot.was_open)?;
-        slot.uri.rsplit_once('/').map(|(domain, _)| domain.into())
+        let current = producers.min_by_key(|slot| !slot.was_open).map(|slot| &slot.uri);
+        current.or(self.last_producer.as_ref())?.rsplit_once('/').map(|(domain, _)| domain.into())
     }
 
     pub(crate) fn confirm(&mut self, message: Unconfirmed) -> Result<(), Error> {

@@ -8,7 +8,7 @@ use tokio::time::{Instant, sleep};
 
 use crate::log::Log;
 use crate::nodes::{STALL, cluster, cut_off, leaving, unproven};
-use crate::scripted::{A, B, Fault, SECOND, Scripted, State, with_messages};
+use crate::scripted::{A, Fault, SECOND, Scripted, State, with_messages};
 use crate::soon;
 
 const WARNING: &str = "going on without the proof of a quorum";
@@ -87,17 +87,37 @@ async fn each_change_of_node_leaves_one_closed_queue_and_repeats_no_message() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn the_same_node_and_a_client_without_a_producer_need_no_proof() {
-    let (broker, client, ..) = with_messages(proving(), 0).await;
-    let producer = client.producer(B).await.unwrap();
+async fn the_same_node_needs_no_proof() {
+    let (broker, client, _producer, _) = with_messages(proving(), 0).await;
     broker.change(|state| state.only_node = Some(0));
     reconnect(&broker).await;
+    assert_eq!((client.counters().reconnects, proofs(&broker).len()), (1, 0));
+}
 
-    producer.close().await;
+#[tokio::test(start_paused = true)]
+async fn a_client_that_has_only_consumed_needs_no_proof() {
+    let broker = Scripted::default();
+    let client = broker.connect(proving()).await.unwrap();
     let _consumer = client.consumer(A).await.unwrap();
-    broker.change(|state| state.only_node = None);
     reconnect(&broker).await;
-    assert_eq!((client.counters().reconnects, proofs(&broker).len()), (2, 0));
+    assert_eq!((client.counters().reconnects, proofs(&broker).len()), (1, 0));
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_client_that_opens_a_producer_for_each_message_gives_a_lone_leader_none() {
+    for (options, is_safe) in [(proving(), true), (Options::new(), false)] {
+        let broker = Scripted::default();
+        let client = broker.connect(options).await.unwrap();
+        client.producer(A).await.unwrap().close().await;
+        broker.change(|state| state.is_eventual = true);
+        broker.change(|state| state.silence_leader(1));
+        reconnect(&broker).await;
+        let sending = tokio::spawn(async move { client.producer(A).await.unwrap().send("a").await });
+        sleep(SECOND * 15).await;
+        broker.change(State::replace_leader);
+        sending.await.unwrap().unwrap();
+        assert_eq!(broker.state().queue(A).stored.len(), usize::from(is_safe));
+    }
 }
 
 #[tokio::test]
