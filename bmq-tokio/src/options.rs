@@ -123,7 +123,7 @@ impl Options {
     /// A leader that is cut off from its cluster acknowledges messages, and loses them when it is replaced. A client that
     /// has lost its own node can reach that leader. With this option, it first opens and closes a queue that does not exist
     /// yet. Only a node with a quorum answers that, with either consistency. If there is no answer within the
-    /// [`connect_timeout`](Self::connect_timeout), or the node reports a timeout or that it is not ready, the attempt has
+    /// [`connect_timeout`](Self::connect_timeout), or the node reports that it could not ask its leader, the attempt has
     /// failed, and the client takes the next address.
     ///
     /// **Each proof leaves an empty queue in your domain**, named `quorum-CLIENT-NUMBER`. The broker removes it after its
@@ -135,11 +135,12 @@ impl Options {
     ///
     /// Another node is one with another address or another host name than the last one. Behind a load balancer, and with
     /// [`connect_with`](Self::connect_with), the nodes therefore need different host names in their configurations. The
-    /// client asks in the domain of one of its producers, so all its domains must belong to one cluster.
+    /// client asks in the domain of one open producer, or else of the last one that it has opened. So all its domains must belong
+    /// to one cluster, and each needs room for the queues.
     ///
-    /// The client asks for no proof on its first connection, on its own node, or before it has opened its first producer. So
-    /// open one at the start; you may close it again. The client cannot see a change of node behind BlazingMQ's proxy broker.
-    /// `docs/cluster.md` in the repository has the details.
+    /// The client asks for no proof on its first connection, on its own node, or before you have asked for a producer. So call
+    /// [`shared_producer`](crate::Client::shared_producer) at the start. The client cannot see a change of node behind
+    /// BlazingMQ's proxy broker. `docs/cluster.md` in the repository has the details.
     ///
     /// ```
     /// # async fn example() -> Result<(), bmq_tokio::Error> {

@@ -74,13 +74,17 @@ impl ClientState {
 
     /// Returns `bmq://` and the domain of a queue to which the client can send.
     ///
-    /// A closed producer counts if there is no other, because an application may open one for each request.
+    /// A closed producer counts too, because an application may open one for each request. One that has never opened comes
+    /// last: its domain may be missing or full, and would then refuse the proof.
     pub(crate) fn domain_of_a_producer(&self) -> Option<String> {
-        let producers =
-            self.queues.values().filter(|slot| slot.flags.contains(QueueFlags::WRITE) && slot.end.is_none());
-        // The domain of a queue that has never opened may not exist.
-        let current = producers.min_by_key(|slot| !slot.was_open).map(|slot| &slot.uri);
-        current.or(self.last_producer.as_ref())?.rsplit_once('/').map(|(domain, _)| domain.into())
+        let producer = |was_open: bool| {
+            let mut slots = self.queues.values().filter(|slot| slot.was_open == was_open);
+            slots
+                .find(|slot| slot.flags.contains(QueueFlags::WRITE) && slot.end.is_none())
+                .map(|slot| &slot.uri)
+        };
+        let uri = producer(true).or(self.last_producer.as_ref()).or_else(|| producer(false))?;
+        uri.rsplit_once('/').map(|(domain, _)| domain.into())
     }
 
     pub(crate) fn confirm(&mut self, message: Unconfirmed) -> Result<(), Error> {

@@ -141,15 +141,37 @@ async fn another_address_needs_a_proof_although_its_host_name_is_the_same() {
 
 #[tokio::test(start_paused = true)]
 async fn the_proof_uses_the_domain_of_a_queue_that_has_opened() {
+    for is_closed in [false, true] {
+        let broker = Scripted::default();
+        let client = broker.connect(proving()).await.unwrap();
+        broker.fail("bmq://missing/a", Fault::IgnoresOpen);
+        let change = async {
+            let producer = client.producer("bmq://real.~tier/b").await.unwrap();
+            if is_closed {
+                producer.close().await;
+            }
+            reconnect(&broker).await;
+        };
+        tokio::select! { biased; _ = client.producer("bmq://missing/a") => unreachable!(), () = change => {} }
+        assert!(matches!(&proofs(&broker)[..], [uri] if uri.starts_with("bmq://real.~tier/quorum-")));
+    }
+}
+
+#[tokio::test(start_paused = true)]
+async fn the_proof_prefers_an_open_producer_and_asks_also_for_the_first_one_that_is_opening() {
     let broker = Scripted::default();
     let client = broker.connect(proving()).await.unwrap();
-    broker.fail("bmq://missing/a", Fault::IgnoresOpen);
+    broker.fail("bmq://first/a", Fault::IgnoresOpen);
     let change = async {
-        let _producer = client.producer("bmq://real.~tier/b").await.unwrap();
+        reconnect(&broker).await;
+        let _producer = client.producer("bmq://kept/a").await.unwrap();
+        client.producer("bmq://closed/a").await.unwrap().close().await;
         reconnect(&broker).await;
     };
-    tokio::select! { biased; _ = client.producer("bmq://missing/a") => unreachable!(), () = change => {} }
-    assert!(matches!(&proofs(&broker)[..], [uri] if uri.starts_with("bmq://real.~tier/quorum-")));
+    tokio::select! { biased; _ = client.producer("bmq://first/a") => unreachable!(), () = change => {} }
+    let mut uris = proofs(&broker);
+    uris.sort();
+    assert!(matches!(&uris[..], [a, b] if a.starts_with("bmq://first/") && b.starts_with("bmq://kept/")));
 }
 
 #[tokio::test(start_paused = true)]
