@@ -225,8 +225,9 @@ mod tests {
         let broker = mini_broker::MiniBroker::start().unwrap();
         let own = tokio::net::TcpListener::bind("127.0.0.1:0").await.unwrap();
         let other = tokio::net::TcpListener::bind("127.0.0.1:0").await.unwrap();
+        let unused = tokio::net::TcpListener::bind("127.0.0.1:0").await.unwrap();
         let name: &'static [SocketAddr] =
-            Box::leak(Box::new([own.local_addr().unwrap(), other.local_addr().unwrap()]));
+            Box::leak(Box::new([&own, &other, &unused].map(|listener| listener.local_addr().unwrap())));
         let options = Options::new().stall_timeout(Duration::from_secs(2)).connect_timeout(Duration::ZERO);
         let connecting = tokio::spawn(options.start(vec![Host::new(name)]));
         let (mut near, _) = own.accept().await.unwrap();
@@ -243,6 +244,7 @@ mod tests {
         tokio::select! {
             _ = own.accept() => {}
             _ = other.accept() => panic!("the client has changed its node"),
+            _ = unused.accept() => panic!("the client has taken the next turn"),
         }
     }
 

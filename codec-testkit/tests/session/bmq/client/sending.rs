@@ -93,3 +93,11 @@ fn the_second_limit_takes_one_message_of_any_size_and_returns_only_with_its_resu
     rig.answer_except(second);
     assert_eq!(rig.output.put(third, &[], b"c"), Err(Error::Full));
 }
+
+#[test]
+fn a_second_disconnect_still_waits_for_the_acknowledgements() {
+    let (mut rig, queue) = Rig::with("bmq://d/q");
+    rig.put(queue, "a").turn().output.disconnect();
+    rig.output.disconnect();
+    rig.expect("put", "");
+}
