@@ -62,7 +62,8 @@ impl Client {
         Ok((Producer(queue.clone()), Consumer::new(queue)))
     }
 
-    /// Opens a queue for sending.
+    /// Opens a queue for sending. This waits through an outage, also with a `send_timeout`. If several tasks send to one queue,
+    /// clone the producer, or use [`shared_producer`](Self::shared_producer).
     ///
     /// # Errors
     /// As for [`open`](Self::open).

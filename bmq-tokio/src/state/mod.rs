@@ -16,8 +16,8 @@
 //! Only the capitalised states are phases of a drain. The client is disconnecting once `shut_down` has set `end`, which an
 //! expired drain does too. The driver then stops, and its `Drop` publishes the result that `conclude` computes.
 //!
-//! `end` is only the error of later calls. The published result is `Ok` if the broker answers the disconnect, and otherwise the
-//! driver's last error. So to end with an error of your own, let the driver return; `Attempts::next` does that after failures.
+//! `end` is only the error of later calls. `conclude` publishes the work that was lost, or the driver's last error unless
+//! `has_ended_cleanly`. So to end with an error of your own, let the driver return; `Attempts::next` does that after failures.
 //!
 //! # Invariants
 //!
@@ -41,6 +41,7 @@
 //! # Adding a timer
 //!
 //! Check it in `proceed`, and add its deadline to the result. The driver calls `proceed` in each turn, also without a connection.
+//! A deadline that stays in the past makes it spin. Test the timer with the broker in `tests/client/scripted.rs`.
 
 mod ending;
 mod flushes;
@@ -124,6 +125,7 @@ struct Closing {
 /// The facts about connections that the driver records for the other parts.
 #[derive(Default)]
 pub(crate) struct ConnectionInfo {
+    /// True from the login until the connection ends.
     pub(crate) is_connected: bool,
     /// The last node that has accepted the session.
     pub(crate) node: Option<Node>,
