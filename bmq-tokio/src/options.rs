@@ -138,8 +138,10 @@ impl Options {
     /// client asks in the domain of one open producer, or else of the last one that it has opened. So all its domains must belong
     /// to one cluster, and each needs room for the queues.
     ///
-    /// The client asks for no proof on its first connection, on its own node, or before you have asked for a producer. So call
-    /// [`shared_producer`](crate::Client::shared_producer) at the start. The client cannot see a change of node behind
+    /// A client that has never had a producer changes its node without a proof, and a later producer sends to that node. So open
+    /// a producer when your program starts, for example with [`shared_producer`](crate::Client::shared_producer).
+    ///
+    /// The client asks for no proof on its first connection or on its own node. It cannot see a change of node behind
     /// BlazingMQ's proxy broker. `docs/cluster.md` in the repository has the details.
     ///
     /// ```

@@ -16,8 +16,9 @@
 //! Only the capitalised states are phases of a drain. The client is disconnecting once `shut_down` has set `end`, which an
 //! expired drain does too. The driver then stops, and its `Drop` publishes the result that `conclude` computes.
 //!
-//! `end` is only the error of later calls. `conclude` publishes the work that was lost, or the driver's last error unless
-//! `has_ended_cleanly`. So to end with an error of your own, let the driver return; `Attempts::next` does that after failures.
+//! `end` is only the error of later calls. `conclude` computes the published result from the lost work and from the driver's last
+//! error, which counts only if `has_ended_cleanly` is false. So to end with an error of your own, let the driver return;
+//! `Attempts::next` does that after failures.
 //!
 //! # Invariants
 //!
