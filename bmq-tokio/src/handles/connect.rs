@@ -26,9 +26,11 @@ impl Options {
     /// Connects to one of the nodes of a cluster. Each attempt takes the next address. By default, the first connection
     /// tries each of them once.
     ///
-    /// **Any change of node can reach a leader without a quorum**, which acknowledges messages and then loses them. Set
-    /// [`prove_quorum`](Self::prove_quorum) to avoid that. If a connection breaks after it has worked for a second, the
-    /// client first tries the same address once. After silence, it takes the next one at once.
+    /// **A change of node can lose acknowledged messages**: see [`prove_quorum`](Self::prove_quorum), and `docs/cluster.md`
+    /// in the repository.
+    ///
+    /// If a connection breaks after it has worked for a second, the client first tries the same address once. After
+    /// silence, it takes the next one at once.
     ///
     /// The client keeps your order. Shuffle the list, or restarts of the nodes gather all your clients on one of them.
     /// It stays on a node that is cut off from the others, unless you set a [`stall_timeout`](Self::stall_timeout).

@@ -21,8 +21,8 @@ impl Producer {
     /// reconnect, the client sends the message again if the broker will recognise it. Otherwise, as in a broadcast
     /// queue, the result is [`PutError::Unknown`](crate::PutError::Unknown). The client never repeats a message that the broker has refused.
     ///
-    /// `Ok` is the broker's word. A leader that has lost its quorum gives it to a repeated message that only this leader
-    /// has, and with eventual consistency to every message. These are lost if the other nodes go on without it.
+    /// `Ok` means that the broker has acknowledged the message. A leader without a quorum can still lose it: see
+    /// `docs/cluster.md` in the repository.
     ///
     /// ```
     /// # async fn example(producer: bmq_tokio::Producer) -> Result<(), bmq_tokio::Error> {
