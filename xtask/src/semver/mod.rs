@@ -11,7 +11,7 @@ use crate::tools;
 use crate::workspace::Workspace;
 
 /// The commit of the last release.
-const RELEASE: &str = "4f3a9ceb864d6c78fae6923f375bb387b995f9a2";
+const RELEASE: &str = "5d6627260e6c302086b1c8e0721316bf013dd5fe";
 
 /// The crates that the release published.
 const PUBLISHED: [&str; 9] = [
