@@ -12,6 +12,9 @@ use crate::{Credentials, Error, Identity};
 
 pub(crate) type FreshCredentials = Pin<Box<dyn Future<Output = Result<Credentials, Error>> + Send>>;
 
+/// The shortest time to which the `stall_timeout` limits a proof. With less, a slow cluster would lock the client out.
+const MIN_PROOF_TIME: Duration = Duration::from_secs(10);
+
 /// The options of a [`Client`](crate::Client). A timeout of 0 means never.
 #[derive(Clone)]
 #[must_use]
@@ -124,14 +127,28 @@ impl Options {
     /// has lost its own node can reach that leader. With this option, it first opens and closes a queue that does not exist
     /// yet. Only a node with a quorum answers that, with either consistency. If there is no answer within the
     /// [`connect_timeout`](Self::connect_timeout), or the node reports that it could not ask its leader, the attempt has
-    /// failed, and the client takes the next address.
+    /// failed, and the client takes the next address. A `stall_timeout` limits that wait too, but to no less than 10 seconds.
+    ///
+    /// Waiting for a quorum is not an outage. It lasts from a login for a proof until a whole round of addresses accepts no login.
+    /// If you close the client or a queue meanwhile, or drop its handles, it waits for its messages and confirmations, up to the
+    /// [`close_timeout`](Self::close_timeout). The failed attempts count towards [`max_reconnects`](Self::max_reconnects) only if
+    /// you have called `prove_quorum(true)`. A single address is a whole round, so one dead node behind a load balancer ends
+    /// the wait.
     ///
     /// **Each proof leaves an empty queue in your domain**, named `quorum-CLIENT-NUMBER`. The broker removes it after its
     /// `keepaliveDurationMs`, which is half an hour by default. Until then it counts towards the domain's `maxQueues`. If a
     /// node with 1,000 clients fails, they need 1,000 queues, and a domain that is full refuses your own new queues too.
     ///
-    /// **If the node refuses the queue, the client logs a warning, and goes on without the proof.** So a full domain does not
-    /// lock the client out, but it does not protect it either.
+    /// **If the node refuses the queue, the client logs a warning, and goes on without the proof.** So a full domain
+    /// does not protect the client.
+    ///
+    /// The proof has two further risks. If you cannot accept them, call `prove_quorum(false)`.
+    ///
+    /// - **It can take the last place of `maxQueues` from your own queue**, if the broker has lost its queues, as after a restart
+    ///   with an empty disk. The broker then refuses your queue until it has removed that of the proof. Leave room for one
+    ///   proof of each client.
+    /// - **It can crash a leader in FSM mode whose journal is full.** That is a bug of the broker, which any client causes by
+    ///   opening a new queue. The next leader can crash too.
     ///
     /// Another node is one with another address or another host name than the last one. Behind a load balancer, and with
     /// [`connect_with`](Self::connect_with), the nodes therefore need different host names in their configurations. The
@@ -159,7 +176,8 @@ impl Options {
     /// that is cut off from its cluster behaves like that. By default the client stays, as the official one does.
     ///
     /// The next node may be a leader without a quorum, whose messages are lost when it is replaced. So this option turns on
-    /// [`prove_quorum`](Self::prove_quorum), unless you turn that off. Read there what it costs.
+    /// [`prove_quorum`](Self::prove_quorum), unless you turn that off. Read there what it costs: it can take the place of your
+    /// own queue in a domain at `maxQueues`, and crash a leader whose journal is full.
     ///
     /// **Without that proof, or if the domain refuses its queue, a move can lose messages with `Ok`.** It is then safe only if
     /// all your domains have strong consistency, and none has `subscriptions` in its configuration.
@@ -202,6 +220,9 @@ impl Options {
     /// A round of all addresses counts as one attempt. With several addresses and a limit above 0, the first round does
     /// not count. So with three addresses and a limit of 3, the client connects up to 12 times, each with the
     /// [`connect_timeout`](Self::connect_timeout). [Leaving a node](Self::stall_timeout) does not count either.
+    ///
+    /// A login starts the count again, also if the node then gives no [proof of a quorum](Self::prove_quorum). Only with
+    /// `prove_quorum(true)` is that a failed attempt, so allow enough of them for an election.
     pub fn max_reconnects(self, attempts: u32) -> Self {
         Self { max_reconnects: Some(attempts), ..self }
     }
@@ -239,6 +260,19 @@ impl Options {
 
     pub(crate) fn proves_quorum(&self) -> bool {
         self.prove_quorum.unwrap_or(!self.stall_timeout.is_zero())
+    }
+
+    /// Returns true if a failed proof counts towards `max_reconnects`. A user who has only set a `stall_timeout` has chosen
+    /// that limit for outages, and it may be too low for an election.
+    pub(crate) fn counts_failed_proofs(&self) -> bool {
+        self.prove_quorum == Some(true)
+    }
+
+    /// Returns the time limit of a proof. 0 means never.
+    pub(crate) fn proof_timeout(&self) -> Duration {
+        let connect = (!self.connect_timeout.is_zero()).then_some(self.connect_timeout);
+        let stall = (!self.stall_timeout.is_zero()).then(|| self.stall_timeout.max(MIN_PROOF_TIME));
+        connect.into_iter().chain(stall).min().unwrap_or_default()
     }
 
     /// Returns the wait before an attempt. Its random part keeps the clients of a restarted broker apart.

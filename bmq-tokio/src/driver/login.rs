@@ -41,7 +41,7 @@ impl<S: AsyncRead + AsyncWrite> Fresh<S> {
             let stream = Box::pin(stream.await?);
             Ok(Self { stream, credentials, login: Vec::new(), opened_at: Instant::now() })
         };
-        in_time("connecting", connecting, options).await
+        in_time("connecting", connecting, options.connect_timeout).await
     }
 
     /// Logs in, and returns the host name of the node.
@@ -67,7 +67,7 @@ impl<S: AsyncRead + AsyncWrite> Fresh<S> {
             }
             Err(lost("the node did not accept the client"))
         };
-        in_time("the login", login, options).await
+        in_time("the login", login, options.connect_timeout).await
     }
 
     pub(super) async fn write(&mut self, bytes: &[u8]) -> io::Result<()> {
@@ -86,13 +86,13 @@ impl<S: AsyncRead + AsyncWrite> Fresh<S> {
     }
 }
 
-/// Limits a step to the `connect_timeout`.
+/// Limits the time of a step. 0 means never.
 pub(super) async fn in_time<T>(
     name: &str,
     step: impl Future<Output = Result<T, Error>>,
-    options: &Options,
+    limit: Duration,
 ) -> Result<T, Error> {
-    let limit = if options.connect_timeout.is_zero() { Duration::MAX } else { options.connect_timeout };
+    let limit = if limit.is_zero() { Duration::MAX } else { limit };
     let too_slow = |_| io::Error::new(ErrorKind::TimedOut, format!("{name} took too long"));
     timeout(limit, step).await.map_err(too_slow)?
 }

@@ -16,6 +16,9 @@
 //! to another node includes its `login` and its `proof`. To leave a stalled node, the client connects while it is still
 //! online. It then takes the same way round, but with that connection and without a wait.
 //!
+//! While nodes accept logins but give no proof, the client goes round without a connection. That is no outage:
+//! `state/postponed.rs` says what a close does then.
+//!
 //! # Invariants
 //!
 //! - Only this task reads, writes, and passes the time to the session.
@@ -95,6 +98,8 @@ struct Driver {
     transmission: Transmission,
     /// True until the transmission is written and flushed.
     is_writing: bool,
+    /// True if the stream has taken a part of the transmission since the last turn.
+    has_written_part: bool,
     attempts: Attempts,
     /// The address of this connection.
     address: Option<SocketAddr>,
@@ -115,6 +120,7 @@ impl Driver {
             due: start + IDLE,
             transmission: Transmission::default(),
             is_writing: false,
+            has_written_part: false,
             attempts: Attempts::new(addresses),
             address: None,
             logged_in_at: None,
@@ -156,7 +162,11 @@ impl Driver {
                 }
                 self.attempts.start_round(stays);
             }
-            if shared.lock().end.is_some() {
+            let awaits_quorum = shared.lock().postponed.count_failed_attempt();
+            if awaits_quorum && !shared.options.counts_failed_proofs() {
+                self.attempts.logged_in();
+            }
+            if shared.lock().has_disconnected() {
                 return;
             }
             if !self.attempts.has_logged_in && nodes.try_rest_of_name() {
@@ -268,9 +278,7 @@ impl Driver {
                 }
             }
             // A heartbeat request waits until after a long message, so a slow broker cannot answer it.
-            if (1..unwritten).contains(&self.transmission.remaining()) {
-                self.shared.lock().session.wrote_part();
-            }
+            self.has_written_part = (1..unwritten).contains(&self.transmission.remaining());
         }
     }
 
@@ -319,6 +327,10 @@ impl Driver {
             state.connection.finished = state.connection.taken;
         }
         self.receive(received, now, &mut state);
+        // This follows the time. Otherwise the write would count from the last turn, which may be a whole timeout ago.
+        if mem::take(&mut self.has_written_part) {
+            state.session.wrote_part();
+        }
         let has_logged_in = self.handle_events(&mut state)?;
         let deadline = state.proceed(now).unwrap_or(now + IDLE);
         if state.is_overdue() {
@@ -405,7 +417,7 @@ impl Driver {
     /// Starts the handshake, unless the client was closed since the last turn.
     fn reconnect(&mut self, credentials: Option<Credentials>) -> Result<(), Error> {
         let mut state = self.shared.lock();
-        if state.end.is_some() {
+        if state.has_disconnected() {
             return Err(lost(CLOSED_OFFLINE));
         }
         if let Some(credentials) = credentials {
@@ -436,6 +448,8 @@ impl Drop for Driver {
         let mut state = shared.lock();
         let result = if state.has_ended_cleanly() { Ok(()) } else { self.result.clone() };
         state.shut_down(result.clone().err().unwrap_or(Error::Closed));
+        state.postponed.end_wait();
+        state.continue_postponed(Instant::now());
         self.lose_connection(&mut state);
         let _ = self.handle_events(&mut state);
         let result = state.conclude(result);

@@ -35,7 +35,11 @@ impl<A: Addresses> Nodes<A> {
             let host_name = fresh.log_in(&shared.options).await?;
             // The client's own node has its messages already. If it had to give a proof, the client could not return
             // to a replica that waits for its leader, although that is the safe place.
-            if last_node != (Node { address: self.current_address(), host_name }) {
+            let is_own_node = last_node == Node { address: self.current_address(), host_name };
+            // But that node may be a leader without a quorum. A close that waits must not end with `Ok` for messages
+            // that are then lost, when it would have reported them without the wait.
+            if !is_own_node || shared.lock().postponed.has_calls() {
+                shared.lock().postponed.start_wait(self.addresses.count());
                 self.proofs.ask(&mut fresh, shared).await?;
             }
         }

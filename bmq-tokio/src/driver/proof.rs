@@ -43,6 +43,8 @@ const UNDECIDED: [StatusCategory; 4] = [
 /// outage would fill the domain. But a queue that exists proves nothing, so a name lasts only for one outage.
 #[derive(Default)]
 pub(super) struct Proofs {
+    /// `bmq://` and the domain of the last proof.
+    domain: Option<String>,
     number: u64,
     /// The end of the last attempt, if that got no answer.
     unanswered_at: Option<Instant>,
@@ -55,12 +57,17 @@ impl Proofs {
         fresh: &mut Fresh<S>,
         shared: &Shared,
     ) -> Result<(), Error> {
-        let Some(domain) = shared.lock().domain_of_a_producer() else { return Ok(()) };
+        // A close that waits has ended its producers. The domain of another one might refuse the proof.
+        if !shared.lock().postponed.has_calls() {
+            self.domain = shared.lock().domain_of_a_producer();
+        }
+        let Some(domain) = &self.domain else { return Ok(()) };
         if self.unanswered_at.take().is_none_or(|at| at.elapsed() >= SAME_OUTAGE) {
             self.number += 1;
         }
         let uri = format!("{domain}/quorum-{}-{}", shared.id, self.number);
-        let result = in_time("the proof of a quorum", open_and_close(fresh, &uri), &shared.options).await;
+        let limit = shared.options.proof_timeout();
+        let result = in_time("the proof of a quorum", open_and_close(fresh, &uri), limit).await;
         match result {
             // A domain that takes no further queue must not lock the client out.
             Err(Error::Queue(refusal)) if !UNDECIDED.contains(&refusal.category) => {

@@ -31,7 +31,6 @@ struct Flushing<'s>(&'s Shared, u64);
 
 impl Drop for Flushing<'_> {
     fn drop(&mut self) {
-        // #[gamma::skip(stmt, reason = "only memory")]
         self.0.lock().flushes.remove(self.1);
     }
 }
@@ -203,7 +202,8 @@ impl Client {
     }
 
     /// Waits for all acknowledgements, and then for the broker's answer to the disconnect. Afterwards every send has
-    /// its result, consumers end, and the calls of all clones fail. Without a connection, it returns at once.
+    /// its result, consumers end, and the calls of all clones fail. In an outage, it returns at once.
+    /// [Waiting for a quorum](crate::Options::prove_quorum) is not an outage.
     ///
     /// It does not wait for messages in work, which the broker delivers again. [`drain`](Self::drain) does.
     ///

@@ -143,10 +143,11 @@ impl Consumer {
     /// Leaves the line of readers. If a message has woken this one, it wakes the next.
     fn stop_waiting(&mut self) {
         if let Some(ticket) = mem::take(&mut self.ticket)
-            && let Some(slot) = self.queue.shared().lock().queues.get_mut(&self.queue.handle)
+            && let state = &mut *self.queue.shared().lock()
+            && let Some(slot) = state.queues.get_mut(&self.queue.handle)
             && !slot.inbox.leave(ticket)
         {
-            slot.inbox.wake_one();
+            slot.inbox.wake_one(&mut state.wakes);
         }
     }
 }

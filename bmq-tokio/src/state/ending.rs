@@ -10,8 +10,8 @@ use tokio::sync::oneshot;
 use tokio::time::Instant;
 
 use super::ClientState;
-use super::flushes::Flushes;
 use super::losses::Totals;
+use super::postponed::Call;
 use crate::Error;
 
 /// The time for the disconnect after a drain has run out of time. Without it, the broker would count a crash.
@@ -60,7 +60,7 @@ impl ClientState {
         if self.session.held_confirmations() == 0 {
             self.flushes.await_transmission(self.last_transmission());
         }
-        self.flushes.wake(self.connection.finished, &self.outbox.epochs);
+        self.flushes.wake(self.connection.finished, &self.outbox.epochs, &mut self.wakes);
     }
 
     pub(crate) fn finish_flush(&mut self, reported: Totals) -> Result<(), Error> {
@@ -69,8 +69,8 @@ impl ClientState {
 
     /// Ends the waits of all calls, because no turn of the driver follows.
     pub(crate) fn wake_all_calls(&mut self) {
-        self.flushes = Flushes::default();
-        self.outbox.results.close();
+        self.wakes.close(mem::take(&mut self.flushes));
+        self.outbox.results.close(&mut self.wakes);
     }
 
     /// Ends the streams. Returns the queues whose deliveries must be stopped.
@@ -88,7 +88,7 @@ impl ClientState {
         let consumers = self.queues.iter_mut().filter(|(_, slot)| slot.flags.contains(QueueFlags::READ));
         consumers
             .map(|(handle, slot)| {
-                slot.inbox.stop();
+                slot.inbox.stop(&mut self.wakes);
                 // The drain would not wait for a job that starts later.
                 slot.inbox.skip_all();
                 *handle
@@ -107,7 +107,6 @@ impl ClientState {
         if phase == Phase::Working && self.counters.in_work == 0 {
             phase = Phase::Flushing;
         }
-        // #[gamma::skip(logical.and_remove_right, reason = "only speed")]
         if phase == Phase::Flushing && self.end.is_none() && self.is_flushed() {
             if !self.connection.is_connected {
                 phase = Phase::DoneOffline;
@@ -206,7 +205,9 @@ impl ClientState {
         for handle in self.queues.keys().copied().collect::<Vec<_>>() {
             self.end_queue(handle, &error);
         }
-        self.session.disconnect();
+        if !self.postpone(Call::Disconnect) {
+            self.session.disconnect();
+        }
     }
 
     /// Adds the lost work to the result of the connection.

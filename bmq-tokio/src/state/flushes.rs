@@ -7,6 +7,8 @@ use std::collections::BTreeMap;
 
 use tokio::sync::oneshot;
 
+use super::wakes::Wakes;
+
 /// Counts the sends without a result.
 #[derive(Default)]
 pub(super) struct Epochs {
@@ -57,9 +59,7 @@ impl Epochs {
     pub(super) fn finish_message(&mut self, number: u64) {
         let Some((&first, run)) = self.runs.range_mut(..=number).next_back() else { return };
         let epoch = run.epoch;
-        // #[gamma::skip(stmt, reason = "only memory")]
         run.unfinished -= 1;
-        // #[gamma::skip(cond.always_false, stmt, reason = "only memory")]
         if run.unfinished == 0 {
             self.runs.remove(&first);
         }
@@ -95,7 +95,6 @@ impl Flushes {
     }
 
     pub(crate) fn remove(&mut self, epoch: u64) {
-        // #[gamma::skip(stmt, reason = "only memory")]
         self.0.remove(&epoch);
     }
 
@@ -114,12 +113,12 @@ impl Flushes {
     }
 
     /// Wakes the calls whose confirmations are written, and whose sends have their results.
-    pub(super) fn wake(&mut self, written: u64, epochs: &Epochs) {
+    pub(super) fn wake(&mut self, written: u64, epochs: &Epochs, wakes: &mut Wakes) {
         while let Some(first) = self.0.first_entry()
             && first.get().transmission.is_some_and(|number| number <= written)
             && epochs.has_finished(*first.key())
         {
-            first.remove();
+            wakes.close(first.remove());
         }
     }
 }

@@ -10,6 +10,7 @@ use bmq_codec::session::client::Unconfirmed;
 use tokio::time::Instant;
 
 use super::slot::Slot;
+use super::wakes::Wakes;
 use crate::{Bytes, Error};
 
 /// The time after which a message that its reader has not taken is offered to all others.
@@ -48,7 +49,7 @@ fn size((_, bytes): &Delivery) -> usize {
 
 impl Inbox {
     /// Adds a message. Only a broadcast queue needs a limit: in others, the broker keeps that of the subscription.
-    pub(crate) fn push(&mut self, delivery: Delivery, limit: Option<usize>) {
+    pub(crate) fn push(&mut self, delivery: Delivery, limit: Option<usize>, wakes: &mut Wakes) {
         self.is_broadcast = limit.is_some();
         self.bytes += size(&delivery);
         while limit.is_some_and(|limit| self.bytes > limit) && self.remove().is_some() {
@@ -56,7 +57,7 @@ impl Inbox {
         }
         self.deliveries.push_back(delivery);
         self.pushed += 1;
-        self.wake_one();
+        self.wake_one(wakes);
     }
 
     pub(crate) fn pop(&mut self) -> Option<Result<Delivery, Error>> {
@@ -75,10 +76,10 @@ impl Inbox {
         self.is_stopped
     }
 
-    pub(crate) fn stop(&mut self) {
+    pub(crate) fn stop(&mut self, wakes: &mut Wakes) {
         self.is_stopped = true;
         self.discard_deliveries();
-        self.wake_all();
+        self.wake_all(wakes);
     }
 
     /// Drops the waiting messages, and reports them to the consumer as lost.
@@ -116,16 +117,16 @@ impl Inbox {
         self.waiting.remove(&ticket).is_some()
     }
 
-    pub(crate) fn wake_one(&mut self) {
+    pub(crate) fn wake_one(&mut self, wakes: &mut Wakes) {
         if !self.deliveries.is_empty()
             && let Some((_, waker)) = self.waiting.pop_first()
         {
-            waker.wake();
+            wakes.push(waker);
         }
     }
 
-    pub(crate) fn wake_all(&mut self) {
-        mem::take(&mut self.waiting).into_values().for_each(Waker::wake);
+    pub(crate) fn wake_all(&mut self, wakes: &mut Wakes) {
+        mem::take(&mut self.waiting).into_values().for_each(|waker| wakes.push(waker));
     }
 
     fn remove(&mut self) -> Option<Delivery> {
@@ -158,13 +159,18 @@ impl Unclaimed {
     }
 
     /// Wakes all readers of the messages that have waited too long. Returns the time of the next check.
-    pub(crate) fn check(&mut self, queues: &mut BTreeMap<Handle, Slot>, now: Instant) -> Option<Instant> {
+    pub(crate) fn check(
+        &mut self,
+        queues: &mut BTreeMap<Handle, Slot>,
+        now: Instant,
+        wakes: &mut Wakes,
+    ) -> Option<Instant> {
         if self.due.take_if(|due| *due <= now).is_some() {
             for (handle, number) in mem::take(&mut self.inboxes) {
                 let Some(Slot { inbox, .. }) = queues.get_mut(&handle) else { continue };
                 inbox.is_watched = false;
                 if inbox.pushed - (inbox.deliveries.len() as u64) < number {
-                    inbox.wake_all();
+                    inbox.wake_all(wakes);
                 }
                 self.watch(handle, inbox);
             }

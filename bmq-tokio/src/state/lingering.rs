@@ -20,7 +20,6 @@ impl Lingering {
     }
 
     pub(super) fn remove(&mut self, handle: Handle) {
-        // #[gamma::skip(stmt, reason = "only memory")]
         self.queues.remove(&handle);
     }
 

@@ -14,7 +14,8 @@
 //! ```
 //!
 //! Only the capitalised states are phases of a drain. The client is disconnecting once `shut_down` has set `end`, which an
-//! expired drain does too. The driver then stops, and its `Drop` publishes the result that `conclude` computes.
+//! expired drain does too. The driver then stops, and its `Drop` publishes the result that `conclude` computes. While the
+//! client waits for a quorum, the session learns of that end only later: see `postponed`.
 //!
 //! `end` is only the error of later calls. `conclude` computes the published result from the lost work and from the driver's last
 //! error, which counts only if `has_ended_cleanly` is false. So to end with an error of your own, let the driver return;
@@ -23,6 +24,7 @@
 //! # Invariants
 //!
 //! - Nothing awaits under the lock, and nothing logs there: a subscriber of `tracing` may use this client. Push to `log`.
+//! - Nothing wakes a task of the application under the lock, not even through a channel. Push to `wakes`.
 //! - This module never sleeps, and does no I/O. After a change, a handle must wake the driver: `Shared::call` does.
 //! - Each queue of the application has a [`Slot`]. It stays while a handle exists, and afterwards while closing could lose work.
 //! - Each accepted send gets one result. If its receipt was dropped, a failure is logged and counted in [`Losses`].
@@ -51,11 +53,13 @@ mod inbox;
 mod lingering;
 mod losses;
 mod outbox;
+mod postponed;
 mod receipt;
 mod results;
 mod shared;
 mod slot;
 mod status;
+mod wakes;
 mod window;
 
 use std::collections::{BTreeMap, HashMap};
@@ -79,17 +83,20 @@ use lingering::Lingering;
 use losses::{Cause, Losses};
 use outbox::Outbox;
 pub(crate) use outbox::Waiting;
+use postponed::Postponed;
 pub use receipt::Receipt;
 use receipt::{Failure, Unheard};
 use shared::LogLine;
 pub(crate) use shared::Shared;
 pub(crate) use slot::Slot;
+use wakes::Wakes;
 
 /// The shortest time between two searches for the queues that the broker has not restored.
 const REOPEN_CHECK_PAUSE: Duration = Duration::from_secs(1);
 
 pub(crate) struct ClientState {
     pub(crate) log: Vec<LogLine>,
+    pub(crate) wakes: Wakes,
     /// The session of the codec, which has all rules of the protocol.
     pub(crate) session: Output,
     pub(crate) connection: ConnectionInfo,
@@ -102,6 +109,7 @@ pub(crate) struct ClientState {
     lingering: Lingering,
     /// The queues that wait for the end of their `close`. Their slots may be gone.
     closing: BTreeMap<Handle, Closing>,
+    pub(crate) postponed: Postponed,
     pub(crate) flushes: Flushes,
     pub(crate) unclaimed: Unclaimed,
     pub(crate) counters: Counters,
@@ -153,9 +161,10 @@ pub(crate) struct Node {
 }
 
 impl ClientState {
-    pub(crate) fn new(session: Output) -> Self {
+    pub(crate) fn new(session: Output, options: &Options) -> Self {
         Self {
             log: Vec::new(),
+            wakes: Wakes::default(),
             session,
             connection: ConnectionInfo::default(),
             outbox: Outbox::default(),
@@ -165,6 +174,7 @@ impl ClientState {
             lingering: Lingering::default(),
             flushes: Flushes::default(),
             closing: BTreeMap::new(),
+            postponed: Postponed::new(options.close_timeout),
             unclaimed: Unclaimed::default(),
             counters: Counters::default(),
             losses: Losses::default(),
@@ -187,16 +197,17 @@ impl ClientState {
 
     /// Does the work that the events of a turn have made possible. Returns the time at which more is due.
     pub(crate) fn proceed(&mut self, now: Instant) -> Option<Instant> {
-        let expired = self.outbox.expire(&self.session, now);
+        let expired = self.outbox.expire(&self.session, now, &mut self.wakes);
         self.counters.never_sent += expired;
         self.losses.gave_up(expired, Cause::Failed);
-        self.outbox.proceed(&mut self.session, now);
+        self.outbox.proceed(&mut self.session, now, &mut self.wakes);
         let reopens = self.check_failed_reopens(now);
         self.close_lingering();
+        let postponed = self.continue_postponed(now);
         self.continue_flushes();
         let drain = self.continue_drain(now);
-        let unclaimed = self.unclaimed.check(&mut self.queues, now);
-        [self.outbox.deadline(), reopens, drain, unclaimed].into_iter().flatten().min()
+        let unclaimed = self.unclaimed.check(&mut self.queues, now, &mut self.wakes);
+        [self.outbox.deadline(), reopens, postponed, drain, unclaimed].into_iter().flatten().min()
     }
 
     /// Logs the queues that are not restored yet. Returns the time of the next check if it has put this one off.
@@ -236,6 +247,7 @@ impl ClientState {
         self.counters.reconnects += u64::from(self.connection.node.replace(node).is_some());
         self.connection.is_connected = true;
         self.connection.is_changing_node = false;
+        self.postponed.end_wait();
         self.lingering.check_all();
     }
 
@@ -271,11 +283,11 @@ impl ClientState {
                 if let Some(sender) =
                     self.queues.get_mut(&handle).and_then(|slot| slot.configured.pop_front())
                 {
-                    let _ = sender.send(result);
+                    self.wakes.send(sender, result);
                 }
             }
             ClientEvent::Closed(handle) => {
-                self.closing.remove(&handle);
+                self.wakes.close(self.closing.remove(&handle));
                 // #[gamma::skip(stmt, reason = "only memory: the slot of a closed queue")]
                 self.lingering.check(handle);
             }
@@ -295,7 +307,7 @@ impl ClientState {
         self.outbox.finish_message(&self.session, ack);
         self.lingering.check(ack.handle);
         match outcome {
-            Ok(guid) => drop(self.outbox.results.send(ack.number, Ok(guid))),
+            Ok(guid) => drop(self.outbox.results.send(ack.number, Ok(guid), &mut self.wakes)),
             Err(error) => self.failed(ack, error, shared),
         }
     }
@@ -318,7 +330,7 @@ impl ClientState {
             fails_drain: is_uncounted,
             client: Arc::downgrade(shared),
         });
-        if let Some(Err(failure)) = self.outbox.results.send(ack.number, Err(failure)) {
+        if let Some(Err(failure)) = self.outbox.results.send(ack.number, Err(failure), &mut self.wakes) {
             self.report_unheard(*failure);
         }
     }
@@ -328,7 +340,7 @@ impl ClientState {
         let Some(slot) = self.queues.get_mut(&handle).filter(|slot| !slot.inbox.is_stopped()) else { return };
         let limit = self.session.is_broadcast(handle).then_some(options.max_broadcast_bytes);
         slot.window.delivered(message.bytes().len());
-        slot.inbox.push((unconfirmed, self.session.copy_message(message)), limit);
+        slot.inbox.push((unconfirmed, self.session.copy_message(message)), limit, &mut self.wakes);
         self.unclaimed.watch(handle, &mut slot.inbox);
     }
 
@@ -336,7 +348,7 @@ impl ClientState {
         let transmission = self.last_transmission();
         let Some(slot) = self.queues.get_mut(&handle) else { return };
         for sender in slot.opened.drain(..) {
-            let _ = sender.send(result.clone());
+            self.wakes.send(sender, result.clone());
         }
         let uri = slot.uri.clone();
         match result {

@@ -13,6 +13,7 @@ use tokio::time::Instant;
 use super::flushes::Epochs;
 use super::heads::{Head, Heads};
 use super::results::Results;
+use super::wakes::Wakes;
 use crate::{Bytes, Error, NewProperty, PutError, Receipt};
 
 /// Each queue has its own line of waiting sends, so that it stops no other.
@@ -98,31 +99,37 @@ impl Outbox {
     }
 
     /// Fails the waiting sends of a queue, and returns their number.
-    pub(super) fn fail_waiting(&mut self, session: &Output, handle: Handle, error: &Error) -> u64 {
+    pub(super) fn fail_waiting(
+        &mut self,
+        session: &Output,
+        handle: Handle,
+        error: &Error,
+        wakes: &mut Wakes,
+    ) -> u64 {
         let mut count = 0;
         while let Some(send) = self.head(handle).and_then(|head| self.withdraw(session, handle, head.ticket))
         {
-            let _ = send.accepted.send(Err(error.clone()));
+            wakes.send(send.accepted, Err(error.clone()));
             count += 1;
         }
         count
     }
 
     /// Fails the waiting sends whose time is up, and returns their number.
-    pub(super) fn expire(&mut self, session: &Output, now: Instant) -> u64 {
+    pub(super) fn expire(&mut self, session: &Output, now: Instant, wakes: &mut Wakes) -> u64 {
         let mut count = 0;
         while self.deadline().is_some_and(|deadline| deadline <= now)
             && let Some(send) =
                 self.heads.oldest().and_then(|head| self.withdraw(session, head.handle, head.ticket))
         {
-            let _ = send.accepted.send(Err(PutError::NeverSent.into()));
+            wakes.send(send.accepted, Err(PutError::NeverSent.into()));
             count += 1;
         }
         count
     }
 
     /// Passes the waiting sends that fit to the session. Call `expire` first.
-    pub(super) fn proceed(&mut self, session: &mut Output, now: Instant) {
+    pub(super) fn proceed(&mut self, session: &mut Output, now: Instant, wakes: &mut Wakes) {
         while let Some(Head { handle, ticket, .. }) =
             self.heads.next(|head| session.fits(head.handle, head.len))
             && let Some((send, epoch)) = self.waiting.get_mut(&(handle, ticket))
@@ -137,7 +144,7 @@ impl Outbox {
                 result => {
                     let result = result.map(|number| self.receipt(number, epoch)).map_err(Error::from);
                     if let Some(send) = self.withdraw(session, handle, ticket) {
-                        let _ = send.accepted.send(result);
+                        wakes.send(send.accepted, result);
                     }
                 }
             }

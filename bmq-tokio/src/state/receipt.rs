@@ -38,7 +38,6 @@ impl Future for Receipt {
             Some(results) => ready!(results.take(self.number, Some(context.waker()))),
             None => None,
         };
-        // #[gamma::skip(stmt, reason = "only memory")]
         self.results = None;
         Poll::Ready(match outcome {
             Some(outcome) => outcome.map_err(|failure| failure.error.into()),

@@ -7,6 +7,7 @@ use std::task::{Poll, Waker};
 use rustc_hash::{FxHashMap, FxHashSet};
 
 use super::receipt::Failure;
+use super::wakes::Wakes;
 use crate::MessageGuid;
 
 /// The number of receipts for which an idle client keeps room.
@@ -16,7 +17,7 @@ pub(super) type Outcome = Result<MessageGuid, Box<Failure>>;
 
 /// The receipts of a client. They have their own lock, so that polling one never waits for a turn of the driver.
 ///
-/// Waking or dropping a waker can drop another receipt, which takes this lock. So release it first.
+/// Dropping a waker can drop another receipt, which takes this lock. So release it first.
 #[derive(Default)]
 pub(super) struct Results(Mutex<Table>);
 
@@ -44,7 +45,7 @@ impl Results {
     }
 
     /// Stores a result, or returns it if its receipt was dropped.
-    pub(super) fn send(&self, number: u64, outcome: Outcome) -> Option<Outcome> {
+    pub(super) fn send(&self, number: u64, outcome: Outcome, wakes: &mut Wakes) -> Option<Outcome> {
         let mut table = self.lock();
         if table.dropped.remove(&number) {
             // #[gamma::skip(call, cond, stmt, reason = "only memory")]
@@ -53,10 +54,8 @@ impl Results {
             }
             return Some(outcome);
         }
-        let old = table.states.insert(number, State::Done(outcome));
-        drop(table);
-        if let Some(State::Awaited(waker)) = old {
-            waker.wake();
+        if let Some(State::Awaited(waker)) = table.states.insert(number, State::Done(outcome)) {
+            wakes.push(waker);
         }
         None
     }
@@ -85,15 +84,12 @@ impl Results {
     }
 
     /// Ends the wait of each receipt that has no result. A panic under the lock can leave such receipts.
-    pub(super) fn close(&self) {
+    pub(super) fn close(&self, wakes: &mut Wakes) {
         let mut table = self.lock();
         table.is_closed = true;
-        let awaited: Vec<_> =
-            table.states.extract_if(|_, state| matches!(state, State::Awaited(_))).collect();
-        drop(table);
-        for (_, state) in awaited {
+        for (_, state) in table.states.extract_if(|_, state| matches!(state, State::Awaited(_))) {
             if let State::Awaited(waker) = state {
-                waker.wake();
+                wakes.push(waker);
             }
         }
     }
@@ -134,8 +130,11 @@ mod tests {
 
     #[test]
     fn a_waker_may_own_a_receipt() {
-        let ends: [fn(&Results); 3] =
-            [|r| drop(r.send(1, Ok(GUID))), |r| drop(r.take(1, None)), Results::close];
+        let ends: [fn(&Results); 3] = [
+            |r| drop(r.send(1, Ok(GUID), &mut Wakes::default())),
+            |r| drop(r.take(1, None)),
+            |r| r.close(&mut Wakes::default()),
+        ];
         for end in ends {
             let results = Arc::<Results>::default();
             assert!(results.take(1, Some(&Arc::new(Task(results.clone())).into())).is_pending());
@@ -147,8 +146,8 @@ mod tests {
     #[test]
     fn closing_keeps_the_results_and_ends_the_other_waits() {
         let results = Results::default();
-        assert!(results.send(1, Ok(GUID)).is_none());
-        results.close();
+        assert!(results.send(1, Ok(GUID), &mut Wakes::default()).is_none());
+        results.close(&mut Wakes::default());
         assert!(matches!(results.take(1, Some(Waker::noop())), Poll::Ready(Some(Ok(GUID)))));
         assert!(matches!(results.take(2, Some(Waker::noop())), Poll::Ready(None)));
     }

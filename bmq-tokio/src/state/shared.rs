@@ -8,6 +8,7 @@ use bmq_codec::session::client::Output;
 use tokio::sync::{Notify, watch};
 
 use super::ClientState;
+use super::wakes::Wakes;
 use crate::{Error, Options, State};
 
 pub(crate) struct Shared {
@@ -33,22 +34,25 @@ pub(crate) struct Shared {
 /// of the client.
 pub(crate) type LogLine = Box<dyn FnOnce(&str) + Send>;
 
-/// The locked state. Dropping it unlocks the state, and then logs.
+/// The locked state. Dropping it unlocks the state, and then wakes tasks and logs.
 pub(crate) struct Locked<'s> {
     state: MutexGuard<'s, ClientState>,
     // Fields are dropped in this order.
-    log: Log<'s>,
+    unlocked: Option<Unlocked<'s>>,
+    client: &'s Arc<str>,
 }
 
-struct Log<'s> {
-    client: &'s str,
+/// The work that follows the end of the lock. Dropping this value does it.
+struct Unlocked<'s> {
+    wakes: Wakes,
     lines: Vec<LogLine>,
+    client: &'s str,
 }
 
 impl Shared {
     pub(crate) fn new(session: Output, options: Options, id: String) -> Self {
         Self {
-            state: Mutex::new(ClientState::new(session)),
+            state: Mutex::new(ClientState::new(session, &options)),
             name: format!("{}/{id}", options.settings.identity.process_name).into(),
             id,
             options,
@@ -63,7 +67,7 @@ impl Shared {
     #[inline]
     pub(crate) fn lock(&self) -> Locked<'_> {
         let state = self.state.lock().unwrap_or_else(PoisonError::into_inner);
-        Locked { state, log: Log { client: &self.name, lines: Vec::new() } }
+        Locked { state, unlocked: None, client: &self.name }
     }
 
     /// Makes a call that may have bytes to send.
@@ -109,15 +113,17 @@ impl DerefMut for Locked<'_> {
 impl Drop for Locked<'_> {
     #[inline]
     fn drop(&mut self) {
-        if !self.state.log.is_empty() {
-            self.log.lines = mem::take(&mut self.state.log);
+        let ClientState { wakes, log, .. } = &mut *self.state;
+        if !wakes.is_empty() || !log.is_empty() {
+            self.unlocked =
+                Some(Unlocked { wakes: mem::take(wakes), lines: mem::take(log), client: self.client });
         }
     }
 }
 
-impl Drop for Log<'_> {
-    #[inline]
+impl Drop for Unlocked<'_> {
     fn drop(&mut self) {
+        self.wakes.wake_all();
         if !self.lines.is_empty() {
             self.lines.drain(..).for_each(|line| line(self.client));
         }

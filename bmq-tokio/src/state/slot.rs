@@ -11,6 +11,7 @@ use tokio::sync::{oneshot, watch};
 
 use super::inbox::Inbox;
 use super::losses::Cause;
+use super::postponed::Call;
 use super::window::Window;
 use super::{ClientState, Closing};
 use crate::{Error, Refusal, Subscription};
@@ -59,8 +60,9 @@ impl ClientState {
         if self.drain.is_some() && flags.contains(QueueFlags::READ) {
             return Err(Error::Closed);
         }
-        let is_wanted =
-            self.uris.get(uri).and_then(|handle| self.queues.get(handle)).is_some_and(Slot::is_wanted);
+        let slot = self.uris.get(uri).and_then(|handle| self.queues.get(handle));
+        // The session takes a queue whose close is postponed for open.
+        let is_wanted = slot.is_some_and(|slot| slot.is_wanted() && slot.end.is_none());
         let handle = match self.session.open(uri, flags, subscriptions) {
             Err(error) if error.is_already_open() && is_wanted => return Err(Error::AlreadyOpen),
             Err(error) if error.is_already_open() || error.is_busy() => return Ok(None),
@@ -129,7 +131,7 @@ impl ClientState {
             self.log.push(Box::new(move |client| {
                 tracing::warn!(client, uri = &*uri, "dropped messages fill the limit of their subscription");
             }));
-            slot.inbox.wake_all();
+            slot.inbox.wake_all(&mut self.wakes);
         }
     }
 
@@ -137,16 +139,19 @@ impl ClientState {
     pub(crate) fn end_queue(&mut self, handle: Handle, error: &Error) {
         let Some(slot) = self.queues.get_mut(&handle) else { return };
         slot.end.get_or_insert_with(|| error.clone());
-        slot.inbox.stop();
-        let failed = self.outbox.fail_waiting(&self.session, handle, error);
+        slot.inbox.stop(&mut self.wakes);
+        let failed = self.outbox.fail_waiting(&self.session, handle, error, &mut self.wakes);
         self.counters.never_sent += failed;
         self.losses.gave_up(failed, Cause::Failed);
     }
 
     pub(crate) fn close_queue(&mut self, handle: Handle) {
         self.end_queue(handle, &Error::Closed);
-        // This fails only if the queue or the session has ended already.
-        if self.session.close(handle).is_ok() {
+        if self.closing.contains_key(&handle) {
+            return;
+        }
+        // The session's call fails only if the queue or the session has ended already.
+        if self.postpone(Call::Close(handle)) || self.session.close(handle).is_ok() {
             let uri = self.queues.get(&handle).map(|slot| slot.uri.clone()).unwrap_or_default();
             self.closing.insert(handle, Closing { uri, done: watch::Sender::default() });
         }
@@ -159,7 +164,6 @@ impl ClientState {
 
     /// Closes a queue if nobody wants it any more, now or after its remaining work.
     pub(crate) fn release(&mut self, handle: Handle) {
-        // #[gamma::skip(stmt, reason = "only memory")]
         self.lingering.remove(handle);
         let Some(slot) = self.queues.get(&handle).filter(|slot| !slot.is_wanted()) else { return };
         // Confirming the last message often drops the last handle. If the connection is lost before that confirmation is
@@ -173,7 +177,6 @@ impl ClientState {
         if let Some(slot) = self.queues.remove(&handle)
             && self.uris.get(&slot.uri) == Some(&handle)
         {
-            // #[gamma::skip(stmt, reason = "only memory")]
             self.uris.remove(&slot.uri);
         }
     }

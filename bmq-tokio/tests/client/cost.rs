@@ -14,7 +14,7 @@ use tokio::io::{AsyncRead, AsyncWrite, ReadBuf};
 use tokio::net::TcpStream;
 use tokio::runtime::Runtime;
 
-use crate::{Broker, PRIORITY, soon, uri};
+use crate::{Broker, PRIORITY, now, soon, uri};
 
 const MIB: usize = 1 << 20;
 const QUEUE: &str = "bmq://bmq.test.mem.priority/cost";
@@ -289,4 +289,52 @@ fn a_short_message_that_waits_needs_little_more_than_its_bytes() {
     let ((), made) =
         count(|| (0..COUNT).for_each(|_| drop(producer.try_post(&[], payload.clone()).unwrap())));
     assert!(made.peak < 318 * COUNT, "{}", made.peak / COUNT);
+}
+
+/// Checks that a step needs no more memory at its last time than at its first ones.
+fn assert_no_growth(runtime: &Runtime, step: impl AsyncFn(usize)) {
+    let repeat = |numbers: std::ops::Range<usize>| {
+        let steps = async {
+            for number in numbers {
+                step(number).await;
+            }
+        };
+        count(|| runtime.block_on(steps)).1.peak
+    };
+    repeat(0..200);
+    let short = repeat(200..300);
+    let long = repeat(300..1800);
+    assert!(long < short + 10_000, "{short} bytes, and then {long}");
+}
+
+#[test]
+fn a_client_that_sends_and_flushes_for_long_does_not_grow() {
+    let (_broker, runtime, client) = connect(Options::new());
+    let producer = runtime.block_on(client.producer(QUEUE)).unwrap();
+    assert_no_growth(&runtime, async |_| {
+        producer.send("a").await.unwrap();
+        client.flush().await.unwrap();
+    });
+}
+
+#[test]
+fn a_client_that_uses_ever_new_queues_does_not_grow() {
+    let (_broker, runtime, client) = connect(Options::new());
+    assert_no_growth(&runtime, async |number| {
+        let (producer, mut consumer) = client.open(&format!("{QUEUE}-{number}")).await.unwrap();
+        producer.send("a").await.unwrap();
+        let job = consumer.receive().await.unwrap();
+        // The queue then stays without a handle, until the confirmation is written.
+        drop((producer, consumer));
+        job.confirm();
+    });
+}
+
+#[test]
+fn flushes_that_are_dropped_during_an_outage_do_not_pile_up() {
+    let (broker, runtime, client) = connect(Options::new());
+    let producer = runtime.block_on(client.producer(QUEUE)).unwrap();
+    drop(broker);
+    let _receipt = producer.try_post(&[], "a").unwrap();
+    assert_no_growth(&runtime, async |_| assert!(now(client.flush()).await.is_none()));
 }

@@ -1,5 +1,6 @@
 //! The client with mini-broker, or with the broker in `BMQ_BROKER`.
 
+mod awaiting_quorum;
 mod confirmations;
 mod cost;
 mod driver;
@@ -18,6 +19,7 @@ mod scripted;
 mod service;
 mod simulation;
 mod timers;
+mod wakers;
 
 use std::sync::{Arc, Mutex};
 use std::time::Duration;

@@ -83,6 +83,8 @@ pub struct State {
     pub is_down: bool,
     /// One node that takes no connection.
     pub down_node: Option<usize>,
+    /// The only node that takes connections at its own address.
+    pub only_listener: Option<usize>,
     /// The node to which all addresses lead.
     pub only_node: Option<usize>,
     /// True while the broker reads nothing. If its connection ends meanwhile, the unread bytes are lost.
@@ -91,6 +93,8 @@ pub struct State {
     pub frozen_node: Option<usize>,
     /// True while the broker rests for a second after each read.
     pub is_slow: bool,
+    /// A further rest after each read.
+    pub latency: Duration,
     /// True while the broker rests for a second after each write.
     pub writes_slowly: bool,
     /// True if the client's stream keeps bytes until it is flushed, as TLS does.
@@ -273,7 +277,8 @@ impl Scripted {
             while let Ok((stream, _)) = listener.accept().await {
                 let mut state = broker.state();
                 state.attempts.push(Instant::now());
-                if !state.is_down && state.down_node != Some(node) {
+                let listens = state.only_listener.is_none_or(|only| only == node);
+                if listens && !state.is_down && state.down_node != Some(node) {
                     state.connections.push(node);
                     tokio::spawn(broker.clone().serve(stream, node, state.cuts));
                 }
@@ -314,8 +319,10 @@ impl Scripted {
                 () = sleep_until(deadline.unwrap_or(next_write)), if deadline.is_some() && !is_frozen => {}
             }
             connection.turn(received, &mut self.state())?;
-            if received > 0 && self.state().is_slow {
-                sleep(SECOND).await;
+            let latency = self.state().latency;
+            let rest = latency + SECOND * u32::from(self.state().is_slow);
+            if received > 0 && !rest.is_zero() {
+                sleep(rest).await;
             }
         }
         // Everything that the client has written arrives, so that tests can tell what it has not.

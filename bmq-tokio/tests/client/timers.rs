@@ -211,3 +211,23 @@ async fn an_unreadable_message_is_confirmed_only_if_it_is_discarded() {
     client.close().await.unwrap();
     assert_eq!(broker.state().queue(A).confirmed, [discarded].into());
 }
+
+#[tokio::test(start_paused = true)]
+async fn a_slow_upload_excuses_a_late_answer_only_while_it_moves() {
+    for is_moving in [true, false] {
+        let broker = Scripted::default();
+        // Without heartbeats, only the timeout of the request wakes the client.
+        broker.change(|state| state.heartbeat_interval = Some(Duration::ZERO));
+        let client = broker.connect(Options::new().request_timeout(SECOND * 5)).await.unwrap();
+        let producer = client.producer(A).await.unwrap();
+        let consumer = client.consumer(B).await.unwrap();
+        broker.change(|state| state.is_slow = true);
+        let _receipt = producer.post(&[], vec![7; 256 * 60]).await.unwrap();
+        sleep(SECOND).await;
+        // The client undoes this after its timeout, and ends the connection if that gets no answer either.
+        consumer.configure(&[]).await.unwrap_err();
+        broker.change(|state| state.is_frozen = !is_moving);
+        sleep(SECOND * 40).await;
+        assert_eq!(broker.state().attempts.len() == 1, is_moving);
+    }
+}

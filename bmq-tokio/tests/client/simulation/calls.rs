@@ -1,7 +1,5 @@
 //! Random calls, dropped futures, handles and receipts, outages, refused and ignored reopens, a node that is cut off, a
-//! leader without a quorum, and slow links, with a paused clock.
-//!
-//! A seed fixes the steps, but not the client's own random waits. `SEEDS=100000` makes the slow test run more of them.
+//! leader without a quorum, and slow links.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Arc, Mutex};
@@ -50,29 +48,13 @@ struct World {
     payloads: usize,
 }
 
-#[test]
-fn every_send_and_confirmation_is_written_or_reported() {
-    simulate(0..40);
-}
-
-#[test]
-#[ignore = "slow: cargo xtask test --only long"]
-fn slow_every_send_and_confirmation_is_written_or_reported() {
-    simulate(40..std::env::var("SEEDS").map_or(200, |seeds| seeds.parse().unwrap()));
-}
-
-fn simulate(seeds: std::ops::Range<u64>) {
-    for seed in seeds {
-        println!("seed {seed}");
-        let runtime = tokio::runtime::Builder::new_current_thread().enable_time().start_paused(true).build();
-        runtime.unwrap().block_on(async {
-            let mut world = World::new(seed).await;
-            for _ in 0..world.random.usize(..150) {
-                world.step().await;
-            }
-            timeout(SECOND * 600, world.end()).await.expect("a call has no result");
-        });
+/// Checks that every send and every confirmation is written or reported.
+pub async fn check(seed: u64) {
+    let mut world = World::new(seed).await;
+    for _ in 0..world.random.usize(..150) {
+        world.step().await;
     }
+    timeout(SECOND * 600, world.end()).await.expect("a call has no result");
 }
 
 /// Returns a random element.

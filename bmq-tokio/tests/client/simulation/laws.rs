@@ -1,0 +1,138 @@
+//! What must be true of every run, with the exceptions that the pages of the options state.
+
+use std::time::Duration;
+
+use super::plan::{Choices, Ending, Load, Plan, Trouble};
+use super::run::{Attempt, CROWD_MESSAGES, DIALLING, Record};
+use crate::scripted::SECOND;
+
+/// The scripted nodes remember a message for this time, so the client waits no longer for its acknowledgement.
+const DEDUPLICATION: Duration = Duration::from_secs(300);
+
+/// Timers are rounded to milliseconds.
+const ROUNDING: Duration = Duration::from_millis(5);
+
+pub fn check(plan: &Plan, record: &Record) {
+    an_acknowledged_message_is_stored(plan, record);
+    a_client_that_some_node_accepts_does_not_give_up(plan, record);
+    a_client_recovers_after_its_troubles(plan, record);
+    an_ending_waits_while_a_node_accepts_logins(plan, record);
+    an_ending_keeps_its_time_limit(plan, record);
+    similar_queues_get_similar_shares(plan, record);
+    attempts_obey_the_backoff(&plan.options, record);
+    a_proof_keeps_its_time_limit(&plan.options, record);
+}
+
+/// Returns true if a timeout has passed between two times.
+fn has_passed(timeout: Duration, start: Duration, end: Duration) -> bool {
+    !timeout.is_zero() && end + ROUNDING >= start + timeout
+}
+
+/// Returns the number of attempts at the end of the list that have failed in this way, while there was no connection.
+fn in_a_row(attempts: &[Attempt], has_failed: impl Fn(&Attempt) -> bool) -> u32 {
+    let failed = attempts.iter().rev().take_while(|attempt| !attempt.is_search && has_failed(attempt));
+    failed.count().try_into().unwrap()
+}
+
+fn an_acknowledged_message_is_stored(plan: &Plan, record: &Record) {
+    let has_lone_leader = plan.troubles.iter().any(|(trouble, _)| *trouble == Trouble::LoneLeader);
+    if has_lone_leader && !plan.options.proves_quorum() {
+        return;
+    }
+    for message in &record.messages {
+        assert!(message.result.iter().all(|guid| record.stored.contains(guid)), "lost with Ok: {message:?}");
+    }
+}
+
+fn a_client_that_some_node_accepts_does_not_give_up(plan: &Plan, record: &Record) {
+    let max = plan.options.max_reconnects.unwrap_or(u32::MAX);
+    // Only a user who has asked for the proof gets its failures counted.
+    let counts_proofs = plan.options.prove_quorum == Some(true);
+    let counts = |attempt: &Attempt| !attempt.is_accepted || (counts_proofs && !attempt.was_connected);
+    let failures = |len: usize| in_a_row(&record.attempts[..len], counts);
+    if record.has_given_up {
+        assert_eq!(failures(record.attempts.len()), max, "the client gave up: {:?}", record.attempts);
+    }
+    assert!((0..=record.attempts.len()).all(|len| failures(len) <= max), "the client did not give up");
+}
+
+fn a_client_recovers_after_its_troubles(plan: &Plan, record: &Record) {
+    let has_had_time = plan.ends_at > plan.heals_at() + plan.options.backoff.1 + SECOND * 5;
+    assert!(record.was_ready || record.has_given_up || !has_had_time, "the client did not recover");
+}
+
+/// Returns true if the client may give up its work at this time.
+fn may_give_up_work(plan: &Plan, record: &Record, now: Duration) -> bool {
+    let options = &plan.options;
+    let attempts = record.attempts.iter().filter(|attempt| !attempt.is_search);
+    let logins =
+        attempts.clone().filter(|attempt| attempt.is_accepted).map(|attempt| attempt.start + DIALLING);
+    let last_login = logins.filter(|time| *time < plan.ends_at).max().unwrap();
+    let refusals = attempts.filter(|attempt| !attempt.is_accepted).map(|attempt| attempt.end);
+    let has_had_outage = refusals.chain(record.breaks.clone()).any(|time| (last_login..=now).contains(&time));
+    let may_have_closed = now >= record.closed_at && options.max_reconnects.is_some();
+    // A drain and a flush also wait through an outage.
+    let ends_in_an_outage = !matches!(plan.ending, Ending::Drain | Ending::FlushAndClose);
+    // A queue that closes waits only for one answer to its reopen.
+    let closes_queues =
+        matches!(plan.ending, Ending::CloseQueues | Ending::DropQueues) && now >= plan.ends_at;
+    record.has_given_up
+        || (closes_queues && has_passed(options.request_timeout, last_login, now))
+        || (may_have_closed && (has_had_outage || options.prove_quorum == Some(true)))
+        || (now >= plan.ends_at && has_had_outage && ends_in_an_outage)
+        || has_passed(options.close_timeout, plan.ends_at, now)
+}
+
+fn an_ending_waits_while_a_node_accepts_logins(plan: &Plan, record: &Record) {
+    for message in record.messages.iter().filter(|message| message.result.is_err()) {
+        let timeouts = [plan.options.send_timeout, DEDUPLICATION];
+        let has_expired = timeouts.iter().any(|timeout| has_passed(*timeout, message.start, message.end));
+        assert!(has_expired || may_give_up_work(plan, record, message.end), "failed early: {message:?}");
+    }
+    // A connection that breaks can take written confirmations with it.
+    let is_complete = record.confirmed.is_subset(&record.read_confirmations);
+    assert!(is_complete || may_give_up_work(plan, record, record.closed_at), "a confirmation was given up");
+}
+
+fn an_ending_keeps_its_time_limit(plan: &Plan, record: &Record) {
+    let limit = plan.options.close_timeout;
+    if !limit.is_zero() && matches!(plan.ending, Ending::Close | Ending::Drain | Ending::DropEverything) {
+        // The scripted nodes answer a disconnect without delay.
+        assert!(record.closed_at < plan.ends_at + limit + SECOND, "closed at {:?}", record.closed_at);
+    }
+}
+
+fn similar_queues_get_similar_shares(plan: &Plan, record: &Record) {
+    if matches!(plan.load, Load::Steady { .. }) || record.messages.len() < CROWD_MESSAGES {
+        return;
+    }
+    let share =
+        |queue| record.messages[..CROWD_MESSAGES].iter().filter(|message| message.queue == queue).count();
+    let shares = [0, 1, 2].map(share);
+    assert!(shares.iter().all(|a| shares.iter().all(|b| a * 3 > b * 2)), "unfair shares: {shares:?}");
+}
+
+fn attempts_obey_the_backoff(options: &Choices, record: &Record) {
+    let (first, max) = options.backoff;
+    for (index, attempt) in record.attempts.iter().enumerate().skip(1) {
+        let earlier = &record.attempts[..index];
+        let failures = in_a_row(earlier, |attempt| !attempt.was_connected);
+        let shortest = first.saturating_mul(2_u32.saturating_pow(failures)).min(max) / 2;
+        if attempt.is_search {
+            let previous = &earlier[index - 1];
+            let follows_a_refusal = previous.is_search && !previous.is_accepted;
+            assert!(!follows_a_refusal || attempt.start >= previous.end + shortest, "too early: {attempt:?}");
+        } else {
+            let wait = attempt.start - earlier.iter().map(|attempt| attempt.end).max().unwrap();
+            assert!((shortest..max + ROUNDING).contains(&wait), "waited {wait:?} for {attempt:?}");
+        }
+    }
+}
+
+fn a_proof_keeps_its_time_limit(options: &Choices, record: &Record) {
+    let stall = (!options.stall_timeout.is_zero()).then(|| options.stall_timeout.max(SECOND * 10));
+    for attempt in record.attempts.iter().filter(|attempt| !attempt.was_connected) {
+        let is_late = |limit| has_passed(limit, attempt.start + SECOND, attempt.end);
+        assert!(!is_late(options.connect_timeout) && !stall.is_some_and(is_late), "too long: {attempt:?}");
+    }
+}

@@ -1,0 +1,58 @@
+//! Random uses of the client on the scripted cluster, with a paused clock.
+//!
+//! - `plan` draws all options, some troubles, a load and a way to end. `run` plays that, and `laws` judges the record.
+//! - `calls` makes single calls in a random order. It knows when each must finish, so its timeouts are fixed.
+//!
+//! A seed fixes the steps, but not the client's own random waits. `SEEDS=100000` makes the slow tests run more of them.
+
+mod calls;
+mod laws;
+mod plan;
+mod run;
+
+use std::ops::Range;
+
+use plan::Plan;
+
+/// The seeds of the tests that always run.
+const FIRST_SEEDS: u64 = 40;
+
+fn further_seeds(default_end: u64) -> Range<u64> {
+    FIRST_SEEDS..std::env::var("SEEDS").map_or(default_end, |seeds| seeds.parse().unwrap())
+}
+
+fn simulate<F: Future>(seeds: Range<u64>, simulation: impl Fn(u64) -> F) {
+    for seed in seeds {
+        println!("seed {seed}");
+        let runtime = tokio::runtime::Builder::new_current_thread().enable_time().start_paused(true).build();
+        runtime.unwrap().block_on(simulation(seed));
+    }
+}
+
+async fn check_a_plan(seed: u64) {
+    let plan = Plan::draw(seed);
+    println!("{plan:?}");
+    laws::check(&plan, &run::play(&plan).await);
+}
+
+#[test]
+fn every_send_and_confirmation_is_written_or_reported() {
+    simulate(0..FIRST_SEEDS, calls::check);
+}
+
+#[test]
+#[ignore = "slow: cargo xtask test --only long"]
+fn slow_every_send_and_confirmation_is_written_or_reported() {
+    simulate(further_seeds(200), calls::check);
+}
+
+#[test]
+fn the_laws_hold_with_any_options_troubles_and_ending() {
+    simulate(0..FIRST_SEEDS, check_a_plan);
+}
+
+#[test]
+#[ignore = "slow: cargo xtask test --only long"]
+fn slow_the_laws_hold_with_any_options_troubles_and_ending() {
+    simulate(further_seeds(500), check_a_plan);
+}
