@@ -4,10 +4,10 @@
 //! the application's handles end now, and the session gets the call later:
 //!
 //! ```text
-//!             a login for a proof             the session has a connection ──► it closes in order, in the rest of the time
-//!   no wait ───────────────────────► waiting ┤
-//!                                    │  ▲     a whole round accepts no login ─► it gives up, as in any outage
-//!                                    └──┘ each further login
+//!            a login for a proof              the session has a connection
+//!   no wait ─────────────────────► waiting ─┬─────────────────────────────────► it closes in order, in the rest of the time
+//!                                  │     ▲  │ a whole round accepts no login
+//!               each further login └─────┘  └─────────────────────────────────► it gives up, as in any outage
 //! ```
 //!
 //! A call also goes on when its `close_timeout` has passed, or when it has no work left.
