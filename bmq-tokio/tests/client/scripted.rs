@@ -93,8 +93,8 @@ pub struct State {
     pub frozen_node: Option<usize>,
     /// True while the broker rests for a second after each read.
     pub is_slow: bool,
-    /// A further rest after each read.
-    pub latency: Duration,
+    /// The time that a node takes for each message, so that the acknowledgements of a batch come one by one.
+    pub storing_time: Duration,
     /// True while the broker rests for a second after each write.
     pub writes_slowly: bool,
     /// True if the client's stream keeps bytes until it is flushed, as TLS does.
@@ -206,6 +206,8 @@ struct Connection {
     closed_ids: BTreeSet<u32>,
     opens: Vec<(String, Unanswered)>,
     puts: Vec<Put>,
+    /// The time from which the node stores the next message.
+    next_store: Instant,
     confirms: Vec<(String, MessageGuid)>,
 }
 
@@ -316,13 +318,12 @@ impl Scripted {
                     next_write = Instant::now() + SECOND * u32::from(self.state().writes_slowly);
                 }
                 () = sleep_until(next_write), if !may_write => {}
+                () = sleep_until(connection.next_store), if connection.next_store > Instant::now() => {}
                 () = sleep_until(deadline.unwrap_or(next_write)), if deadline.is_some() && !is_frozen => {}
             }
             connection.turn(received, &mut self.state())?;
-            let latency = self.state().latency;
-            let rest = latency + SECOND * u32::from(self.state().is_slow);
-            if received > 0 && !rest.is_zero() {
-                sleep(rest).await;
+            if received > 0 && self.state().is_slow {
+                sleep(SECOND).await;
             }
         }
         // Everything that the client has written arrives, so that tests can tell what it has not.
@@ -351,6 +352,7 @@ impl Connection {
             closed_ids: BTreeSet::new(),
             opens: Vec::new(),
             puts: Vec::new(),
+            next_store: Instant::now(),
             confirms: Vec::new(),
         }
     }
@@ -483,7 +485,13 @@ impl Connection {
 
     /// Does the work for which a node needs the others.
     fn use_cluster(&mut self, state: &mut State) {
-        for Put { uri, request, bytes, is_unmatched, .. } in self.puts.drain(..) {
+        for put in std::mem::take(&mut self.puts) {
+            if Instant::now() < self.next_store {
+                self.puts.push(put);
+                continue;
+            }
+            self.next_store = Instant::now() + state.storing_time;
+            let Put { uri, request, bytes, is_unmatched, .. } = put;
             let queue = state.queue(&uri);
             let is_new = !queue.has(request.guid()) && !is_unmatched;
             if is_new && queue.fault == Fault::IsFull {

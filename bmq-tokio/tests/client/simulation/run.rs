@@ -249,7 +249,7 @@ impl World {
                         self.broker.fail(URIS[queue], Fault::Swallows);
                     }
                     // The room then comes back in small steps, so the client must choose whom to give it.
-                    self.broker.change(|state| state.latency = SECOND / 100);
+                    self.broker.change(|state| state.storing_time = SECOND / 1000);
                     for _ in 0..CROWD_TASKS {
                         tasks.spawn(self.clone().crowd(queue, producer.clone(), len));
                     }
