@@ -14,12 +14,16 @@ import configuration
 from clients import Client, count, fill
 from cluster import Cluster, Trouble, until
 from scenarios import SCENARIOS, Scenario
-from verdict import KINDS, Records, faults, table
+from verdict import KINDS, Records, faults, has_met_lone_leader, table
 
 MESSAGES_A_SECOND = 10
 JOBS = 10
 CALM_SECONDS = 5
 RESULT_SECONDS = 120
+
+
+class Fault(Exception):
+    """A fault of our client that ends a run. Unlike a `Trouble`, it gets no second run."""
 
 
 async def keep_sending(clients: list[Client]) -> None:
@@ -34,9 +38,19 @@ def tell(clients: list[Client], command: str) -> None:
         client.tell(command)
 
 
-async def play(scenario: Scenario, cluster: Cluster, clients: list[Client]) -> None:
+async def take_jobs(clients: list[Client]) -> None:
     tell(clients, f"take {JOBS}")
-    await until(lambda: all(client.has_jobs for client in clients), RESULT_SECONDS, "a client did not get its jobs")
+    with contextlib.suppress(Trouble):
+        await until(lambda: all(client.has_jobs for client in clients), RESULT_SECONDS, "a client did not get its jobs")
+    idle = [client.kind for client in clients if not client.has_jobs]
+    if any(kind.is_official for kind in idle):
+        raise Trouble("the official client did not get its jobs")
+    if idle:
+        raise Fault(f"{idle[0]}, in the domain `{idle[0].domain}`, did not get its jobs")
+
+
+async def play(scenario: Scenario, cluster: Cluster, clients: list[Client]) -> None:
+    await take_jobs(clients)
     sending = asyncio.create_task(keep_sending(clients))
     try:
         await asyncio.sleep(CALM_SECONDS)
@@ -90,7 +104,15 @@ async def judge(name: str, args: argparse.Namespace, scratch: Path, room: asynci
             except Trouble as trouble:
                 print(f"{name}: no result: {trouble}", flush=True)
                 continue
-            found = faults(records, is_healthy=scenario.is_healthy, is_double_failure=scenario.is_double_failure)
+            except Fault as fault:
+                print(f"{name}: {fault}", flush=True)
+                return [], [f"{name}: {fault}"]
+            found = faults(
+                records, is_healthy=scenario.is_healthy, is_double_failure=scenario.is_double_failure, needs_move=scenario.needs_move
+            )
+            if scenario.is_double_failure and not found and not has_met_lone_leader(records):
+                print(f"{name}: no result: no client met the leader without a quorum, so the proof was not tested", flush=True)
+                continue
             print(f"{name}: {'; '.join(found) or 'no fault'} (brokers that ended: {exits})", flush=True)
             return [(name, records)], [f"{name}: {fault}" for fault in found]
     return [], [f"{name}: no result in two runs"]

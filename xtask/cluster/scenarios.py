@@ -22,6 +22,8 @@ class Scenario:
     is_healthy: bool = False
     # True if the clients lose their replica while the leader is cut off. Only the proof of a quorum then prevents a loss.
     is_double_failure: bool = False
+    # True if only the clients' replica stalls, so that a client with a stall timeout must move to another node.
+    needs_move: bool = False
 
 
 async def kill_leader(cluster: Cluster) -> None:
@@ -139,8 +141,8 @@ SCENARIOS = {
     "leader-cut-off-and-replica-killed": Scenario(cut_off_leader, kill_replica_too, is_double_failure=True),
     "leader-cut-off-and-refused-once": Scenario(cut_off_leader, refuse_clients_once, is_double_failure=True),
     "own-leader-cut-off": Scenario(cut_off_leader, CUT_SECONDS, starts_on_leader=True),
-    "replica-cut-off": Scenario(cut_off_replica, CUT_SECONDS),
-    "replica-cannot-receive": Scenario(deafen_replica, CUT_SECONDS),
+    "replica-cut-off": Scenario(cut_off_replica, CUT_SECONDS, needs_move=True),
+    "replica-cannot-receive": Scenario(deafen_replica, CUT_SECONDS, needs_move=True),
     "leader-frozen": Scenario(freeze_leader, CUT_SECONDS),
     "leader-killed": Scenario(kill_leader, 20),
     "replica-killed": Scenario(kill_replica, 20),

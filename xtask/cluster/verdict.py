@@ -7,6 +7,10 @@ from dataclasses import dataclass, field
 MARGIN_MESSAGES = 2
 # The repair comes before the results of these messages, so a client that has recovered gets `Ok` for them.
 LAST_MESSAGES = 10
+# When the cluster recovers, our client may have just begun an attempt on a node that does not answer, with a pause after it.
+MARGIN_SECONDS = 30
+# The time for a login, the proof and the first message on a healthy node. With the stall timeout, it is below `CUT_SECONDS`.
+MOVE_SECONDS = 15
 
 
 @dataclass(frozen=True)
@@ -94,17 +98,34 @@ class Record:
 Records = dict[Kind, Record]
 
 
-def faults(records: Records, *, is_healthy: bool, is_double_failure: bool = False) -> list[str]:
+def has_met_lone_leader(records: Records) -> bool:
+    """A loss of our client without the proof shows that the clients were sent to a leader without a quorum."""
+    return any(record.lost for kind, record in records.items() if not kind.is_official and not kind.has_proof)
+
+
+def excused(official_count: int, is_healthy: bool) -> int:
+    """Returns how many messages our client may lose or fail, if the official client has done that with this many."""
+    return official_count + MARGIN_MESSAGES if official_count and not is_healthy else 0
+
+
+def faults(records: Records, *, is_healthy: bool, is_double_failure: bool = False, needs_move: bool = False) -> list[str]:
     """Returns the faults of bmq-tokio. `Scenario` explains the flags."""
     found = []
     for kind, record in records.items():
         if kind.is_official:
             continue
         name = f"{kind}, in the domain `{kind.domain}`,"
-        official_lost = records[Kind(True, kind.domain)].lost
+        official = records[Kind(True, kind.domain)]
+        # Such a client stays on the lone leader until that ends, so it also waits longer.
         may_lose = is_double_failure and not kind.has_proof
-        if not may_lose and record.lost > (official_lost + MARGIN_MESSAGES if official_lost and not is_healthy else 0):
-            found.append(f"{name} lost {record.lost} messages with Ok, and the official client {official_lost}")
+        if not may_lose and record.lost > excused(official.lost, is_healthy):
+            found.append(f"{name} lost {record.lost} messages with Ok, and the official client {official.lost}")
+        if record.failed > excused(official.failed, is_healthy):
+            found.append(f"{name} failed {record.failed} sends, and the official client {official.failed}")
+        if not may_lose and record.outage > official.outage + MARGIN_SECONDS:
+            found.append(f"{name} got no Ok for {record.outage:.0f} s, and the official client for {official.outage:.0f} s")
+        if needs_move and kind.stall_seconds and record.outage > kind.stall_seconds + MOVE_SECONDS:
+            found.append(f"{name} did not leave its node in time: it got no Ok for {record.outage:.0f} s")
         # Each time that a client leaves a node, it may repeat its oldest message under a new GUID. No trouble lasts for three timeouts.
         if record.stored_twice > (2 if kind.stall_seconds else 0):
             found.append(f"{name} stored {record.stored_twice} messages twice")
@@ -117,8 +138,6 @@ def faults(records: Records, *, is_healthy: bool, is_double_failure: bool = Fals
             found.append(f"{name} did not get Ok for its last {LAST_MESSAGES} messages")
         if not record.has_ended:
             found.append(f"{name} did not end")
-        if is_healthy and record.failed:
-            found.append(f"{name} failed {record.failed} sends")
         if is_healthy and not record.has_drained:
             found.append(f"{name} could not drain")
         if is_healthy and record.jobs_again:

@@ -13,6 +13,7 @@ from verdict import KINDS, Kind, Record, faults
 
 OFFICIAL = Kind(True, "strong")
 OURS = Kind(False, "strong")
+PROVER = Kind(False, "strong", sets_prove_quorum=True)
 LEAVER = Kind(False, "strong", stall_seconds=45)
 SENT = 100
 
@@ -21,6 +22,14 @@ def record(ok=range(SENT), stored=range(SENT)):
     """Returns the record of a client that sent ten messages a second. Those without `Ok` have failed."""
     times = {number: number / 10 for number in ok}
     return Record(SENT, SENT - len(times), times, list(stored), has_drained=True, has_ended=True, last_send=(SENT - 1) / 10)
+
+
+def waiting(seconds):
+    """Returns the record of a client that got every `Ok`, but the second half of them after an outage."""
+    late = record()
+    late.acknowledged |= {number: SENT / 20 + seconds for number in range(SENT // 2, SENT)}
+    late.last_send = SENT / 20
+    return late
 
 
 def run_with(changes):
@@ -51,12 +60,18 @@ class Faults(unittest.TestCase):
 
     def test_a_client_that_never_recovers_fails_and_its_outage_lasts(self):
         broken = record(ok=range(5), stored=range(5))
-        self.assert_fails({OURS: broken}, "did not get Ok for its last")
+        self.assert_fails({OFFICIAL: broken, OURS: broken}, "did not get Ok for its last")
         self.assertAlmostEqual(broken.outage, 9.5)
 
-    def test_a_client_that_recovers_after_failed_sends_passes(self):
-        numbers = [*range(5), *range(80, SENT)]
-        self.assert_passes({OURS: record(ok=numbers, stored=numbers)})
+    def test_failed_sends_of_the_official_client_excuse_only_a_similar_number(self):
+        self.assert_fails({PROVER: record(ok=range(1, SENT))}, "failed 1 sends")
+        official = {OFFICIAL: record(ok=range(50, SENT))}
+        self.assert_passes(official | {PROVER: record(ok=range(52, SENT))})
+        self.assert_fails(official | {PROVER: record(ok=range(53, SENT))}, "failed 53 sends")
+
+    def test_an_outage_may_be_only_a_little_longer_than_that_of_the_official_client(self):
+        self.assert_passes({OFFICIAL: waiting(85), PROVER: waiting(110)})
+        self.assert_fails({OFFICIAL: waiting(2), PROVER: waiting(120)}, "no Ok for 120 s")
 
     def test_a_default_client_stores_nothing_twice(self):
         self.assert_fails({OURS: record(stored=[*range(SENT), 7])}, "stored 1 messages twice")
@@ -90,7 +105,7 @@ class Faults(unittest.TestCase):
         self.assert_fails({OURS: ours}, "did not end")
 
     def test_a_double_failure_excuses_only_the_loss_of_a_client_without_the_proof(self):
-        for kind, count in ((OURS, 0), (Kind(False, "strong", sets_prove_quorum=True), 1), (LEAVER, 1)):
+        for kind, count in ((OURS, 0), (PROVER, 1), (LEAVER, 1)):
             self.assertEqual(len(faults(run_with({kind: record(stored=[])}), is_healthy=False, is_double_failure=True)), count)
         self.assertEqual(len(faults(run_with({OURS: record(stored=[1, 1])}), is_healthy=False, is_double_failure=True)), 1)
 
@@ -104,10 +119,10 @@ class Faults(unittest.TestCase):
 
 
 class Repetition(unittest.TestCase):
-    def judge(self, *runs):
-        outcomes = [run if isinstance(run, Trouble) else (run, "none") for run in runs]
+    def judge(self, *runs, name="leader-killed"):
+        outcomes = [run if isinstance(run, Exception) else (run, "none") for run in runs]
         with mock.patch.object(main, "run_once", side_effect=outcomes), contextlib.redirect_stdout(io.StringIO()):
-            _, found = asyncio.run(main.judge("leader-killed", mock.Mock(), Path("unused"), asyncio.Semaphore()))
+            _, found = asyncio.run(main.judge(name, mock.Mock(), Path("unused"), asyncio.Semaphore()))
         return found
 
     def test_a_loss_counts_although_a_second_run_would_have_none(self):
@@ -117,6 +132,41 @@ class Repetition(unittest.TestCase):
     def test_a_run_without_a_result_is_repeated_once(self):
         self.assertEqual(self.judge(Trouble("no leader"), run_with({})), [])
         self.assertEqual(self.judge(Trouble("no leader"), Trouble("no leader")), ["leader-killed: no result in two runs"])
+
+    def test_a_double_failure_has_a_result_only_if_a_client_met_the_lone_leader(self):
+        name = "leader-cut-off-and-refused-once"
+        met = run_with({OURS: record(stored=[])})
+        self.assertEqual(self.judge(run_with({}), met, name=name), [])
+        self.assertEqual(self.judge(run_with({}), run_with({}), name=name), [f"{name}: no result in two runs"])
+        (fault,) = self.judge(run_with({PROVER: record(stored=[])}), met, name=name)
+        self.assertIn("lost 100 messages", fault)
+
+    def test_only_a_client_on_the_lone_leader_may_wait_longer_in_a_double_failure(self):
+        on_lone_leader = waiting(70)
+        on_lone_leader.stored = []
+        run = {kind: waiting(35) for kind in KINDS} | {OURS: on_lone_leader}
+        self.assertEqual(self.judge(run, name="leader-cut-off-and-replica-killed"), [])
+        (fault,) = self.judge(run | {PROVER: waiting(70)}, name="leader-cut-off-and-replica-killed")
+        self.assertIn("no Ok for 70 s", fault)
+
+    def test_a_client_with_a_stall_timeout_must_leave_only_if_another_node_works(self):
+        run = {kind: waiting(46 if kind.stall_seconds else 70) for kind in KINDS}
+        for name in ("replica-cut-off", "replica-cannot-receive"):
+            self.assertEqual(self.judge(run, name=name), [])
+            (fault,) = self.judge(run | {LEAVER: waiting(70)}, name=name)
+            self.assertIn("did not leave its node", fault)
+        self.assertEqual(self.judge({kind: waiting(85) for kind in KINDS}, name="no-quorum"), [])
+
+    def test_a_start_without_jobs_is_repeated_only_if_the_official_client_has_none(self):
+        def start(*idle):
+            clients = [mock.Mock(kind=kind, has_jobs=kind not in idle) for kind in KINDS]
+            with mock.patch.object(main, "RESULT_SECONDS", 0), self.assertRaises((Trouble, main.Fault)) as raised:
+                asyncio.run(main.play(mock.Mock(), mock.Mock(), clients))
+            return raised.exception
+
+        self.assertEqual(self.judge(start(OFFICIAL, PROVER), run_with({})), [])
+        (fault,) = self.judge(start(PROVER), run_with({}))
+        self.assertIn("did not get its jobs", fault)
 
 
 if __name__ == "__main__":
