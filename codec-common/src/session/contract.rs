@@ -67,6 +67,9 @@ pub trait Session {
     ///
     /// That shows that a slow peer lives, although it cannot answer a heartbeat request yet. Do not call this
     /// after a complete write, which also succeeds if the peer is dead.
+    ///
+    /// The write counts from the latest time that the session was given. If you have waited for the socket, first pass
+    /// the time to [`received`](Self::received), with a length of 0 if you have read nothing.
     fn wrote_part(&mut self);
 
     /// Returns true if no further event comes on this connection.
@@ -132,6 +135,12 @@ pub trait Session {
     #[doc(hidden)]
     fn received_earlier(&mut self, input: &mut Self::Input, len: usize, read_at: Duration) {
         self.received(input, len, read_at);
+    }
+
+    /// Reports a partial write with its own time. The session's time stays, or a timer could overtake an answer in the socket.
+    #[doc(hidden)]
+    fn wrote_part_at(&mut self, _written_at: Duration) {
+        self.wrote_part();
     }
 
     /// Tells a client that it has no connection. `unwritten` is a whole transmission that was not finished.

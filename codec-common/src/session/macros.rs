@@ -111,7 +111,7 @@ macro_rules! impl_session {
             /// so that it does not take a slow peer for dead.
             #[inline]
             pub fn wrote_part(&mut self) {
-                self.guard.wrote_part(self.is_congested());
+                self.guard.wrote_part(self.is_congested(), self.guard.now());
             }
         }
 
@@ -145,6 +145,11 @@ macro_rules! impl_session {
                 self.guard.is_earlier_read = true;
                 input.received(len, read_at, self);
                 self.guard.is_earlier_read = false;
+            }
+
+            #[inline]
+            fn wrote_part_at(&mut self, written_at: core::time::Duration) {
+                self.guard.wrote_part(Self::is_congested(self), written_at);
             }
 
             #[inline]

@@ -4,14 +4,14 @@ use std::time::Duration;
 
 use bmq_codec::session::client::Timeout;
 use bmq_codec::session::{Handle, Subscription};
-use codec_common::session::{Session, SessionLimits};
+use codec_common::session::{Progress, Session, SessionLimits};
 use fila_codec::message::Pong;
 use fila_codec::{FrameEncoder, RequestId};
 
-use crate::MOMENT;
 use crate::network::Side::{Client, Server};
 use crate::protocols::{Bmq, Fila, Mx, Outcome, Protocol};
 use crate::world::{ALL, End, SECOND, World};
+use crate::{MOMENT, NOTHING};
 
 /// Lets the client read at most `rate` bytes a second.
 fn download<P: Protocol>(world: &mut World<P>, rate: usize, seconds: u32) {
@@ -192,4 +192,66 @@ fn fila_does_not_take_a_read_for_progress_of_its_upload() {
         (0..2).for_each(|_| _ = world.turn(Client, [usize::MAX, 0]));
     }
     assert_eq!(world.other_failures, 1);
+}
+
+/// Runs the client's loop for some time, while its socket moves no byte.
+fn stand_still(world: &mut World<Fila>, time: Duration) {
+    let end = world.now + time;
+    loop {
+        let timeout = world.turn(Client, NOTHING);
+        if world.now == end {
+            return;
+        }
+        world.now = end.min(world.now + timeout);
+    }
+}
+
+/// Checks that a request is given up one timeout after a partial write. The `Wait` begins, and gets its report, at these
+/// times after the request. The write is at 24 s.
+fn assert_a_write_prolongs_the_wait(wait_after: Duration, report_after: Duration) {
+    let mut world = World::<Fila>::ready();
+    let start = world.now;
+    assert!(world.produce(300_000));
+    world.client.session_mut().pause();
+    world.client.session_mut().resume();
+    stand_still(&mut world, wait_after);
+    let mut wait = world.client.wait(world.now).unwrap().unwrap();
+    wait.report(Progress::Wrote(1000), start + report_after);
+    world.now = start + 24 * SECOND;
+    // The timeout is 30 s.
+    for (seconds, pending) in [(29, 1), (2, 0)] {
+        stand_still(&mut world, seconds * SECOND);
+        assert_eq!(world.client.session().fill().pending, pending);
+    }
+}
+
+#[test]
+fn a_partial_write_counts_from_the_time_of_its_report() {
+    assert_a_write_prolongs_the_wait(Duration::ZERO, 24 * SECOND);
+}
+
+#[test]
+fn a_partial_write_ignores_a_time_that_goes_backwards() {
+    assert_a_write_prolongs_the_wait(24 * SECOND, Duration::ZERO);
+}
+
+fn a_partial_write_after_a_stall_lets_no_timeout_overtake_its_answer<P: Protocol>() {
+    let mut world = World::<P>::ready();
+    assert!(world.produce(10));
+    world.turn(Client, ALL);
+    world.run_sides(&[Server], Duration::ZERO);
+    assert!(world.produce(3000));
+    let mut wait = world.client.wait(world.now).unwrap().unwrap();
+    world.now += 1000 * SECOND;
+    wait.report(Progress::Wrote(1000), world.now);
+    world.turn(Client, NOTHING);
+    world.turn(Client, [usize::MAX, 0]);
+    assert_eq!(world.outcomes[&1], Outcome::Stored);
+}
+
+#[test]
+fn the_time_of_a_partial_write_runs_no_timer() {
+    a_partial_write_after_a_stall_lets_no_timeout_overtake_its_answer::<Bmq>();
+    a_partial_write_after_a_stall_lets_no_timeout_overtake_its_answer::<Fila>();
+    a_partial_write_after_a_stall_lets_no_timeout_overtake_its_answer::<Mx>();
 }

@@ -1,4 +1,4 @@
-//! A subscription next to a queue whose deliveries never stop.
+//! A subscription next to deliveries or uploads that never stop.
 
 use crate::protocols::{Fila, Protocol};
 use crate::simulation::neighbour::{TRAFFIC, Traffic, check};

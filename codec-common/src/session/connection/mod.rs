@@ -339,7 +339,7 @@ impl<S: Session> Connection<S> {
     fn apply(&mut self, news: News) {
         self.socket.news = None;
         if news.has_written && !self.is_written() {
-            self.session.wrote_part();
+            self.session.wrote_part_at(self.socket.wrote_at);
         }
         if news.read_len > 0 && self.is_open() {
             self.session_time = self.session_time.max(news.read_at);

@@ -154,7 +154,7 @@ impl Guard {
     /// Records that a client has received a delivery, or a part of a frame.
     #[inline]
     pub const fn downloading(&mut self) {
-        self.transfer.moved(self.now);
+        self.transfer.downloaded(self.now);
     }
 
     /// Records the answer to the probe with this number.
@@ -220,9 +220,9 @@ impl Guard {
 
     /// Records that the peer has taken a part of the transmitted bytes. A heartbeat request waits after the rest.
     #[inline]
-    pub const fn wrote_part(&mut self, is_congested: bool) {
+    pub const fn wrote_part(&mut self, is_congested: bool, written_at: Duration) {
         self.has_progress = true;
-        self.transfer.moved(self.now);
+        self.transfer.uploaded(if is_due(written_at, self.now) { self.now } else { written_at });
         if is_congested {
             self.reading.was_congested();
         }

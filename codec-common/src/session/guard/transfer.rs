@@ -12,8 +12,10 @@ use core::time::Duration;
 /// What a client has seen of the line of one connection.
 #[derive(Debug)]
 pub(super) struct Transfer {
-    /// The last time at which a delivery or a part of a frame arrived, or the server took a part of a write.
-    moved_at: Option<Duration>,
+    /// The last time at which a delivery or a part of a frame arrived.
+    downloaded_at: Option<Duration>,
+    /// The last time at which the server took a part of a write. It can be after the session's time.
+    uploaded_at: Option<Duration>,
     /// The highest number of a probe that the server has answered. Numbers rise with each probe, and start at 1.
     answered_probe: u64,
 }
@@ -23,11 +25,16 @@ pub(super) struct Transfer {
 pub struct FirstProbe(Option<u64>);
 
 impl Transfer {
-    pub(super) const NONE: Self = Self { moved_at: None, answered_probe: 0 };
+    pub(super) const NONE: Self = Self { downloaded_at: None, uploaded_at: None, answered_probe: 0 };
 
     #[inline]
-    pub(super) const fn moved(&mut self, now: Duration) {
-        self.moved_at = Some(now);
+    pub(super) const fn downloaded(&mut self, now: Duration) {
+        self.downloaded_at = Some(now);
+    }
+
+    #[inline]
+    pub(super) const fn uploaded(&mut self, now: Duration) {
+        self.uploaded_at = Some(now);
     }
 
     #[inline]
@@ -48,7 +55,8 @@ impl Transfer {
         first.0.get_or_insert(next_probe);
         // A probe that was not sent yet has no answer. A higher number is from before the ids wrapped, or invented.
         self.answered_probe = self.answered_probe.min(next_probe.saturating_sub(1));
-        let left = timeout.saturating_sub(now.saturating_sub(self.moved_at?));
+        let moved_at = self.downloaded_at.max(self.uploaded_at)?;
+        let left = timeout.saturating_sub(now.saturating_sub(moved_at));
         (!left.is_zero()).then_some(left)
     }
 }
@@ -61,7 +69,7 @@ mod tests {
 
     /// Lets a delivery arrive, and returns true if the request may wait on.
     fn waits(transfer: &mut Transfer, first: &mut FirstProbe, next_probe: u64) -> bool {
-        transfer.moved(Duration::ZERO);
+        transfer.downloaded(Duration::ZERO);
         transfer.time_left(first, next_probe, TIMEOUT, Duration::ZERO).is_some()
     }
 

@@ -78,11 +78,14 @@ fn simulate<P: Protocol>(choices: &mut Choices<'_>) {
     }
     // A client that gives up still gets all results.
     let gives_up = matches!(trouble, Outages | Stalls) && choices.below(3) == 0;
+    let mut has_late_answers = trouble == Stalls;
     match trouble {
         _ if gives_up => {}
         Trouble::None if choices.below(4) == 0 => {
             calm_down(&mut world, SECOND);
             let traffic = choices.pick(&neighbour::TRAFFIC);
+            // A message can time out while it waits for the slow link.
+            has_late_answers = matches!(traffic, neighbour::Traffic::Upload { .. });
             neighbour::check(&mut world, traffic, choices.below(2) == 0);
         }
         Trouble::None => end_after_all_work(&mut world),
@@ -108,7 +111,7 @@ fn simulate<P: Protocol>(choices: &mut Choices<'_>) {
         );
     }
     // Law 2: an answer or a delivery that the client has read reaches its application, whatever happens to the socket.
-    if trouble != Stalls {
+    if !has_late_answers {
         // Fila's `disconnect` ends its subscriptions at once.
         let may_drop_deliveries = gives_up || trouble == EarlyDisconnect;
         for number in &world.evidence.arrived {

@@ -1,4 +1,4 @@
-//! Laws 6 and 10 next to a queue whose deliveries never stop: a client notices in bounded time that a request for a
+//! Laws 6 and 10 next to deliveries or uploads that never stop: a client notices in bounded time that a request for a
 //! subscription is lost, and it awaits an answer that is only in line.
 //!
 //! The other checks of progress run after the traffic has stopped, so they cannot see a wait that the traffic prolongs.
@@ -12,21 +12,27 @@ use super::protocols::Protocol;
 use super::world::{ALL, SECOND, World};
 use crate::simulation::trace::{self, Step};
 
-/// The deliveries of the busy queue.
+/// The messages that keep the connection busy.
 #[derive(Clone, Copy, Debug)]
 pub enum Traffic {
     /// A short message after each number of seconds, on a fast link.
     Trickle { seconds: u32 },
     /// A slow link, on which this many seconds of messages with this length are in line.
     Backlog { len: usize, seconds: usize },
+    /// The client sends on a slow link. This many seconds of messages wait in its session, after those that it is writing.
+    Upload { len: usize, seconds: usize },
 }
 
-pub const TRAFFIC: [Traffic; 5] = [
+pub const TRAFFIC: [Traffic; 8] = [
     Traffic::Trickle { seconds: 1 },
     Traffic::Trickle { seconds: 9 },
     Traffic::Backlog { len: 1900, seconds: 2 },
     Traffic::Backlog { len: 1900, seconds: 60 },
     Traffic::Backlog { len: 100_000, seconds: 60 },
+    Traffic::Upload { len: 1900, seconds: 2 },
+    // With this many unsent bytes, BlazingMQ leaves out its ordinary heartbeats.
+    Traffic::Upload { len: 1900, seconds: 40 },
+    Traffic::Upload { len: 20_000, seconds: 40 },
 ];
 
 /// The bytes that the slow link carries in a second.
@@ -68,7 +74,7 @@ pub fn check<P: Protocol>(world: &mut World<P>, traffic: Traffic, is_lost: bool)
     }
 }
 
-/// Delivers the messages of one second.
+/// Delivers or sends the messages of one second.
 fn offer<P: Protocol>(world: &mut World<P>, traffic: Traffic, second: u32) {
     match traffic {
         Traffic::Trickle { seconds } if second.is_multiple_of(seconds) => {
@@ -77,6 +83,9 @@ fn offer<P: Protocol>(world: &mut World<P>, traffic: Traffic, second: u32) {
         Traffic::Trickle { .. } => {}
         Traffic::Backlog { len, seconds } => {
             while bytes_in_line(world) < seconds * SLOW_RATE && world.deliver_to(world.neighbour, len) {}
+        }
+        Traffic::Upload { len, seconds } => {
+            while world.client.session().fill().unsent_bytes < seconds * SLOW_RATE && world.produce(len) {}
         }
     }
 }
@@ -87,10 +96,16 @@ fn bytes_in_line<P: Protocol>(world: &World<P>) -> usize {
 
 fn pass_a_second<P: Protocol>(world: &mut World<P>, traffic: Traffic) {
     world.now += SECOND;
-    let rate = if matches!(traffic, Traffic::Backlog { .. }) { SLOW_RATE } else { usize::MAX };
+    let [reads, writes] = match traffic {
+        Traffic::Trickle { .. } => ALL,
+        Traffic::Backlog { .. } => [SLOW_RATE, usize::MAX],
+        Traffic::Upload { .. } => [usize::MAX, SLOW_RATE],
+    };
     // The second turn of each side writes the answers of the first.
     world.turn(Server, ALL);
     world.turn(Server, ALL);
-    world.turn(Client, [rate, usize::MAX]);
-    world.turn(Client, [0, usize::MAX]);
+    let written = world.network.up.written;
+    world.turn(Client, [reads, writes]);
+    let used = world.network.up.written - written;
+    world.turn(Client, [0, writes - used]);
 }

@@ -84,14 +84,23 @@ impl Channel {
         self.heartbeats_asked.saturating_add(1)
     }
 
+    /// Sends a heartbeat request, however many bytes wait. An upload prolongs the wait for an overdue answer, so it must
+    /// not also suppress the probe that ends this wait. A queue causes at most one in each timeout.
+    pub(crate) fn probe_line(&mut self) {
+        self.outgoing.events().extend_from_slice(&HEARTBEAT_REQ);
+        self.heartbeats_asked = self.next_heartbeat();
+    }
+
     pub(crate) fn ask_for_heartbeat(&mut self) {
-        if self.send_heartbeat(&HEARTBEAT_REQ) {
-            self.heartbeats_asked = self.next_heartbeat();
+        if self.has_room_for_heartbeat() {
+            self.probe_line();
         }
     }
 
     pub(crate) fn answer_heartbeat(&mut self) {
-        self.send_heartbeat(&HEARTBEAT_RSP);
+        if self.has_room_for_heartbeat() {
+            self.outgoing.events().extend_from_slice(&HEARTBEAT_RSP);
+        }
     }
 
     /// Counts a heartbeat response, and returns the number of its request.
@@ -100,14 +109,9 @@ impl Channel {
         self.heartbeats_answered
     }
 
-    /// Returns false if it sends nothing. A broker that does not read must not make the send buffer grow, and the bytes
-    /// that wait there are a sign of life too.
-    fn send_heartbeat(&mut self, event: &[u8]) -> bool {
-        let has_room = self.outgoing.len() < CONGESTED_BYTES;
-        if has_room {
-            self.outgoing.events().extend_from_slice(event);
-        }
-        has_room
+    /// A broker that does not read must not make the send buffer grow, and the bytes that wait there are a sign of life too.
+    fn has_room_for_heartbeat(&self) -> bool {
+        self.outgoing.len() < CONGESTED_BYTES
     }
 
     /// Gives back the memory of a burst.
