@@ -46,8 +46,8 @@ fn poll(socket: &TcpStream, wanted: Directions, timeout: Duration) -> io::Result
         Err(error) => return Err(error.into()),
     }
     let found = sockets[0].revents();
-    // These flags end every wait, whichever direction it is for.
-    if found.intersects(PollFlags::ERR | PollFlags::HUP | PollFlags::NVAL) {
+    // These flags end every wait, whichever direction it is for. A borrowed socket cannot cause `NVAL`, which ESP-IDF lacks.
+    if found.intersects(PollFlags::ERR | PollFlags::HUP) {
         return Ok(wanted);
     }
     Ok(Directions { read: found.intersects(PollFlags::IN), write: found.intersects(PollFlags::OUT) })

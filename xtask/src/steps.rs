@@ -94,6 +94,7 @@ pub(crate) const STEPS: &[Step] = &[
     ),
     Step::for_release("api", "the Rust APIs and features of the last release remain", semver::compare_apis),
     Step::for_release("miri", "no undefined behaviour, on a big-endian processor", miri),
+    Step::for_release("esp-idf", "codec-io compiles for the ESP32 with `std`", esp_idf),
     Step::for_release("fuzz", "fuzz targets have no lints, and find nothing with a new seed", fuzz),
 ];
 
@@ -244,6 +245,15 @@ fn miri(ws: &Workspace) -> Result<()> {
     let cmd = ws.cmd(&format!("cargo +{NIGHTLY} {test} {}", toolchain::BIG_ENDIAN));
     // Seeds are read from files.
     cmd.env("MIRIFLAGS", "-Zmiri-disable-isolation").run()
+}
+
+/// Checks codec-io for a Unix with fewer items. Only nightly Rust can compile the standard library for it.
+fn esp_idf(ws: &Workspace) -> Result<()> {
+    toolchain::ensure_nightly_component(ws, "rust-src")?;
+    let check = "check -Zbuild-std=std,panic_abort -p codec-io --target";
+    // With a folder of its own, this does not wait for the builds of other steps.
+    let cmd = ws.cmd(&format!("cargo +{NIGHTLY} {check} {} --target-dir", toolchain::ESP_IDF));
+    cmd.arg(ws.target.join("esp-idf")).run()
 }
 
 /// Lints the fuzz targets, and runs each briefly with a new seed.

@@ -21,6 +21,9 @@ pub(crate) const I686: &str = "i686-unknown-linux-gnu";
 /// Linux on a big-endian processor.
 pub(crate) const BIG_ENDIAN: &str = "s390x-unknown-linux-gnu";
 
+/// The ESP32 with `std`. It counts as Unix, but lacks some of its items. rustup has no standard library for it.
+pub(crate) const ESP_IDF: &str = "riscv32imc-esp-espidf";
+
 /// Installs a target for the current toolchain if it is missing.
 pub(crate) fn ensure_target(ws: &Workspace, target: &str) -> Result<()> {
     let installed = ws.cmd("rustup target list --installed").output().unwrap_or_default();
@@ -53,11 +56,19 @@ pub(crate) fn ensure_llvm_tools(ws: &Workspace) -> Result<PathBuf> {
 
 /// Installs Miri if it is missing.
 pub(crate) fn ensure_miri(ws: &Workspace) -> Result<()> {
+    ensure_nightly_component(ws, "rust-src")?;
+    ensure_nightly_component(ws, "miri")
+}
+
+/// Installs the nightly toolchain and one of its components if they are missing.
+pub(crate) fn ensure_nightly_component(ws: &Workspace, name: &str) -> Result<()> {
     ensure_toolchain(ws, NIGHTLY)?;
     let installed =
         ws.cmd("rustup component list --installed --toolchain").arg(NIGHTLY).output().unwrap_or_default();
-    if ["miri", "rust-src"].iter().all(|name| installed.lines().any(|line| line.starts_with(name))) {
+    if installed.lines().any(|line| line.starts_with(name)) {
         return Ok(());
     }
-    ws.cmd("rustup component add miri rust-src --toolchain").arg(NIGHTLY).install("Miri")
+    ws.cmd("rustup component add")
+        .args([name, "--toolchain", NIGHTLY])
+        .install(&format!("the component {name}"))
 }
