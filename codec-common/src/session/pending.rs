@@ -1,5 +1,6 @@
 //! Requests that wait for their answers, with their deadlines.
 
+use super::packed_duration::PackedDuration;
 use crate::invariant::lossless;
 use alloc::collections::{BinaryHeap, VecDeque};
 use alloc::vec::Vec;
@@ -45,16 +46,11 @@ fn hash(id: Option<impl Hash>) -> u64 {
 /// A waiting message has one or two of these, so they are kept to 16 bytes.
 #[derive(Debug, PartialEq, Eq, PartialOrd, Ord)]
 struct Timer {
-    /// The timeout until the timer starts, and then the deadline, counted from [`Running::origin`]. The maximum is 584 years,
-    /// and means never.
-    nanos: u64,
+    /// The timeout until the timer starts, and then the deadline, counted from [`Running::origin`].
+    time: PackedDuration,
     /// The low half of the value's serial number. A stale timer is discarded long before that repeats.
     serial: u32,
     slot: u32,
-}
-
-fn nanos(time: Duration) -> u64 {
-    u64::try_from(time.as_nanos()).unwrap_or(u64::MAX)
 }
 
 fn low_half(serial: u64) -> u32 {
@@ -87,7 +83,7 @@ impl Running {
     fn push(&mut self, timer: Timer) {
         match self.in_order.back() {
             // #[gamma::skip(match_guard.always_true, reason = "only speed")]
-            Some(last) if last.nanos > timer.nanos => self.others.push(Reverse(timer)),
+            Some(last) if last.time > timer.time => self.others.push(Reverse(timer)),
             _ => self.in_order.push_back(timer),
         }
     }
@@ -105,10 +101,7 @@ impl Running {
 
     #[inline]
     fn deadline(&self) -> Option<Duration> {
-        Some(match self.peek()?.nanos {
-            u64::MAX => Duration::MAX,
-            nanos => self.origin.saturating_add(Duration::from_nanos(nanos)),
-        })
+        Some(self.origin.saturating_add(self.peek()?.time.get()))
     }
 
     #[inline]
@@ -161,7 +154,11 @@ impl<K: Copy + Ord + Hash, V> Pending<K, V> {
         if timeout.is_zero() {
             return;
         }
-        self.unstarted.push(Timer { nanos: nanos(timeout), serial: low_half(self.last_serial), slot });
+        self.unstarted.push(Timer {
+            time: PackedDuration::new(timeout),
+            serial: low_half(self.last_serial),
+            slot,
+        });
         // Cleaning up only if most timers are stale keeps the average cost constant.
         if self.unstarted.len().saturating_add(self.running.len()) / 4 > self.index.len() {
             self.unstarted.retain(|timer| timer.id(&self.slots).is_some());
@@ -224,9 +221,9 @@ impl<K: Copy + Ord + Hash, V> Pending<K, V> {
         if self.running.len() == 0 {
             self.running.origin = now;
         }
-        let start = nanos(now.saturating_sub(self.running.origin));
+        let start = PackedDuration::new(now.saturating_sub(self.running.origin));
         for timer in self.unstarted.drain(..) {
-            self.running.push(Timer { nanos: start.saturating_add(timer.nanos), ..timer });
+            self.running.push(Timer { time: start.plus(timer.time), ..timer });
         }
     }
 
@@ -298,6 +295,21 @@ mod tests {
         for (id, due) in [(2, year_2026 + SECOND * 4), (1, year_2026 + SECOND * 10), (0, Duration::MAX)] {
             assert_eq!(pending.expire(due - Duration::from_nanos(1)), None);
             assert_eq!((pending.deadline(year_2026), pending.expire(due)), (Some(due), Some((id, ()))));
+        }
+    }
+
+    #[test]
+    fn a_timeout_of_centuries_keeps_its_deadline() {
+        let year = SECOND * 86_400 * 365;
+        let mut pending = Pending::default();
+        for (id, years) in [(1, 1000), (2, 200), (3, 1_000_000_000)] {
+            pending.insert(id, (), year * years);
+            pending.start(year * 100 * id);
+        }
+        for (id, due) in [(2, year * 400), (1, year * 1100), (3, year * 1_000_000_300)] {
+            assert_eq!(pending.deadline(year * 300), Some(due));
+            assert_eq!(pending.expire(due), Some((id, ())));
+            assert_eq!(pending.expire(due), None);
         }
     }
 
