@@ -89,6 +89,9 @@ pub struct Lost {
 /// Everything that a conversion left out or changed.
 ///
 /// [`lost`](Self::lost) is displayed as one line for a log, without values: `"sig": not_text, "expiry": out_of_range`.
+///
+/// Two reports are equal only if the same values [became text](Self::became_text). So to ask whether nothing was left out, call
+/// [`is_empty`](Self::is_empty), and do not compare with `Report::default()`.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Report {
     lost: Vec<Lost>,

@@ -30,6 +30,10 @@ pub fn transfer(wait: &mut Wait<'_>, socket: &TcpStream, start: Instant) -> Opti
 /// `rustls::Stream` reads from the socket only after trying to write. If the socket fails while rustls has unwritten bytes, the
 /// results that wait in the socket are therefore not read, and their calls end as after any lost connection.
 ///
+/// A write that returns `Ok(0)` counts as blocked, because rustls returns that while its buffer is full. So a stream that never
+/// takes bytes again causes no [`WriteZero`](ErrorKind::WriteZero). The function keeps trying until the session's timers end the
+/// connection.
+///
 /// If `wait.shut_down` is true, first tell TLS to send `close_notify`. With rustls, a turn of the loop is:
 ///
 /// ```text
