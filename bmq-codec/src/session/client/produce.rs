@@ -103,7 +103,7 @@ impl Output {
         };
         let mut event = PutBuilder::new(store.buffer());
         if options.compresses.unwrap_or(self.settings.compresses) {
-            // #[gamma::skip(stmt, reason = "only memory")]
+            // #[gamma::skip(stmt, reason = "only bounded memory: one compressor")]
             self.has_deflated_much |= payload.len() > CONGESTED_BYTES;
             event.push_compressed(&put, self.deflater.get_or_insert_default())?;
             shared = None;

@@ -104,7 +104,6 @@ impl Unacknowledged {
     }
 
     pub(crate) fn set_time_limit(&mut self, id: MessageGuid, limit: Duration) {
-        // #[gamma::skip(cond.always_true, reason = "only memory")]
         if !limit.is_zero() {
             self.time_limits.insert(id, (), limit);
         }
@@ -189,14 +188,13 @@ impl Unacknowledged {
         let len = message.event.len();
         // A small message must not occupy the buffer of a large one, which the limit would not count.
         let Secret(buffer) = &mut message.event.bytes;
-        // #[gamma::skip(stmt, reason = "only memory")]
         buffer.shrink_to(buffer.len().saturating_mul(4));
         self.bytes = self.bytes.saturating_add(len);
         if message.is_extra {
             self.extra_bytes = self.extra_bytes.saturating_add(len);
         }
         self.messages.insert(id, message, timeout);
-        // #[gamma::skip(stmt, reason = "only memory")]
+        // #[gamma::skip(stmt, reason = "only bounded memory: the tables of one burst")]
         self.is_large |= self.messages.len() > KEPT_ENTRIES;
     }
 
@@ -213,7 +211,7 @@ impl Unacknowledged {
 
     #[inline]
     pub(crate) fn release_memory(&mut self) {
-        // #[gamma::skip(cond.always_false, logical.and_remove_left, stmt, reason = "only memory")]
+        // #[gamma::skip(cond.always_false, logical.and_remove_left, stmt, reason = "only speed, and the tables of one burst")]
         if self.is_large && self.messages.is_empty() {
             self.messages = Pending::default();
             self.time_limits = Pending::default();
@@ -222,7 +220,6 @@ impl Unacknowledged {
     }
 
     /// Forgets the messages without an acknowledgement, whose refusal cannot come on another connection.
-    // #[gamma::skip(stmt, reason = "only memory")]
     pub(crate) fn clear_untracked(&mut self) {
         self.untracked = IdMap::default();
         self.untracked_order = VecDeque::new();
@@ -337,7 +334,6 @@ impl Backlog {
         debug_assert!(self.len > 0);
         self.len = self.len.saturating_sub(1);
         if self.len == 0 {
-            // #[gamma::skip(stmt, reason = "only memory")]
             self.entries.clear();
             self.entries.shrink_to(KEPT_BACKLOG);
         }
@@ -427,6 +423,26 @@ mod tests {
         assert!(backlog.entries.len() < 20);
         assert_eq!((store.untracked.len(), store.spare.len()), (MAX_UNTRACKED, MAX_SPARE_BYTES / 9));
         assert_eq!(store.buffer().capacity(), 9);
+    }
+
+    #[test]
+    fn untracked_messages_do_not_add_up_over_connections() {
+        let mut store = Unacknowledged::new(None);
+        let (id, _) = add(&mut store);
+        let message = store.remove(id).unwrap();
+        store.untrack(id, message);
+        store.clear_untracked();
+        assert_eq!((store.untracked.len(), store.untracked_order.len()), (0, 0));
+    }
+
+    #[test]
+    fn a_short_message_does_not_keep_the_buffer_of_a_long_one() {
+        let mut store = Unacknowledged::new(None);
+        let mut short = message(0);
+        short.event.bytes.0.reserve(100_000);
+        let id = store.next_id(Duration::ZERO);
+        store.insert(id, short, Duration::ZERO);
+        assert!(store.get(id).unwrap().event.bytes.0.capacity() < 100);
     }
 
     #[test]
