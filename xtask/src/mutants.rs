@@ -3,6 +3,7 @@
 //! `gamma.toml` says which files and which kinds of bugs.
 
 use std::fs;
+use std::io::{self, IsTerminal};
 
 use anyhow::{Result, ensure};
 
@@ -12,6 +13,11 @@ use crate::workspace::Workspace;
 /// Runs the command that follows with a limit of 4 GB, because a mutant can allocate without end. A limit on virtual
 /// memory would crash the tool.
 const WITH_MEMORY_LIMIT: &str = r#"ulimit -d 4000000 && exec "$@""#;
+
+/// Tells the user what to wait for.
+const PHASES: &str = "\
+building the optimised tests of all sessions with the planted bugs, which can take 15 minutes the first time
+the tests then run once without a bug, and once for each bug; target/cargo-gamma/gamma-progress.log gets each verdict";
 
 /// The environment of the tests.
 const ENVIRONMENT: [(&str, &str); 5] = [
@@ -45,7 +51,10 @@ pub(crate) fn run(ws: &Workspace, args: &Args) -> Result<()> {
     tools::ensure_tool(ws, &tools::GAMMA)?;
     // The tool builds offline.
     ws.cmd("cargo fetch --locked").run()?;
+    anstream::println!("{PHASES}");
     let cmd = ws.cmd("sh -c").arg(WITH_MEMORY_LIMIT).args(["sh", "cargo", "gamma", "run", "--no-relaunch"]);
+    // The tool shows its own progress only in a terminal, so a log would stay empty for the whole build.
+    let cmd = if io::stderr().is_terminal() { cmd } else { cmd.arg("--show-build") };
     let cmd = ENVIRONMENT.iter().fold(cmd, |cmd, (name, value)| cmd.env(name, value));
     cmd.args(selection).args(&args.options).exec()
 }
