@@ -2,8 +2,9 @@
 
 use super::ids::QueueId;
 use super::record::Route;
-use crate::text::names::MAX_NAME;
+use crate::text::names::{MAX_NAME, cut};
 use crate::time::Time;
+use std::collections::{HashMap, HashSet};
 
 /// The maximum number of bindings of an exchange that are kept.
 const BINDINGS: usize = 64;
@@ -42,17 +43,67 @@ impl Kind {
     }
 }
 
+/// What the input has shown of all exchanges so far.
+#[derive(Default)]
+pub(super) struct Exchanges {
+    by_name: HashMap<Box<str>, Exchange>,
+    /// The exchanges to which each queue was bound, so that deleting it need not search all of them.
+    by_queue: HashMap<QueueId, HashSet<Box<str>>>,
+}
+
+impl Exchanges {
+    pub(super) fn declare(&mut self, name: Box<str>, kind: Kind) {
+        self.by_name.entry(name).or_default().kind = kind;
+    }
+
+    pub(super) fn bind(
+        &mut self,
+        name: Box<str>,
+        binding: (Box<str>, QueueId),
+        is_bound: bool,
+        time: Option<Time>,
+    ) {
+        if is_bound {
+            self.by_queue.entry(binding.1).or_default().insert(name.clone());
+        }
+        self.by_name.entry(name).or_default().bind(binding, is_bound, time);
+    }
+
+    /// Forgets the type and the bindings of an exchange.
+    pub(super) fn delete(&mut self, name: &str, time: Option<Time>) {
+        if let Some(exchange) = self.by_name.get_mut(name) {
+            *exchange = Exchange { changed: exchange.changed.max(time), ..Exchange::default() };
+        }
+    }
+
+    /// Removes the bindings of a queue.
+    pub(super) fn delete_queue(&mut self, queue: QueueId, time: Option<Time>) {
+        for name in self.by_queue.remove(&queue).unwrap_or_default() {
+            if let Some(exchange) = self.by_name.get_mut(&name) {
+                exchange.changed = exchange.changed.max(time);
+                exchange.bindings.retain(|(_, bound)| *bound != queue);
+            }
+        }
+    }
+
+    /// Returns the queues of a message, if the bindings of its exchange show them.
+    pub(super) fn queues(&self, route: &Route, time: Option<Time>) -> Vec<QueueId> {
+        let exchange = route.exchange.as_ref().and_then(|name| self.by_name.get(cut(name)));
+        exchange.map_or_else(Vec::new, |exchange| exchange.queues(route, time))
+    }
+}
+
 /// What the input has shown of an exchange so far.
 #[derive(Default)]
-pub(super) struct Exchange {
-    pub(super) kind: Kind,
+struct Exchange {
+    kind: Kind,
     /// Patterns and queues.
     bindings: Vec<(Box<str>, QueueId)>,
     changed: Option<Time>,
 }
 
 impl Exchange {
-    pub(super) fn bind(&mut self, binding: (Box<str>, QueueId), is_bound: bool, time: Option<Time>) {
+    fn bind(&mut self, binding: (Box<str>, QueueId), is_bound: bool, time: Option<Time>) {
         self.changed = self.changed.max(time);
         self.bindings.retain(|known| *known != binding);
         if is_bound && self.bindings.len() < BINDINGS {
@@ -62,7 +113,7 @@ impl Exchange {
 
     /// Returns the queues of a message. Any exchange may have bindings from before the capture, so it returns none
     /// unless the known ones explain all copies that the broker has counted.
-    pub(super) fn queues(&self, route: &Route, time: Option<Time>) -> Vec<QueueId> {
+    fn queues(&self, route: &Route, time: Option<Time>) -> Vec<QueueId> {
         let matching = self.bindings.iter().filter(|(pattern, _)| self.kind.matches(pattern, &route.key));
         let mut queues: Vec<_> = matching.map(|(_, queue)| *queue).collect();
         queues.sort_unstable();

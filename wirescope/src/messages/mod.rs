@@ -73,7 +73,7 @@ pub struct Ledger {
     requests: Requests,
     /// MessageX: settlements, which name a delivery instead of a message.
     tagged: Vec<Settlement>,
-    exchanges: HashMap<Box<str>, exchange::Exchange>,
+    exchanges: exchange::Exchanges,
     /// MessageX: the messages whose queues are unknown.
     unrouted: blind_spots::Traffic,
     handles: handles::Handles,
@@ -127,7 +127,7 @@ impl Ledger {
             records: Records::default(),
             requests: Requests::default(),
             tagged: Vec::new(),
-            exchanges: HashMap::new(),
+            exchanges: exchange::Exchanges::default(),
             unrouted: blind_spots::Traffic::default(),
             handles: handles::Handles::default(),
             forwarder: forwarder::Forwarder::default(),

@@ -70,6 +70,8 @@ impl Ledger {
                 self.clients.cost += ENTRY;
                 return Some(Request::Declare(cut(&text(name)?).into(), Kind::from_name(&text(kind)?)));
             }
+            names::EXCHANGE_DELETE => return Some(Request::DeleteExchange(cut(&text(exchange)?).into())),
+            names::QUEUE_DELETE => return Some(Request::DeleteQueue(self.clients.queue(Mx, &text(queue)?))),
             names::BIND | names::UNBIND => {
                 let binding =
                     (cut(&text(key).unwrap_or_default()).into(), self.clients.queue(Mx, &text(queue)?));

@@ -37,6 +37,10 @@ pub(super) enum Request {
     Declare(Box<str>, Kind),
     /// MessageX: an exchange, a routing key with a queue, and whether they are bound or unbound.
     Bind(Box<str>, (Box<str>, QueueId), bool),
+    /// MessageX: the deletion of an exchange with its bindings.
+    DeleteExchange(Box<str>),
+    /// MessageX: the deletion of a queue with its bindings.
+    DeleteQueue(QueueId),
 }
 
 /// The result of an item.
@@ -163,19 +167,17 @@ impl Ledger {
                 if let Some(route) = &mut message.content.route {
                     route.copies =
                         if is_refused { Some(0) } else { count.and_then(|count| count.try_into().ok()) };
-                    if let Some(exchange) =
-                        route.exchange.as_ref().and_then(|name| self.exchanges.get(cut(name)))
-                    {
-                        route.queues = exchange.queues(route, message.time);
-                    }
+                    route.queues = self.exchanges.queues(route, message.time);
                 }
                 self.publish(*message);
             }
             _ if is_refused => {}
-            Request::Declare(exchange, kind) => self.exchanges.entry(exchange).or_default().kind = kind,
+            Request::Declare(exchange, kind) => self.exchanges.declare(exchange, kind),
             Request::Bind(exchange, binding, is_bound) => {
-                self.exchanges.entry(exchange).or_default().bind(binding, is_bound, at.time);
+                self.exchanges.bind(exchange, binding, is_bound, at.time);
             }
+            Request::DeleteExchange(exchange) => self.exchanges.delete(&exchange, at.time),
+            Request::DeleteQueue(queue) => self.exchanges.delete_queue(queue, at.time),
             Request::Settle(None, settlement) => self.tagged.push(Settlement { doubt, ..settlement }),
             Request::Settle(Some(id), settlement) => {
                 self.update((Protocol::Fila, settlement.queue, id), at.time, |message| {

@@ -158,6 +158,34 @@ fn messagex_uses_the_bindings_at_the_time_of_the_publish() {
 }
 
 #[test]
+fn deleting_a_messagex_queue_or_exchange_removes_its_bindings() {
+    let done = |name: &str, payload: Value| [command("c", name, payload), response("c", json!({}))];
+    let bind = |exchange: &str, queue: &str| {
+        done("BIND", json!({"exchangeName": exchange, "queueName": queue, "routingKey": "k"}))
+    };
+    let delete_queue = |name: &str| done("QUEUE_DELETE", json!({"queueName": name}));
+    let delete_exchange = |name: &str| done("EXCHANGE_DELETE", json!({"exchangeName": name}));
+    let queue_after = |steps: &[[Frame; 2]]| {
+        let frames = [&[bind("other", "q"), bind("e", "q")], steps].concat().concat();
+        record(&capture(&[&frames[..], &publish("1")].concat())).0[0]["queue"].clone()
+    };
+    for [delete, success] in [delete_queue("q"), delete_exchange("e")] {
+        let deleted = [delete.clone(), success];
+        assert_eq!(queue_after(std::slice::from_ref(&deleted)), Value::Null, "{delete:?}");
+        assert_eq!(queue_after(&[deleted.clone(), bind("e", "new")]), "new", "{delete:?}");
+        assert_eq!(queue_after(&[deleted, bind("e", "q")]), "q", "{delete:?}");
+        let error = json!({"version": 1, "requestId": "c", "success": false, "error": {"code": "ERR_X", "message": "x"}});
+        assert_eq!(queue_after(&[[delete, mx("s2c", "RESPONSE", error)]]), "q");
+    }
+    assert_eq!(queue_after(&[bind("e", "brief"), delete_queue("brief"), delete_exchange("other")]), "q");
+    // Deleting a queue of another exchange raises no doubt about a PUBLISH that waits for its answer.
+    let [put, answer] = publish("1");
+    let start = [bind("e", "q"), bind("other", "brief")].concat();
+    let frames = [&start[..], &[put], &delete_queue("brief"), &[answer]].concat();
+    assert_eq!(record(&capture(&frames)).0[0]["queue"], "q");
+}
+
+#[test]
 fn a_messagex_binding_counts_only_if_it_matches_the_key() {
     let queue = |kind: Option<&str>, pattern: &str| {
         let mut frames = Vec::new();
