@@ -4,9 +4,16 @@
 use super::clients::Clients;
 use super::record::NEAR;
 use crate::model::{CapturedFile, Period};
+use std::collections::HashMap;
+use std::net::{IpAddr, SocketAddr};
 
-/// The nanoseconds by which two parts may overlap, because tcpdump does not write packets strictly in order of time.
-const OVERLAP_NANOS: u64 = 1_000_000;
+/// The bounds of the nanoseconds by which two parts may overlap, because tcpdump does not write packets strictly in
+/// order of time.
+const OVERLAP_NANOS: [u64; 2] = [1_000_000, 100_000_000];
+
+/// The longest pause between two parts while a connection is open and silent. After a longer one, the file is taken
+/// for a new capture: the connection may have gone on and ended between the two.
+const PAUSE_NANOS: u64 = 60_000_000_000;
 
 /// One file, or several that continue each other.
 struct Capture {
@@ -15,11 +22,26 @@ struct Capture {
     has_open: bool,
     /// The files in which its connections continue.
     next: Vec<usize>,
+    /// The address of the clients of each server, or `None` if they have several.
+    client_of: HashMap<SocketAddr, Option<IpAddr>>,
+}
+
+/// The connections that have their first packet or their last bytes in a file.
+#[derive(Clone, Default)]
+struct Connections {
+    /// True if one is older than the file.
+    has_late: bool,
+    /// True if one has its last bytes here, and stays open.
+    has_open: bool,
+    /// The client and the server of those that begin here.
+    ends: Vec<[SocketAddr; 2]>,
 }
 
 /// The evidence that a file is the next part of a capture, from weak to strong.
 #[derive(PartialEq, Eq, PartialOrd, Ord)]
 enum Evidence {
+    /// The open connections are silent from here on, but the file follows soon and seems to be of the same host.
+    SameHost,
     /// No connection is open between them, as with clients that connect for each message.
     Idle,
     /// A connection is silent during the file, and continues after it.
@@ -28,12 +50,15 @@ enum Evidence {
 }
 
 fn precedes(earlier: Period, later: Period) -> bool {
-    earlier.until.since(later.from) <= OVERLAP_NANOS && earlier.until <= later.until
+    // Short files of two hosts can overlap by little time and still cover the same period.
+    let [least, most] = OVERLAP_NANOS;
+    let overlap = (earlier.until.since(earlier.from) / 10).clamp(least, most);
+    earlier.until.since(later.from) <= overlap && earlier.until <= later.until
 }
 
 impl Capture {
-    /// Returns `None` if a file is that of another host. It `has_late` if a connection is older than the file.
-    fn evidence_for(&self, files: &[CapturedFile], file: usize, has_late: bool) -> Option<Evidence> {
+    /// Returns `None` if a file is that of another host.
+    fn evidence_for(&self, files: &[CapturedFile], file: usize, own: &Connections) -> Option<Evidence> {
         let period = files[file].period?;
         if !precedes(self.period, period) {
             return None;
@@ -41,7 +66,29 @@ impl Capture {
         match self.next.iter().copied().filter(|next| *next >= file).min() {
             Some(next) if next == file => Some(Evidence::Continued),
             Some(next) => precedes(period, files[next].period?).then_some(Evidence::Enclosed),
-            None => (!self.has_open && !has_late).then_some(Evidence::Idle),
+            None if own.has_late => None,
+            None if !self.has_open => Some(Evidence::Idle),
+            None => {
+                let is_soon = period.from.since(self.period.until) <= PAUSE_NANOS;
+                let fits = own.ends.is_empty() || own.ends.iter().any(|ends| self.would_see(*ends));
+                (is_soon && fits).then_some(Evidence::SameHost)
+            }
+        }
+    }
+
+    /// Returns true if a connection passes the host of this capture. A client's host sees only its own connections,
+    /// so a capture with clients of several addresses is that of their server.
+    fn would_see(&self, [client, server]: [SocketAddr; 2]) -> bool {
+        self.client_of.get(&server).is_some_and(|only| only.is_none_or(|only| only == client.ip()))
+    }
+
+    fn add(&mut self, connections: &Connections) {
+        self.has_open |= connections.has_open;
+        for [client, server] in &connections.ends {
+            let only = self.client_of.entry(*server).or_insert(Some(client.ip()));
+            if *only != Some(client.ip()) {
+                *only = None;
+            }
         }
     }
 }
@@ -62,14 +109,14 @@ impl Clients {
 
     /// Returns the period of the capture that each file belongs to.
     fn captures(&self, files: &[CapturedFile]) -> Vec<Option<Period>> {
-        let mut has_late = vec![false; files.len()];
-        let mut has_open = vec![false; files.len()];
+        let mut connections = vec![Connections::default(); files.len()];
         for client in &self.all {
             if let Some([first, last]) = client.coverage.ends_in
                 && first.max(last) < files.len()
             {
-                has_late[first] |= client.is_late;
-                has_open[last] |= client.ending.is_none();
+                connections[first].has_late |= client.is_late;
+                connections[first].ends.extend(client.ends);
+                connections[last].has_open |= client.ending.is_none();
             }
         }
         let mut captures: Vec<Capture> = Vec::new();
@@ -79,15 +126,21 @@ impl Clients {
                 positions.push(None);
                 continue;
             };
-            let evidence = |at: usize| Some((captures[at].evidence_for(files, file, has_late[file])?, at));
+            let own = &connections[file];
+            let evidence = |at: usize| Some((captures[at].evidence_for(files, file, own)?, at));
             let best = (0..captures.len()).rev().take(NEAR).filter_map(evidence).max();
             let position = best.map_or(captures.len(), |(_, at)| at);
             if position == captures.len() {
-                captures.push(Capture { period, has_open: false, next: Vec::new() });
+                captures.push(Capture {
+                    period,
+                    has_open: false,
+                    next: Vec::new(),
+                    client_of: HashMap::new(),
+                });
             }
             let capture = &mut captures[position];
             capture.period.until = period.until;
-            capture.has_open |= has_open[file];
+            capture.add(own);
             capture.next.retain(|next| *next > file);
             capture.next.extend(next);
             positions.push(Some(position));

@@ -4,7 +4,7 @@ use crate::blind_spots::put;
 use crate::messages::{capture, fates};
 use crate::partial::{all_on, confirm, push, testdata};
 use crate::program::run_in;
-use crate::views::{Frame, Packet, bmq_client, file, packets, read};
+use crate::views::{Frame, Packet, SECOND, bmq_client, file, packets, read};
 use codec_testkit::fixtures::read_testdata;
 use flate2::read::GzDecoder;
 use serde_json::Value;
@@ -111,4 +111,97 @@ fn parts_between_which_no_connection_is_open_are_one_capture() {
     let mut second = packets(&capture(&put(1)));
     second.iter_mut().for_each(|packet| packet.time += first[0].time);
     assert_eq!(fate_of_each(&[&first, &second]), [fate_of_each(&[&first]), vec!["accepted".into()]].concat());
+}
+
+/// The ports of the server and the worker in [`silent_worker`], and the number of its packets before a pause in which
+/// only the worker is connected. It is silent from then on.
+const SERVER: u16 = 34020;
+const WORKER: u16 = 34201;
+const BEFORE_PAUSE: usize = 1793;
+
+fn silent_worker() -> Vec<Packet> {
+    packets(&gunzipped("truth/silent-worker.pcap.gz"))
+}
+
+fn delayed(packets: &[Packet], nanos: u64) -> Vec<Packet> {
+    let mut packets = packets.to_vec();
+    packets.iter_mut().for_each(|packet| packet.time += nanos);
+    packets
+}
+
+/// Checks that parts give the fates and the clients of one file.
+#[track_caller]
+fn assert_is_one_capture(parts: &[&[Packet]]) {
+    let mut whole = parts.concat();
+    whole.sort_by_key(|packet| packet.time);
+    let (wanted_rows, wanted_clients) = read(&[&whole]);
+    assert!(fates(&wanted_rows).contains("accepted"));
+    let (rows, clients) = read(parts);
+    assert_eq!(fates(&rows), fates(&wanted_rows), "{} parts", parts.len());
+    assert!(clients == wanted_clients, "{} parts: {} is not {}", parts.len(), clients[0], wanted_clients[0]);
+}
+
+#[test]
+fn parts_are_one_capture_although_the_only_open_connection_is_silent() {
+    let all = silent_worker();
+    for size in [3, 100, BEFORE_PAUSE] {
+        assert_is_one_capture(&all.chunks(size).collect::<Vec<_>>());
+    }
+    let (first, second) = all.split_at(BEFORE_PAUSE);
+    assert_is_one_capture(&[first, &delayed(second, 30 * SECOND)]);
+}
+
+#[test]
+fn the_parts_of_a_brokers_capture_may_each_have_other_clients() {
+    let mut all = silent_worker();
+    for packet in &mut all {
+        let client = packet.ports().into_iter().find(|port| *port != SERVER).unwrap();
+        let [high, low] = client.to_be_bytes();
+        packet.move_port_to(client, [10, 0, high, low]);
+    }
+    assert_is_one_capture(&[&all[..BEFORE_PAUSE], &all[BEFORE_PAUSE..]]);
+}
+
+#[test]
+fn parts_may_overlap_a_little() {
+    let mut first = silent_worker();
+    let second = first.split_off(BEFORE_PAUSE);
+    let start = second[0].time;
+    first.last_mut().unwrap().time = start + SECOND / 50;
+    assert_is_one_capture(&[&first, &second]);
+    first.last_mut().unwrap().time = start + SECOND / 2;
+    assert!(!fate_of_each(&[&first, &second]).ends_with(&["accepted".into()]));
+}
+
+#[test]
+fn the_files_of_two_hosts_that_nearly_follow_each_other_are_two_captures() {
+    let mut worker = silent_worker();
+    let producers = worker.split_off(BEFORE_PAUSE);
+    worker.retain(|packet| packet.ports().contains(&WORKER));
+    worker.iter_mut().for_each(|packet| packet.move_port_to(WORKER, [10, 0, 0, 1]));
+    let worker = delayed(&worker, producers[0].time - worker.last().unwrap().time);
+    for pause in [0, SECOND / 100, SECOND / 2, 5 * SECOND] {
+        let (rows, clients) = read(&[&worker, &delayed(&producers, pause)]);
+        assert!(!fates(&rows).contains("accepted"), "{pause}: {}", fates(&rows));
+        assert_eq!(clients[0]["consumers"], read(&[&worker]).1[0]["consumers"], "{pause}");
+    }
+}
+
+#[test]
+fn a_file_with_older_connections_is_no_next_part_even_if_the_addresses_are_the_same() {
+    let all = packets(&gunzipped("truth/runs/fila.pcap.gz"));
+    let sender = all[0].ports()[0];
+    let (first, second) = all.split_at(all.len() / 2);
+    let producer: Vec<_> = first.iter().filter(|packet| packet.ports().contains(&sender)).cloned().collect();
+    let consumers: Vec<_> =
+        second.iter().filter(|packet| !packet.ports().contains(&sender)).cloned().collect();
+    assert!(fate_of_each(&[&producer]).contains(&"accepted".into()));
+    assert!(!fate_of_each(&[&producer, &consumers]).contains(&"accepted".into()));
+}
+
+#[test]
+fn a_much_later_capture_of_the_same_host_does_not_observe_an_open_connection() {
+    let mut first = silent_worker();
+    let second = delayed(&first.split_off(BEFORE_PAUSE), 120 * SECOND);
+    assert_eq!(read(&[&first, &second]).1[0]["consumers"], read(&[&first]).1[0]["consumers"]);
 }

@@ -9,7 +9,7 @@ use wirescope::messages::Ledger;
 use wirescope::time::Time;
 use wirescope::{Options, Session};
 
-const SECOND: u64 = 1_000_000_000;
+pub const SECOND: u64 = 1_000_000_000;
 const ALWAYS: Range<u64> = 0..u64::MAX;
 
 struct Random(u64);
@@ -47,6 +47,14 @@ impl Packet {
 
     pub fn has_payload(&self) -> bool {
         self.data.len() > self.tcp() + 4 * usize::from(self.data[self.tcp() + 12] >> 4)
+    }
+
+    /// Gives the end with this port another address.
+    pub fn move_port_to(&mut self, port: u16, address: [u8; 4]) {
+        if let Some(end) = self.ports().iter().position(|own| *own == port) {
+            let at = self.tcp() - 8 + 4 * end;
+            self.data[at..at + 4].copy_from_slice(&address);
+        }
     }
 
     pub fn replace_port(&mut self, old: u16, new: u16) {
