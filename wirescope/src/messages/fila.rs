@@ -45,10 +45,10 @@ impl Ledger {
             let entry = entries.next().unwrap_or_default();
             let Some(QueueRef::Name(name)) = item.queue else {
                 let status = item.status.map_or("", |status| &facts[status]);
-                // The leader of a cluster gives this answer although it deletes the message.
+                // The leader of a cluster gives this answer although it deletes the message or ends its lease.
                 let outcome = match (kind, status, self.clients.all[client].has_true_results) {
-                    ("AckResult", "MessageNotFound", Some(false)) => Outcome::new(SUCCESS),
-                    ("AckResult", "MessageNotFound", None) => {
+                    ("AckResult" | "NackResult", "MessageNotFound", Some(false)) => Outcome::new(SUCCESS),
+                    ("AckResult" | "NackResult", "MessageNotFound", None) => {
                         Outcome { doubt: Some(Doubt::LateStart), ..Outcome::new(SUCCESS) }
                     }
                     _ => Outcome::new(status),

@@ -232,6 +232,37 @@ fn an_ack_counts_although_the_leader_of_a_fila_cluster_does_not_find_its_message
 }
 
 #[test]
+fn a_nack_whose_message_is_not_found_counts_only_in_a_fila_cluster() {
+    let fates_at = |node: Option<u64>, code: u8| {
+        let mut frames = Vec::new();
+        if let Some(node) = node {
+            frames.extend([
+                fila("Handshake", 0, json!({"protocol_version": 1, "api_key": null})),
+                fila(
+                    "HandshakeOk",
+                    0,
+                    json!({"negotiated_version": 1, "node_id": node, "max_frame_size": 0}),
+                ),
+            ]);
+        }
+        frames.extend([
+            fila("Consume", 2, json!({"queue": "jobs"})),
+            fila("ConsumeOk", 2, json!({"consumer_id": "c"})),
+            fila_delivery("a", "00"),
+            fila("Nack", 3, json!({"items": [{"queue": "jobs", "message_id": "a", "error": ""}]})),
+            fila("NackResult", 3, json!({"results": [code]})),
+        ]);
+        fates(&rows(&["--port", "5555=fila", "-"], &capture(&frames)))
+    };
+    let not_found = 2;
+    let other_error = 0xFF;
+    assert_eq!(fates_at(Some(1), not_found), "1 rejected/1");
+    assert_eq!(fates_at(Some(1), other_error), "1 unconfirmed/1");
+    assert_eq!(fates_at(Some(0), not_found), "1 unconfirmed/1");
+    assert_eq!(fates_at(None, not_found), "1 unknown/1");
+}
+
+#[test]
 fn a_lost_settlement_with_a_short_id_raises_no_false_alarm() {
     let rows = record(&without(&fila_session(b"x"), &[0x18, 0, 0, 0, 0, 3])).0;
     assert_eq!(rows.iter().find(|row| row["id"] == "b").unwrap()["fate"], "unknown");
