@@ -1,5 +1,6 @@
 //! Reads packet captures, and compares the result with `testdata/pcap/expected.json`.
 
+use crate::program::run;
 use codec_testkit::fixtures::testdata;
 use serde_json::Value;
 use std::collections::BTreeMap;
@@ -313,6 +314,53 @@ fn skips_a_packet_with_a_missing_extension_header() {
     let given = read(&file, usize::MAX, &Options::default());
     let [Given::Note(_), Given::Note(note)] = &given[..] else { panic!("{given:?}") };
     assert_eq!((note.kind, note.text.as_str()), (NoteKind::Unreadable, "1 of 1 packets cannot be read"));
+}
+
+/// Converts the enhanced packet blocks of a pcapng file to obsolete ones, which each count one dropped packet.
+fn with_obsolete_blocks(mut file: Vec<u8>) -> Vec<u8> {
+    let mut is_big_endian = false;
+    let mut rest = &mut file[..];
+    while !rest.is_empty() {
+        if rest.starts_with(b"\n\r\r\n") {
+            is_big_endian = rest[8] == 0x1A;
+        }
+        let from_bytes = if is_big_endian { u32::from_be_bytes } else { u32::from_le_bytes };
+        let [kind, length, interface] = [0, 4, 8].map(|at| from_bytes(rest[at..at + 4].try_into().unwrap()));
+        if kind == 6 {
+            let interface = u8::try_from(interface).unwrap();
+            rest[..4].copy_from_slice(if is_big_endian { &[0, 0, 0, 2] } else { &[2, 0, 0, 0] });
+            rest[8..12].copy_from_slice(&if is_big_endian {
+                [0, interface, 0, 1]
+            } else {
+                [interface, 0, 1, 0]
+            });
+        }
+        rest = &mut rest[length as usize..];
+    }
+    file
+}
+
+#[test]
+fn reads_obsolete_packet_blocks_like_enhanced_ones() {
+    // These have several interfaces, and both byte orders.
+    for name in ["two-interfaces.pcapng", "two-sections.pcapng"] {
+        let enhanced = capture(name);
+        let obsolete = with_obsolete_blocks(enhanced.clone());
+        assert!(obsolete != enhanced, "{name}");
+        let [got, wanted] = [obsolete, enhanced].map(|file| run(&["decode", "--json", "-"], file));
+        assert!(!wanted.out.is_empty() && got.out == wanted.out, "{name}");
+        assert_eq!(got.err, wanted.err, "{name}");
+    }
+}
+
+#[test]
+fn reports_an_obsolete_packet_block_that_is_shorter_than_its_packet() {
+    for words in [&[2_u32, 12, 12][..], &[2, 36, 0, 0, 0, 5, 5, 0, 36]] {
+        let mut file = capture("real-zlib-new.pcapng");
+        file.extend(words.iter().flat_map(|word| word.to_le_bytes()));
+        let done = run(&["decode", "-"], file);
+        assert!(done.status == 1 && done.err.contains("malformed block"), "{words:?}: {}", done.err);
+    }
 }
 
 /// Python's `ssl` made this connection with TLS 1.3, and `editcap --inject-secrets` added its key log. One packet has

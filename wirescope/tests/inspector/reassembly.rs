@@ -232,6 +232,25 @@ fn a_reset_ends_a_connection_and_the_next_one_has_a_new_number() {
 }
 
 #[test]
+fn text_in_a_reset_is_not_data() {
+    let bytes = stream(&[0, 20]);
+    let lines_after = |flag: u8| {
+        let mut capture = Capture::new();
+        let mut client = Peer::client(1, 5);
+        capture.push(&client, 0, SYN, &[]);
+        client.begin();
+        capture.push(&client, 0, 0, &bytes);
+        capture.push(&client, bytes.len(), flag, b"connection refused by policy");
+        let (lines, notes) = read(&capture.bytes, &Options::default());
+        assert_eq!(frames(&lines), frames_of(&bytes));
+        assert_eq!(gaps(&notes), []);
+        lines.len()
+    };
+    assert_eq!(lines_after(RST), 2);
+    assert_eq!(lines_after(FIN), 3);
+}
+
+#[test]
 fn options_set_the_protocol_of_a_port_and_select_a_protocol() {
     let mut capture = Capture::new();
     let mut client = Peer::client(1, 5);

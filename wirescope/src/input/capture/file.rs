@@ -204,8 +204,11 @@ impl Interface {
 
 const SECTION: u32 = 0x0A0D_0D0A;
 const INTERFACE: u32 = 1;
+const OBSOLETE_PACKET: u32 = 2;
 const SIMPLE_PACKET: u32 = 3;
 const ENHANCED_PACKET: u32 = 6;
+
+const MALFORMED: &str = "malformed block; the rest of the file is skipped";
 
 impl PcapNg {
     fn step<'a>(&mut self, bytes: &'a [u8]) -> Step<'a> {
@@ -232,7 +235,7 @@ impl PcapNg {
             let text = format!("invalid block of {length} bytes; the rest of the file is skipped");
             return Step::Unreadable(text);
         }
-        if !matches!(kind, INTERFACE | SIMPLE_PACKET | ENHANCED_PACKET) {
+        if !matches!(kind, INTERFACE | OBSOLETE_PACKET | SIMPLE_PACKET | ENHANCED_PACKET) {
             return if kind == SECTION { Step::Header(length.into()) } else { Step::Skip(length.into()) };
         }
         let length = length as usize;
@@ -278,8 +281,29 @@ impl PcapNg {
                     Packet { time: None, link: interface.link, data, is_cut: captured < whole },
                 )
             }
+            Ok(_) if kind == OBSOLETE_PACKET => match self.obsolete_packet(block) {
+                Some(packet) => Step::Packet(length, packet),
+                None => Step::Unreadable(MALFORMED.into()),
+            },
             Ok(_) => Step::Other(length),
-            Err(_) => Step::Unreadable("malformed block; the rest of the file is skipped".into()),
+            Err(_) => Step::Unreadable(MALFORMED.into()),
         }
+    }
+
+    /// Reads an obsolete packet block, which `pcap_parser` does not know. Returns `None` if it is too short.
+    fn obsolete_packet<'a>(&self, block: &'a [u8]) -> Option<Packet<'a>> {
+        // The type and the length precede the body, and the length follows it again.
+        let body = block.get(8..block.len() - 4)?;
+        let (header, rest) = body.split_first_chunk::<20>()?;
+        let number = |at: usize| word(&header[4..], at, self.big_endian);
+        let ticks = u64::from(number(0)?) << 32 | u64::from(number(4)?);
+        let captured = number(8)?;
+        let is_cut = number(12)? > captured;
+        let data = rest.get(..captured as usize)?;
+        // Unlike in an enhanced block, the interface has 16 bits. A count of dropped packets follows it.
+        let id = [header[0], header[1]];
+        let id = if self.big_endian { u16::from_be_bytes(id) } else { u16::from_le_bytes(id) };
+        let Some(interface) = self.interfaces.get(usize::from(id)) else { return Some(UNDECLARED) };
+        Some(Packet { time: interface.time(ticks), link: interface.link, data, is_cut })
     }
 }

@@ -166,6 +166,11 @@ fn segment(from: IpAddr, to: IpAddr, bytes: &[u8], cut: usize) -> Option<Segment
     let number = |at: usize| u32::from(u16_at(header, at)) << 16 | u32::from(u16_at(header, at + 2));
     let header_len = usize::from(header[12] >> 4) * 4;
     let has = |flag: u8| header[13] & flag != 0;
+    let payload = bytes.get(header_len..).unwrap_or_default();
+    // Missing bytes of the TCP options are not payload.
+    let cut = cut.checked_sub(header_len.saturating_sub(bytes.len()))?;
+    // Some firewalls explain a reset with a text, which the receiver does not pass to the application.
+    let rst = has(4);
     (header_len >= header.len()).then_some(Segment {
         from: SocketAddr::new(from, u16_at(header, 0)),
         to: SocketAddr::new(to, u16_at(header, 2)),
@@ -173,10 +178,9 @@ fn segment(from: IpAddr, to: IpAddr, bytes: &[u8], cut: usize) -> Option<Segment
         ack: has(0x10).then(|| number(8)),
         syn: has(2),
         fin: has(1),
-        rst: has(4),
-        payload: bytes.get(header_len..).unwrap_or_default(),
-        // Missing bytes of the TCP options are not payload.
-        cut: cut.checked_sub(header_len.saturating_sub(bytes.len()))?,
+        rst,
+        payload: if rst { &[] } else { payload },
+        cut: if rst { 0 } else { cut },
     })
 }
 
