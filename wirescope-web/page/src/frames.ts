@@ -11,8 +11,8 @@ export class Frames {
   errors = 0;
   /** The number of frames with findings. */
   findings = 0;
-  /** True if some frames belong to a connection. */
-  hasConns = false;
+  /** The highest value of `conn`, which is 0 for a frame without a connection. */
+  highestConn = 0;
   length = 0;
   #columns: Columns = empty(1024);
 
@@ -29,8 +29,13 @@ export class Frames {
       if (mark & Mark.ERROR) this.errors++;
       if (mark & Mark.FINDING) this.findings++;
     }
-    this.hasConns ||= columns.conns.length > 0 && columns.conns.some((conn) => conn > 0);
+    for (const conn of columns.conns) this.highestConn = Math.max(this.highestConn, conn);
     this.length = length;
+  }
+
+  /** True if some frames belong to a connection. */
+  get hasConns(): boolean {
+    return this.highestConn > 0;
   }
 
   offset(index: number): number {

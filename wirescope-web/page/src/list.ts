@@ -110,6 +110,7 @@ export class FrameList {
   update(): void {
     const conns = this.#frames.hasConns;
     byId("panes").classList.toggle("with-conns", conns);
+    byId("panes").style.setProperty("--conn-digits", String(String(this.#frames.highestConn - 1).length));
     this.element.setAttribute("aria-rowcount", String(this.count));
     const row = this.#row;
     if (row < 0) this.element.removeAttribute("aria-activedescendant");

@@ -518,6 +518,22 @@ test("shows relative times or times of day", async () => {
   assert.equal(new Set(colors.map(([, color]) => color)).size, new Set(colors.map(([conn]) => conn)).size);
 });
 
+test("shows the whole direction after a long number of a connection", async () => {
+  const file = "silent-worker.pcap.gz";
+  await pick(page, file, readFileSync(new URL(`../../../testdata/truth/${file}`, import.meta.url)));
+  const usual = page.viewportSize();
+  for (const width of [390, usual.width]) {
+    await page.setViewportSize({ ...usual, width });
+    await page.focus("#list");
+    await page.keyboard.press("End");
+    await eventually(async () => {
+      const cells = await page.$$eval("#list .row:not([hidden]) .conn", (cells) => cells.map((cell) => [cell.textContent, cell.scrollWidth - cell.clientWidth]));
+      assert.ok(cells.some(([text]) => /^\d{3} /.test(text)));
+      assert.deepEqual(cells.filter(([, hidden]) => hidden > 0), [], `at ${width} px`);
+    });
+  }
+});
+
 test("reads the dumps of Wireshark", async () => {
   for (const { dump, types } of DUMPS) {
     await page.focus("body");
