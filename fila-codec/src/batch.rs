@@ -67,7 +67,8 @@ batches! {
 
 /// Builds a batch in one frame, item by item. The frame is valid after every step.
 ///
-/// If an item does not fit, [`push`](Self::push) returns `buffer_too_small` and changes nothing. Send the frame and start another one.
+/// If an item does not fit, [`push`](Self::push) returns an error and changes nothing. If that error
+/// [`is_full`](EncodeError::is_full), send the frame, and put the item into the next one. Otherwise the item fits no such frame.
 ///
 /// ```
 /// use fila_codec::message::{Ack, AckItem};
@@ -92,6 +93,9 @@ pub struct BatchBuilder<T, B> {
 }
 
 impl<T: Batch, B: Buffer> BatchBuilder<T, B> {
+    /// The length of a frame without items.
+    const EMPTY_LEN: usize = OVERHEAD + T::COUNT_LEN + T::EMPTY_TAIL.len();
+
     /// Appends an empty batch to `buffer`.
     ///
     /// # Errors
@@ -102,7 +106,7 @@ impl<T: Batch, B: Buffer> BatchBuilder<T, B> {
         }
         let start = buffer.written().len();
         let mut batch = Self { buffer, start, count: 0, max_frame, batch: PhantomData };
-        batch.reserve(OVERHEAD.saturating_add(T::COUNT_LEN).saturating_add(T::EMPTY_TAIL.len()))?;
+        batch.reserve(Self::EMPTY_LEN)?;
         batch.buffer.put_array(Header::new(T::OPCODE, request_id).encode(0));
         encode_length(T::COUNT_LEN, 0, &mut batch.buffer);
         batch.buffer.put(T::EMPTY_TAIL);
@@ -113,18 +117,20 @@ impl<T: Batch, B: Buffer> BatchBuilder<T, B> {
     /// Appends an item.
     ///
     /// # Errors
-    /// The first value that cannot be encoded; `buffer_too_small` if the frame or the buffer is full; `too_many_items` if the count is at
-    /// its limit. The batch is then unchanged.
+    /// The first value that cannot be encoded; `buffer_too_small` if the frame or the buffer has no room; `too_many_items` if the count
+    /// is at its limit. The batch is then unchanged. [`EncodeError::is_full`] is true if the item would fit without the other items.
     #[inline]
     pub fn push(&mut self, item: &T::Item<'_>) -> Result<(), EncodeError> {
         let mut errors = FirstError::new();
         let len = item.measure(&mut errors, T::ITEMS);
-        let (count, most) = (lossless::<usize>(self.count), max_length(T::COUNT_LEN));
-        if count >= most {
-            errors.report(EncodeError::too_many_items(count.saturating_add(1), most, T::ITEMS));
-        }
         errors.result()?;
-        self.reserve(len)?;
+        let (count, most) = (lossless::<usize>(self.count), max_length(T::COUNT_LEN));
+        let room = if count < most {
+            self.reserve(len)
+        } else {
+            Err(EncodeError::too_many_items(count.saturating_add(1), most, T::ITEMS))
+        };
+        room.map_err(|error| error.with_full(self.fits_alone(len)))?;
         let end = self.buffer.written().len().saturating_sub(T::EMPTY_TAIL.len());
         self.buffer.truncate(end);
         item.encode(&mut self.buffer);
@@ -156,6 +162,13 @@ impl<T: Batch, B: Buffer> BatchBuilder<T, B> {
     #[must_use]
     pub fn into_buffer(self) -> B {
         self.buffer
+    }
+
+    /// Returns true if an item of `len` bytes would fit in the place of all others.
+    #[cold]
+    fn fits_alone(&mut self, len: usize) -> bool {
+        let items_len = self.bytes().len().saturating_sub(Self::EMPTY_LEN);
+        self.reserve(len.saturating_sub(items_len)).is_ok()
     }
 
     /// Reserves `len` more bytes in the frame.

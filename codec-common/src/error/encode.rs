@@ -73,10 +73,18 @@ impl EncodeReason {
 }
 
 /// The error of encoding a message: the reason and the name of the field. The output is unchanged.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, Eq)]
 pub struct EncodeError {
     at: FieldRef,
     reason: EncodeReason,
+    is_full: bool,
+}
+
+// A program that compares an error with one of its own knows only the reason and the field.
+impl PartialEq for EncodeError {
+    fn eq(&self, other: &Self) -> bool {
+        self.at == other.at && self.reason == other.reason
+    }
 }
 
 impl EncodeError {
@@ -84,7 +92,7 @@ impl EncodeError {
     #[cold]
     #[must_use]
     pub const fn new(reason: EncodeReason, at: FieldRef) -> Self {
-        Self { at, reason }
+        Self { at, reason, is_full: matches!(reason, EncodeReason::Full { .. } | EncodeReason::SessionFull) }
     }
 
     /// Creates an [`EncodeReason::TooLong`].
@@ -123,7 +131,14 @@ impl EncodeError {
     /// and put the message into the next one. Also returns true if a [session is full](EncodeReason::SessionFull).
     #[must_use]
     pub const fn is_full(&self) -> bool {
-        matches!(self.reason, EncodeReason::Full { .. } | EncodeReason::SessionFull)
+        self.is_full
+    }
+
+    /// Sets `is_full`, for Fila's batches. Programs match on their reasons, so those cannot become `Full`.
+    #[doc(hidden)]
+    #[must_use]
+    pub const fn with_full(self, is_full: bool) -> Self {
+        Self { is_full, ..self }
     }
 
     /// Creates an [`EncodeReason::BadValue`].

@@ -51,6 +51,40 @@ fn a_frame_is_never_longer_than_the_peer_accepts() {
 }
 
 #[test]
+fn a_batch_is_full_only_for_an_item_that_fits_an_empty_one() {
+    let name = "x".repeat(100);
+    for (max_frame, buffer_len) in [(80, 500), (500, 84), (80, 70), (70, 80)] {
+        let push = |items: u128, name_len: usize| {
+            let mut space = vec![0; buffer_len];
+            let max = MaxFrame::advertised(max_frame).unwrap();
+            let mut batch = BatchBuilder::<Ack, _>::new(SliceBuffer::new(&mut space), ID, max).unwrap();
+            (0..items).for_each(|number| batch.push(&item(number)).unwrap());
+            batch.push(&AckItem { queue: name[..name_len].into(), ..item(9) })
+        };
+        for name_len in 10..100 {
+            let alone = push(0, name_len);
+            assert!(!alone.is_err_and(|error| error.is_full()));
+            let error = push(2, name_len).unwrap_err();
+            assert_eq!((error.reason().name(), error.is_full()), ("buffer_too_small", alone.is_ok()));
+        }
+        assert!(push(0, 10).is_ok() && push(0, 99).is_err());
+    }
+}
+
+#[cfg(feature = "alloc")]
+#[test]
+fn a_batch_with_the_most_items_is_full() {
+    let mut batch = BatchBuilder::<Delivery, _>::new(Vec::new(), ID, MaxFrame::DEFAULT).unwrap();
+    let message = DeliveredMessage::default();
+    let error = std::iter::repeat_with(|| batch.push(&message)).find_map(Result::err).unwrap();
+    assert_eq!((batch.len(), error.reason().name(), error.is_full()), (65_535, "too_many_items", true));
+    assert_eq!(error, fila_codec::EncodeError::new(error.reason(), error.at()));
+    let payload = vec![0; MaxFrame::DEFAULT.get().try_into().unwrap()];
+    let long = DeliveredMessage { payload: payload[..].into(), ..message };
+    assert!(!batch.push(&long).unwrap_err().is_full());
+}
+
+#[test]
 fn a_full_buffer_keeps_the_batch_valid() {
     let result = EnqueueItemResult { error_code: ErrorCode::Ok, message_id: Uuid::nil(), duplicate: false };
     // The header, the count, one item, and the count of the route hints.
