@@ -15,7 +15,7 @@ use crate::{Envelope, HeaderValue, Identity, Mapped, Report, Timestamp, Why, amq
 /// | GUID | header `bmq.guid` |
 /// | payload | payload |
 /// | property `gobridge.subject` (STRING) | subject, no header |
-/// | other properties | headers of the same name. BOOL becomes true or false; CHAR, SHORT, INT32 and INT64 numbers; STRING text, or bytes if it is not UTF-8; BINARY bytes. Names that start with `x-bridge.` or `bmq.`, or are not UTF-8, are left out |
+/// | other properties | headers of the same name. BOOL becomes true or false; CHAR a number from 0 to 255, so Java's byte -1 becomes 255; SHORT, INT32 and INT64 signed numbers; STRING text, or bytes if it is not UTF-8; BINARY bytes. Names that start with `x-bridge.` or `bmq.`, or are not UTF-8, are left out |
 /// | queue URI | header `bmq.queue`. It is never the subject |
 /// | receive time | creation time, as BlazingMQ messages have none |
 #[must_use]

@@ -42,6 +42,9 @@ pub struct BmqSender {
 /// A message has at most 255 properties. If there are more, the same ones are kept as for SQS. Names have 1
 /// to 4095 bytes and start with an ASCII letter or digit; others are left out.
 ///
+/// The syntax of the URI is not checked, and the broker refuses a name such as `bmq://sensors/plant/7`. If an address
+/// template builds it from headers, check it with `bmq_codec::QueueUri::parse`.
+///
 /// # Errors
 /// - [`Code::InvalidTopic`]: there is no queue.
 /// - [`Code::InvalidPayload`]: the payload is empty.
