@@ -2,7 +2,8 @@
 
 use super::{AnyEvent, AnyMessage, AnyOption, interbroker};
 use crate::schema::{
-    AuthenticationMessage, ControlMessage, ElectorMessage, NegotiationMessage, Part as _, Shape, generate,
+    AuthenticationMessage, ControlMessage, ElectorMessage, NegotiationMessage, Part as _, Schema as _, Shape,
+    generate, is_negotiation,
 };
 use crate::{
     AckMessage, AckStatus, ConfirmMessage, CorrelationId, Dialect, EncodingType, EventType, MessageGuid,
@@ -13,8 +14,18 @@ use alloc::vec;
 use alloc::vec::Vec;
 use arbitrary::{Arbitrary, Result, Unstructured};
 
+const WITH_SCHEMA: [EventType; 3] = [EventType::CONTROL, EventType::AUTHENTICATION, EventType::ELECTOR];
+
+const BETWEEN_BROKERS: [EventType; 5] = [
+    EventType::CLUSTER_STATE,
+    EventType::STORAGE,
+    EventType::RECOVERY,
+    EventType::PARTITION_SYNC,
+    EventType::REPLICATION_RECEIPT,
+];
+
 impl<'a> Arbitrary<'a> for AnyEvent {
-    /// Returns any event. Schema messages and the bodies of events between brokers are random bytes.
+    /// Returns any valid event. Only the records and chunks in STORAGE, PARTITION_SYNC and RECOVERY events are random bytes.
     fn arbitrary(u: &mut Unstructured<'a>) -> Result<Self> {
         Ok(match u.int_in_range(0..=10u8)? {
             0..=2 => Self::Put(dialect(u)?, some(u, |u| message(u, false))?),
@@ -23,12 +34,12 @@ impl<'a> Arbitrary<'a> for AnyEvent {
             6 => Self::Confirm(some(u, confirm)?),
             7 => Self::Reject(some(u, reject)?),
             8 => {
-                let kind = *u.choose(&[EventType::CONTROL, EventType::AUTHENTICATION, EventType::ELECTOR])?;
-                let json = kind != EventType::ELECTOR && u.arbitrary()?;
-                let encoding = if json { EncodingType::JSON } else { EncodingType::BER };
-                Self::Schema(kind, encoding, u.arbitrary()?)
+                let event_type = *u.choose(&WITH_SCHEMA)?;
+                let wants_json = u.arbitrary()?;
+                let event = Self::of_type(event_type, u)?;
+                if wants_json { in_json(&event).unwrap_or(event) } else { event }
             }
-            9 => Self::Carried(EventType(*u.choose(&[6, 8, 9, 10, 14, 16, 63])?), u.arbitrary()?),
+            9 => Self::of_type(*u.choose(&BETWEEN_BROKERS)?, u)?,
             _ => Self::Heartbeat(u.arbitrary()?),
         })
     }
@@ -79,6 +90,20 @@ impl AnyEvent {
         let event_type = EventType::CLUSTER_STATE;
         Ok(Self::Carried(event_type, interbroker::body(event_type, path, u)?))
     }
+}
+
+/// Converts the message of an event to JSON; `None` if it has no such form. Election messages are always in BER.
+fn in_json(event: &AnyEvent) -> Option<AnyEvent> {
+    let AnyEvent::Schema(event_type, _, ber) = event else { return None };
+    let json = match *event_type {
+        EventType::AUTHENTICATION => AuthenticationMessage::from_ber(ber).ok()?.to_json(),
+        EventType::CONTROL if is_negotiation(EncodingType::BER, ber) => {
+            NegotiationMessage::from_ber(ber).ok()?.to_json()
+        }
+        EventType::CONTROL => ControlMessage::from_ber(ber).ok()?.to_json(),
+        _ => return None,
+    };
+    Some(AnyEvent::Schema(*event_type, EncodingType::JSON, json.ok()?.into_bytes()))
 }
 
 /// One or more values.

@@ -4,6 +4,7 @@ codec_testkit::count_allocations!();
 
 mod all_oracles;
 mod bmq_control;
+mod bmq_generated;
 mod bmq_properties;
 mod bridge_messagex;
 mod bridge_oracles;

@@ -22,7 +22,7 @@ pub(super) fn events(data: &[u8]) {
     let mut u = Unstructured::new(data);
     // The second event may run out of bytes, which makes its values 0.
     for _ in 0..2 {
-        let Ok(event) = AnyEvent::arbitrary(&mut u) else { return };
+        let Ok(event) = draw(&mut u) else { return };
         let mut bytes = ENGINES.with_borrow_mut(|(deflater, inflater)| {
             let bytes = build(&event, deflater);
             compare(&event, &bytes, inflater);
@@ -38,11 +38,39 @@ pub(super) fn events(data: &[u8]) {
     }
 }
 
+/// Returns a valid event, or one with a random body. A changed byte alone would not reach all errors of such bodies.
+fn draw(u: &mut Unstructured<'_>) -> arbitrary::Result<AnyEvent> {
+    let event = AnyEvent::arbitrary(u)?;
+    assert_valid(&event);
+    Ok(match event {
+        AnyEvent::Schema(event_type, encoding, _) if u.arbitrary()? => {
+            AnyEvent::Schema(event_type, encoding, u.arbitrary()?)
+        }
+        AnyEvent::Carried(event_type, _) if u.arbitrary()? => {
+            // The last two types are not assigned.
+            AnyEvent::Carried(*u.choose(&[event_type, EventType(16), EventType(63)])?, u.arbitrary()?)
+        }
+        event => event,
+    })
+}
+
+/// Checks that a generated event has an assigned type, and that its body can be read to the end.
+fn assert_valid(event: &AnyEvent) {
+    let bytes = event.bytes().expect("a generated event can be built");
+    let decoded = Event::decode(&bytes).expect("a built event can be read");
+    assert!(EventType::ALL.contains(&decoded.event_type()), "{event:?}");
+    // `compare` reads the messages of the other events, each in its dialect.
+    if matches!(event, AnyEvent::Schema(..) | AnyEvent::Carried(..)) {
+        assert_eq!(decoded.inspect(Strictness::default(), &mut ()), Ok(()), "{event:?}");
+    }
+}
+
 /// Checks that the generator for one type of event, which `wirescope gen` uses, makes a valid event of that type.
 pub(super) fn event_of_type(data: &[u8]) {
     let mut u = Unstructured::new(data);
     let Ok(&event_type) = u.choose(EventType::ALL) else { return };
     let Ok(event) = AnyEvent::of_type(event_type, &mut u) else { return };
+    assert_valid(&event);
     let bytes = event.bytes().expect("a generated event can be built");
     let decoded = Event::decode(&bytes).expect("a built event can be read");
     assert!(decoded.event_type() == event_type && decoded.body().is_ok(), "{event:?}");
