@@ -14,26 +14,75 @@ use crate::{EncodeError, limits::Limits};
 /// The maximum number of bytes to reserve for the rest of a frame.
 const RESERVE: usize = 64 * 1024;
 
+/// The longest frame whose memory the read buffer always keeps.
+const KEPT_BYTES: usize = 128 * 1024;
+
+/// The most that one frame counts for the usual length. This limits the memory of a connection that falls idle.
+const MAX_USUAL_BYTES: usize = 2 << 20;
+
 /// Frames as [`Bytes`], for `tokio_util::codec::{Framed, FramedRead, FramedWrite}`.
 ///
 /// Decoding splits each complete frame, including its prefix, from the input without a copy. Encoding accepts
 /// exactly one frame, as [`Bytes`] or `&[u8]`.
 ///
 /// After a fatal error, all calls return the same error. After any other error, the next call returns the
-/// next frame. `FramedRead` ends its stream once after each error, so poll it again.
+/// next frame. But `Framed` ends its stream after each error, and if you poll it again, it waits for the socket
+/// before it decodes the frames that it has. So continue with `Framed::from_parts(framed.into_parts())`.
+/// Each codec's own `FrameCodec` has an example.
+///
+/// The read buffer gives back the memory of a frame over 128 KiB once you have dropped that frame, unless frames
+/// of that length are usual on this stream and shorter than 8 MiB. The write buffer keeps its memory: after
+/// sending a long frame, you can replace it through `write_buffer_mut`.
 pub struct FrameCodec<H> {
     limits: Limits,
     send_limits: Limits,
     offset: u64,
     failed: Option<FrameError>,
+    lengths: Lengths,
     header: PhantomData<fn() -> H>,
+}
+
+/// Decides when the read buffer gives its memory back. A `BytesMut` does not show how much it owns.
+#[derive(Clone, Copy)]
+struct Lengths {
+    /// The longest frame since the buffer was last replaced.
+    longest: usize,
+    /// A moving average, in which the last frame counts for a sixteenth.
+    usual: usize,
+}
+
+impl Lengths {
+    const NONE: Self = Self { longest: 0, usual: 0 };
+
+    fn count(&mut self, len: usize) {
+        self.longest = self.longest.max(len);
+        self.usual = self.usual.saturating_sub(self.usual / 16).saturating_add(len.min(MAX_USUAL_BYTES) / 16);
+    }
+
+    /// Moves an incomplete frame to a new buffer, if the old one has grown for an unusually long frame.
+    fn release(&mut self, buffer: &mut BytesMut) {
+        if self.longest > KEPT_BYTES && self.longest / 4 >= self.usual {
+            self.longest = 0;
+            // `Framed` reads only as much as fits, so a buffer without room would make its reads tiny.
+            let mut smaller = BytesMut::with_capacity(buffer.len().max(RESERVE));
+            smaller.extend_from_slice(buffer);
+            *buffer = smaller;
+        }
+    }
 }
 
 impl<H> FrameCodec<H> {
     /// Creates a codec for a new stream, with the same limits for both directions.
     #[must_use]
     pub const fn new(limits: Limits) -> Self {
-        Self { limits, send_limits: limits, offset: 0, failed: None, header: PhantomData }
+        Self {
+            limits,
+            send_limits: limits,
+            offset: 0,
+            failed: None,
+            lengths: Lengths::NONE,
+            header: PhantomData,
+        }
     }
 
     /// Returns the limits for received frames.
@@ -72,6 +121,7 @@ impl<H> Clone for FrameCodec<H> {
             send_limits: self.send_limits,
             offset: self.offset,
             failed: self.failed,
+            lengths: self.lengths,
             header: PhantomData,
         }
     }
@@ -119,7 +169,10 @@ impl<H: FrameHeader> Decoder for FrameCodec<H> {
         if let Some(error) = self.failed {
             return Err(error.into());
         }
-        let Some(prefix) = src.first_chunk::<PREFIX>() else { return Ok(None) };
+        let Some(prefix) = src.first_chunk::<PREFIX>() else {
+            self.lengths.release(src);
+            return Ok(None);
+        };
         let len = match frame_len::<H>(*prefix, &self.limits) {
             Ok(len) => len,
             Err(reason) => {
@@ -128,10 +181,12 @@ impl<H: FrameHeader> Decoder for FrameCodec<H> {
         };
         let missing = len.saturating_sub(src.len());
         if missing > 0 {
+            self.lengths.release(src);
             src.reserve(missing.min(RESERVE));
             return Ok(None);
         }
         let frame = src.split_to(len);
+        self.lengths.count(len);
         let start = self.offset;
         self.offset = start.wrapping_add(lossless(len));
         Frame::checked::<H>(&frame, start)?;

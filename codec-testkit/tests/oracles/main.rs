@@ -9,6 +9,7 @@ mod bmq_properties;
 mod bridge_messagex;
 mod bridge_oracles;
 mod fila_oracles;
+mod framed;
 #[cfg(feature = "inspector")]
 mod gobridge_cases;
 mod mx_oracles;
