@@ -16,6 +16,26 @@ use crate::workspace::Workspace;
 /// The address in the commands of the guide.
 const ADDRESS: &str = "127.0.0.1:30114";
 
+/// Runs the guide's client on smol, next to a task that must get a turn in each round of the loop.
+const ON_SMOL: &str = r#"
+fn main() -> Result<(), Box<dyn std::error::Error>> {
+    let socket = Async::new(TcpStream::connect(std::env::args().nth(1).ok_or("expected an address")?)?)?;
+    let start = Instant::now();
+    let mut connection = echo::new_client(start)?;
+    let executor = smol::LocalExecutor::new();
+    smol::block_on(executor.run(async {
+        while let Some(mut wait) = connection.wait(start.elapsed())? {
+            let neighbour = executor.spawn(async {});
+            transfer_on_smol(&mut wait, &socket, start).await;
+            drop(wait);
+            assert!(neighbour.is_finished(), "the loop starves other tasks");
+            echo::handle_events(&mut connection);
+        }
+        Ok(())
+    }))
+}
+"#;
+
 /// A program of the guide, which is stopped when this is dropped.
 struct Program {
     /// The process.
@@ -81,10 +101,12 @@ pub(crate) fn check(ws: &Workspace) -> Result<()> {
 
     let mut server = start("server")?;
     server.expect_output(shown("server")?)?;
-    let mut client = start("client")?;
-    client.expect_output(shown("client")?)?;
-    client.expect_end()?;
-    server.expect_output(&"confirmed\n".repeat(3))?;
+    for name in ["client", "on_smol"] {
+        let mut client = start(name)?;
+        client.expect_output(shown("client")?)?;
+        client.expect_end()?;
+        server.expect_output(&"confirmed\n".repeat(3))?;
+    }
     drop(server);
 
     // The first connection of the second client is lost at once.
@@ -99,9 +121,8 @@ pub(crate) fn check(ws: &Workspace) -> Result<()> {
 
 /// Writes each block of Rust to the file that its first line names. Other blocks become modules of the library.
 fn write_crate(ws: &Workspace, blocks: &[Block], folder: &Path) -> Result<()> {
-    let dependencies =
-        blocks.iter().find(|block| block.language == "toml").context("the guide has no manifest")?;
-    let mut dependencies = dependencies.text.clone();
+    let manifest = blocks.iter().filter(|block| block.language == "toml");
+    let mut dependencies: String = manifest.map(|block| block.text.as_str()).collect();
     for name in ["bmq-codec", "codec-io"] {
         let git = format!(r#"{name} = {{ git = "file:///path/to/broker-codecs""#);
         ensure!(dependencies.contains(&git), "the guide's manifest lacks `{git}`");
@@ -117,6 +138,9 @@ fn write_crate(ws: &Workspace, blocks: &[Block], folder: &Path) -> Result<()> {
             None => modules += &format!("pub mod block_{number} {{\n{}}}\n", block.text),
         }
     }
+    let smol = blocks.iter().find(|block| block.text.contains("fn transfer_on_smol"));
+    let smol = &smol.context("the guide has no loop for smol")?.text;
+    write(&folder.join("src/bin/on_smol.rs"), &format!("{smol}{ON_SMOL}"))?;
     let library = folder.join("src/lib.rs");
     write(&library, &(fs::read_to_string(&library)? + &modules))
 }

@@ -36,6 +36,9 @@
 //! Requests wait until you have answered [`Connect`](ServerEvent::Connect). [Deliver](Output::deliver) messages only while the
 //! connection [has room](super::Connection::has_room), so that it still reads the acknowledgements.
 //!
+//! A client of the deployed layout has one subscription at a time. If you accept its second `Consume`, the first one ends, and
+//! you get [`Cancel`](ServerEvent::Cancel) for it.
+//!
 //! # Limits
 //!
 //! | [limit](super::SessionLimits) | beyond it |
