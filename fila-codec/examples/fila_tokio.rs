@@ -8,6 +8,7 @@
 //! The arguments are `ADDRESS[,ADDRESS...] [COUNT [MILLISECONDS]]`. The worker sends itself `COUNT` messages
 //! (1,000) over the queue `greetings`, and ends when it has them all. With a count of 0 it works until Ctrl-C or
 //! SIGTERM. Each job takes `MILLISECONDS` (0). After an error, it finishes its jobs before it exits.
+//! The job of a message with the text `fail once` fails in its first attempt.
 #![allow(clippy::arithmetic_side_effects, reason = "an example")]
 
 mod greetings;
@@ -44,6 +45,9 @@ static START: LazyLock<Instant> = LazyLock::new(Instant::now);
 /// The work for one message. Another worker can get the same message, so this must be repeatable.
 async fn job(message: OwnedMessage, time: Duration) -> io::Result<()> {
     sleep(time).await;
+    if message.payload == "fail once" && message.attempt_count == 0 {
+        return Err(io::Error::other("the message asks for a failure"));
+    }
     eprintln!("done: {}", message.message_id);
     Ok(())
 }
@@ -96,6 +100,8 @@ struct Worker {
     api_key: Option<String>,
     consume: Option<RequestId>,
     creation: Option<RequestId>,
+    /// True if the last node belongs to a cluster.
+    is_cluster: bool,
     /// True once a node has shown that the queue exists.
     has_seen_queue: bool,
     /// True if the current node does not deliver the messages of the queue.
@@ -195,9 +201,10 @@ impl Worker {
     fn handle(&mut self, event: ClientEvent<'_>, session: &mut Output) -> Result<()> {
         match event {
             ClientEvent::Connected(node) if self.consume.is_none() && !self.is_ending() => {
+                self.is_cluster = node.node_id != 0;
                 let queue = QUEUE.into();
                 // A single server accepts a `Consume` even if the queue does not exist. A cluster reports that.
-                if node.node_id == 0 {
+                if !self.is_cluster {
                     session.send(&CreateQueue { name: queue, ..CreateQueue::default() })?;
                 }
                 self.consume = Some(session.send(&Consume { queue, credit: 100, ..Consume::default() })?);
@@ -277,8 +284,14 @@ impl Worker {
 
     fn settle(&mut self, message: Unsettled, result: io::Result<()>, session: &mut Output) {
         self.in_hand.remove(&message.id());
+        // A failed job is not remembered, because it must run again.
         if let Err(error) = result {
-            // A failed job is not remembered, because it must run again.
+            eprintln!("failed: {}: {error}", message.id());
+            // A cluster does not deliver a message again after a `Nack`, but it does when the lease ends. Without an
+            // answer, the credit of the message does not return by itself.
+            if self.is_cluster {
+                return session.grant(message.subscription(), 1);
+            }
             return session.nack(message, &error.to_string());
         }
         if self.done.len() == MAX_DONE

@@ -59,6 +59,7 @@
 //! | Only the first item of a batch is kept. | Send one message in each `Enqueue`. The session refuses more, and settles one at a time. |
 //! | A former leader drops its consumers without a sign. | Call [`set_idle_interval`](Output::set_idle_interval), and follow the [advice](crate::message::Error::advice) of `NotLeader`. |
 //! | The leader answers a successful `ack` with `MessageNotFound`. | Do not treat [`NotSettled`](ClientEvent::NotSettled) with this code as an error. |
+//! | **After a [`nack`](Output::nack), the message is not delivered again.** | Drop the [`Unsettled`] of a failed job, and [`grant`](Output::grant) one credit. The message returns when its lease ends. |
 //! | `ack`s are answered slowly, and a new leader delivers all unacknowledged messages again. | Remember the ids of recent jobs. Do not run a copy, and acknowledge it if the first `ack` failed. |
 
 mod answers;

@@ -2,11 +2,12 @@
 
 use std::io::{Read, Write};
 use std::net::TcpListener;
+use std::ops::Range;
 use std::thread;
 use std::time::{Duration, Instant};
 
 use fila_codec::message::{
-    AckResult, ConsumeOk, CreateQueueResult, DeliveredMessage, EnqueueItemResult, EnqueueResult,
+    AckResult, ConsumeOk, CreateQueueResult, DeliveredMessage, EnqueueItemResult, EnqueueResult, NackResult,
 };
 use fila_codec::session::server::{Output, ServerEvent, Settings, accept};
 use fila_codec::session::{Connection, Progress};
@@ -14,6 +15,9 @@ use fila_codec::{ErrorCode, RequestId, Uuid};
 
 /// The id of the message that the example sends to itself. Its delivery ends the example.
 const GREETING: u128 = 0xffff_ffff;
+
+/// The credit of the example's subscription.
+const CREDIT: u32 = 100;
 
 /// A node that holds back the example's greeting until all other jobs are acknowledged.
 #[derive(Default)]
@@ -31,6 +35,9 @@ struct Node {
     /// The names of the `Consume` and `CreateQueue` requests.
     requests: Vec<&'static str>,
     acks: Vec<u128>,
+    /// The attempts that are still to come of the jobs that fail once.
+    attempts: Range<u32>,
+    nacks: usize,
 }
 
 impl Node {
@@ -122,12 +129,37 @@ impl Node {
                 session
                     .accept(request, &AckResult { results: vec![ErrorCode::Ok; ack.items.len()][..].into() });
             }
+            ServerEvent::Nack(request, nack) => {
+                self.nacks += nack.items.len();
+                let results = vec![ErrorCode::Ok; nack.items.len()];
+                session.accept(request, &NackResult { results: results[..].into() });
+            }
             other => other.refuse(session, ErrorCode::Forbidden, "not scripted"),
         }
+        self.deliver_next_attempt(session);
         if self.jobs.is_empty()
             && let Some(greeting) = self.greeting.take()
         {
             self.deliver(GREETING, &greeting, session);
+        }
+    }
+
+    /// Spends the whole credit on jobs that fail once. Their leases end when all of that credit has come back.
+    fn deliver_next_attempt(&mut self, session: &mut Output) {
+        if let Some(subscription) = self.subscription
+            && session.credit(subscription) == Some(CREDIT)
+            && let Some(attempt_count) = self.attempts.next()
+        {
+            self.jobs = (1..=CREDIT.into()).collect();
+            for id in &self.jobs {
+                let message = DeliveredMessage {
+                    message_id: Uuid::from_u128(*id),
+                    payload: b"fail once"[..].into(),
+                    attempt_count,
+                    ..Default::default()
+                };
+                assert!(session.deliver(subscription, &message).unwrap());
+            }
         }
     }
 
@@ -191,6 +223,17 @@ fn the_worker_runs_no_job_twice_after_a_change_of_leader() {
         assert_eq!(node.run("fila_tokio", &["1", milliseconds]), [1, 2, GREETING]);
         node.acks.sort_unstable();
         assert_eq!(node.acks, [1, 2, GREETING]);
+    }
+}
+
+#[test]
+#[ignore = "needs the built examples: cargo xtask test --only programs"]
+fn the_worker_runs_failed_jobs_again_and_rejects_them_only_on_a_single_server() {
+    for (id, nacks) in [(0, 100), (1, 0)] {
+        let mut node = Node { id, attempts: 0..2, ..Node::default() };
+        let jobs: Vec<_> = (1..=CREDIT.into()).chain([GREETING]).collect();
+        assert_eq!(node.run("fila_tokio", &["1"]), jobs);
+        assert_eq!(node.nacks, nacks);
     }
 }
 
