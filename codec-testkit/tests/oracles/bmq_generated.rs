@@ -22,7 +22,8 @@ fn arbitrary_events_are_valid_and_have_every_type_and_encoding() {
         match decoded.body().unwrap() {
             Body::Control(schema) | Body::Authentication(schema) | Body::Elector(schema) => {
                 schema.message(&mut Vec::new(), &mut refuse).unwrap();
-                json_types.extend((schema.encoding() == EncodingType::JSON).then_some(decoded.event_type().0));
+                json_types
+                    .extend((schema.encoding() == EncodingType::JSON).then_some(decoded.event_type().0));
             }
             Body::ClusterState(record) => drop(record.message(&mut refuse).unwrap()),
             _ => {}
