@@ -93,7 +93,7 @@ pub struct State {
     pub frozen_node: Option<usize>,
     /// True while the broker rests for a second after each read.
     pub is_slow: bool,
-    /// The time that a node takes for each message, so that the acknowledgements of a batch come one by one.
+    /// The time that a node takes for three messages, so that the acknowledgements of a batch come in small groups.
     pub storing_time: Duration,
     /// True while the broker rests for a second after each write.
     pub writes_slowly: bool,
@@ -206,7 +206,7 @@ struct Connection {
     closed_ids: BTreeSet<u32>,
     opens: Vec<(String, Unanswered)>,
     puts: Vec<Put>,
-    /// The time from which the node stores the next message.
+    /// The time from which the node stores the next messages.
     next_store: Instant,
     confirms: Vec<(String, MessageGuid)>,
 }
@@ -483,15 +483,21 @@ impl Connection {
         }
     }
 
+    /// Returns the messages that the node stores now.
+    fn take_puts(&mut self, storing_time: Duration) -> Vec<Put> {
+        if storing_time.is_zero() {
+            return std::mem::take(&mut self.puts);
+        }
+        if self.puts.is_empty() || Instant::now() < self.next_store {
+            return Vec::new();
+        }
+        self.next_store = Instant::now() + storing_time;
+        self.puts.drain(..self.puts.len().min(3)).collect()
+    }
+
     /// Does the work for which a node needs the others.
     fn use_cluster(&mut self, state: &mut State) {
-        for put in std::mem::take(&mut self.puts) {
-            if Instant::now() < self.next_store {
-                self.puts.push(put);
-                continue;
-            }
-            self.next_store = Instant::now() + state.storing_time;
-            let Put { uri, request, bytes, is_unmatched, .. } = put;
+        for Put { uri, request, bytes, is_unmatched, .. } in self.take_puts(state.storing_time) {
             let queue = state.queue(&uri);
             let is_new = !queue.has(request.guid()) && !is_unmatched;
             if is_new && queue.fault == Fault::IsFull {
