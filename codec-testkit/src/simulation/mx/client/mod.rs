@@ -393,6 +393,10 @@ impl World {
             self.model.connection.is_suspect = false;
             if frame.is_empty() {
                 arrived.push(self.peer.wire.pop_front().unwrap().1);
+                // It must be the last frame of this read, or its event could not be told from that of the next.
+                if arrived.last().is_some_and(|meaning| self.may_be_ignored(meaning)) {
+                    break;
+                }
             }
         }
         trace::report(Step::Received(&bytes, self.now));
@@ -401,8 +405,21 @@ impl World {
         assert!(self.output.deadline().is_none_or(|deadline| deadline >= self.now), "a timer did not run");
     }
 
+    /// Returns true for a refusal to restore a consumer that the session may have stopped waiting for. It does that
+    /// after the timeout, if an earlier `CONSUME` has turned out to have started the consumer.
+    fn may_be_ignored(&self, meaning: &Meaning) -> bool {
+        let (Model { connection, uncertain, .. }, timeout) = (&self.model, self.settings.timeout);
+        let Meaning::Response(id, false) = meaning else { return false };
+        let may_be_late = !timeout.is_zero() && self.now >= connection.started + timeout;
+        may_be_late && connection.restoring.get(id).is_some_and(|queue| uncertain.contains(queue))
+    }
+
     /// Expects the event for each frame that has arrived, and then only the results of timers.
-    fn take_events(&mut self, arrived: Vec<Meaning>) {
+    fn take_events(&mut self, mut arrived: Vec<Meaning>) {
+        let mut refused = match arrived.pop_if(|last| self.may_be_ignored(last)) {
+            Some(Meaning::Response(id, _)) => self.model.connection.restoring.remove(&id),
+            _ => None,
+        };
         let mut is_damaged = false;
         for meaning in arrived {
             if !self.model.connection.is_over && !is_damaged {
@@ -421,6 +438,10 @@ impl World {
                     model.connection.is_suspect = true;
                 }
                 Ok(Some(event)) => panic!("nothing caused {event:?}"),
+                Err(Error::NotRestored { queue, .. }) => {
+                    model.wanted.remove(&queue);
+                    assert_eq!(refused.take(), Some(queue));
+                }
                 end => break end.err(),
             }
         };
