@@ -189,7 +189,7 @@ impl Options {
     /// order, so that no delivery counts as a failed attempt. Jobs that it has received from the old node can run again.
     ///
     /// **A move can store one message of each queue twice.** Each queue repeats its oldest message under a new GUID,
-    /// and the other messages follow under their old GUIDs when that one is acknowledged. Until then, each
+    /// and the other messages follow under their old GUIDs when this trial message is acknowledged. Until then, each
     /// connection makes such a copy. The result of the send is the GUID of the last copy.
     ///
     /// Only progress starts the time again: a delivery, the answer to an open, an acknowledgement other than `UNKNOWN`,

@@ -155,7 +155,7 @@ impl ClientState {
     }
 
     /// Counts the confirmations that a lost connection has written. A later connection cannot prove that they arrived.
-    pub(crate) fn count_unproven_confirmations(&mut self) {
+    pub(crate) fn count_doubtful_confirmations(&mut self) {
         let sent = self.sent_confirmations();
         let settled = mem::replace(&mut self.connection.settled_confirmations, sent);
         let Some(drain) = &mut self.drain else { return };
@@ -163,7 +163,7 @@ impl ClientState {
         // After the disconnect was asked for, its answer decides. A failed attempt has written nothing, but the number can
         // still have grown: the session holds two confirmations of the same message as one.
         if self.connection.is_connected && self.end.is_none() {
-            self.losses.unproven_confirmations += sent.saturating_sub(settled);
+            self.losses.doubtful_confirmations += sent.saturating_sub(settled);
         }
     }
 

@@ -30,7 +30,7 @@ pub(crate) struct Losses {
     flushed: Totals,
     unheard_sends: u64,
     /// The confirmations that a lost connection may have taken with it during a drain.
-    pub(crate) unproven_confirmations: u64,
+    pub(crate) doubtful_confirmations: u64,
     /// The messages that were still in work at the end.
     pub(crate) abandoned_jobs: u64,
 }
@@ -67,7 +67,7 @@ impl Losses {
     pub(crate) fn drain(&self, confirmations: u64) -> Result<(), Error> {
         check(
             self.sends + self.unheard_sends,
-            confirmations + self.unproven_confirmations,
+            confirmations + self.doubtful_confirmations,
             self.abandoned_jobs,
         )
     }

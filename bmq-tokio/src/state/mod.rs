@@ -259,7 +259,7 @@ impl ClientState {
 
     pub(crate) fn connection_lost(&mut self) {
         self.connection.nodes_to_try = 0;
-        self.count_unproven_confirmations();
+        self.count_doubtful_confirmations();
         self.connection.is_connected = false;
         self.connection.ended += 1;
         self.flushes.connection_lost(self.connection.finished);

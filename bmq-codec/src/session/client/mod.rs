@@ -100,9 +100,9 @@
 mod errors;
 mod events;
 mod options;
-mod proof;
 mod requests;
 mod state;
+mod trial;
 
 // Rustdoc lists methods in the order of these modules. The empty lines keep rustfmt from sorting them.
 mod produce;

@@ -88,7 +88,8 @@ impl Output {
         if !queue.flags.contains(QueueFlags::WRITE) {
             return Err(Error::Usage("the queue is not open for writing"));
         }
-        let is_ready = queue.remote.stage == Stage::Ready && queue.remote.unproven == 0 && self.link.is_up();
+        let is_ready =
+            queue.remote.stage == Stage::Ready && queue.remote.awaiting_trial == 0 && self.link.is_up();
         let (deduplication, store) = (queue.deduplication, &mut self.unacknowledged);
         let (id, wants_ack) = (store.next_id(self.guard.now()), !options.is_without_ack);
         let has_new_properties = self.channel.broker.reads_new_properties && !properties.is_empty();
@@ -179,7 +180,7 @@ impl Output {
         if !self.channel.broker.reads_new_properties {
             self.fail_messages(handle, |message| message.has_new_properties);
         }
-        if self.send_probe(handle) {
+        if self.send_trial(handle) {
             return;
         }
         for id in self.backlog(handle) {

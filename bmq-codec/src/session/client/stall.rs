@@ -42,21 +42,21 @@ impl Output {
     /// The session disconnects in order, and then reports a fatal error: reconnect to the new node. It returns
     /// false and stays if the stall has ended meanwhile.
     ///
-    /// Each queue then repeats only its oldest message, under a new GUID, and the others wait for its acknowledgement. The
-    /// session takes that as proof of a quorum. **The cluster can store that message twice**. Each connection makes such a copy until
-    /// one has given the proof. [`Ack::guid`](super::Ack::guid) is that of the last copy.
+    /// Each queue then repeats only its oldest message, under a new GUID, and the others wait for the acknowledgement of this
+    /// *trial message*. **The cluster can store that message twice**. Each connection makes such a copy until a node has stored
+    /// one. [`Ack::guid`](super::Ack::guid) is that of the last copy.
     ///
-    /// **A leader without a quorum passes this test in two cases**, and the messages that follow are lost when it is
+    /// **A leader without a quorum passes this trial in two cases**, and the messages that follow are lost when it is
     /// replaced. With eventual consistency, it acknowledges every message. If the domain's configuration has
     /// `subscriptions`, it acknowledges a message that no subscription matches, also with strong consistency.
     ///
-    /// A better proof works in both cases. Before you call this method, open a queue that does not exist yet on the new
+    /// The proof of a quorum works in both cases. Before you call this method, open a queue that does not exist yet on the new
     /// connection: only a node with a quorum answers that. bmq-tokio's `prove_quorum` does so.
     pub fn leave_node(&mut self, skipped: usize) -> bool {
         if self.link != Link::Open || !self.stalls.leave(&self.channel.silence, &self.queues, skipped) {
             return false;
         }
-        self.demand_proof();
+        self.demand_trial();
         self.abandon(REASON);
         true
     }

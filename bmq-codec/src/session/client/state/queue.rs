@@ -67,7 +67,7 @@ pub(crate) struct Queue {
     /// True if the broker has had the queue on an earlier connection, which may have delivered messages.
     pub(crate) had_connection: bool,
     /// True from leaving a node until a node has stored a message that it did not know.
-    pub(crate) needs_proof: bool,
+    pub(crate) needs_trial: bool,
     pub(crate) confirmations: Confirmations,
     /// The number of subscriptions that count towards the limit.
     pub(crate) counted: usize,
@@ -110,9 +110,9 @@ pub(crate) struct Remote {
     pub(crate) stage: Stage,
     /// True if the broker has given a message an answer for which it needs its cluster.
     pub(crate) has_ack: bool,
-    /// The number of repeated messages that depend on the answer to a probe, with the probe. Unless it is 0, the
-    /// queue sends nothing.
-    pub(crate) unproven: usize,
+    /// The number of repeated messages that depend on the answer to a trial message, with that message. Unless it is 0,
+    /// the queue sends nothing.
+    pub(crate) awaiting_trial: usize,
 }
 
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]

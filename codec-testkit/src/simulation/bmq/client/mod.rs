@@ -82,7 +82,7 @@ impl World {
         match (kind % 32, handle) {
             (0..=2, _) => {
                 // A new producer had no message on the old node, although it can share the id of an older consumer.
-                peer.unproven.retain(|&queue_id| {
+                peer.awaiting_trial.retain(|&queue_id| {
                     application.queues.contains_key(&Handle { queue_id, sub_queue_id: 0 })
                 });
                 application.open(output, choice);
@@ -218,7 +218,7 @@ impl World {
         self.turn();
         assert!(self.peer.connection.has_ended, "the session leaves without a disconnect");
         self.peer.was_left = true;
-        self.peer.unproven.extend(self.application.queues.keys().map(|handle| handle.queue_id));
+        self.peer.awaiting_trial.extend(self.application.queues.keys().map(|handle| handle.queue_id));
         if reconnects {
             self.reconnect();
         }

@@ -52,7 +52,7 @@ pub struct Peer {
     /// True once the client has left a node.
     pub was_left: bool,
     /// The queues that have stored nothing since then. This node may be a leader without a quorum.
-    pub unproven: BTreeSet<u32>,
+    pub awaiting_trial: BTreeSet<u32>,
     /// The GUID, time of arrival and status of each message, by its bytes.
     pub seen: BTreeMap<Vec<u8>, (MessageGuid, Duration, AckStatus)>,
     /// A word for everything that the client sent.
@@ -207,15 +207,15 @@ impl Peer {
             is_new = seen.0 != id;
             if is_new {
                 let is_first = self.is_full || self.connection.renamed.insert(queue_id);
-                assert!(self.was_left && is_first, "only a probe may get a new GUID");
+                assert!(self.was_left && is_first, "only a trial message may get a new GUID");
                 *seen = (id, seen.1, status);
             }
         }
         if is_new && !self.is_full {
-            self.unproven.remove(&queue_id);
+            self.awaiting_trial.remove(&queue_id);
         }
         assert!(
-            is_new || !self.unproven.contains(&queue_id),
+            is_new || !self.awaiting_trial.contains(&queue_id),
             "a leader without a quorum would acknowledge this"
         );
         let (.., status) = *self.seen.entry(put.app_bytes().bytes.into()).or_insert((id, now, status));
