@@ -77,8 +77,8 @@ const CATCH_UP: usize = 16 << 20;
 /// The most bytes that are read before other tasks run.
 const IN_A_ROW: usize = 256 * 1024;
 
-/// The time without a turn that counts as a stall.
-const STALL: Duration = Duration::from_millis(50);
+/// The time without a turn after which the next one counts as late.
+const LATE_TURN: Duration = Duration::from_millis(50);
 
 const UNANSWERED: &str = "the broker did not answer the disconnect";
 const CLOSED_OFFLINE: &str = "the client was closed without a connection";
@@ -282,7 +282,7 @@ impl Driver {
         }
     }
 
-    /// Reads all bytes that have arrived. After a stall, they may contain the answers whose timeouts are due.
+    /// Reads all bytes that have arrived. After a late turn, they may contain the answers whose timeouts are due.
     async fn catch_up(
         &mut self,
         reader: &mut (impl AsyncRead + Unpin),
@@ -470,12 +470,12 @@ impl Drop for WakeAllCalls<'_> {
 
 /// Lets the runtime learn which sockets are readable. Returns a time at which that knowledge is fresh.
 async fn refresh_readiness() -> Instant {
-    // Another task can stall the thread again, but timers must run in the end.
+    // Another task can block the thread again, but timers must run in the end.
     for _ in 0..3 {
         let before = Instant::now();
         yield_now().await;
         // #[gamma::skip(cond.always_false, loop, reason = "only speed")]
-        if before.elapsed() < STALL {
+        if before.elapsed() < LATE_TURN {
             break;
         }
     }

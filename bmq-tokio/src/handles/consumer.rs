@@ -126,7 +126,7 @@ impl Consumer {
                     break Some(Err(error.clone()));
                 }
                 (None, None) => {
-                    if let Some(dropped) = slot.window.stalled.take() {
+                    if let Some(dropped) = slot.window.blocked_by.take() {
                         break Some(Err(Error::Stalled(dropped)));
                     }
                     self.ticket = Some(slot.inbox.wait(self.ticket, context.waker()));

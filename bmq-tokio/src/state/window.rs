@@ -11,8 +11,8 @@ pub(crate) struct Window {
     delivered: Amount,
     /// The dropped messages of each subscription, and whether they fill its limit.
     dropped: BTreeMap<u32, (Amount, bool)>,
-    /// The number for an error that the consumer has yet to get.
-    pub(crate) stalled: Option<u64>,
+    /// The number of dropped messages, for an `Error::Stalled` that the consumer has yet to get.
+    pub(crate) blocked_by: Option<u64>,
 }
 
 #[derive(Clone, Copy, Default)]
@@ -40,8 +40,8 @@ impl Window {
         let is_full = fills(dropped.messages, self.delivered.messages, subscription.max_unconfirmed_messages)
             || fills(dropped.bytes, self.delivered.bytes, subscription.max_unconfirmed_bytes);
         let is_new = !mem::replace(was_full, is_full) && is_full;
-        if is_new || (is_full && self.stalled.is_some()) {
-            self.stalled = Some(dropped.messages);
+        if is_new || (is_full && self.blocked_by.is_some()) {
+            self.blocked_by = Some(dropped.messages);
         }
         is_new
     }
@@ -79,14 +79,14 @@ mod tests {
     #[test]
     fn later_drops_update_an_error_that_waits_but_cause_no_second_one() {
         let mut window = filled();
-        assert_eq!((window.dropped(&limit(10), 1), window.stalled.take()), (false, Some(10)));
-        assert_eq!((window.dropped(&limit(10), 1), window.stalled), (false, None));
+        assert_eq!((window.dropped(&limit(10), 1), window.blocked_by.take()), (false, Some(10)));
+        assert_eq!((window.dropped(&limit(10), 1), window.blocked_by), (false, None));
     }
 
     #[test]
     fn a_drop_for_another_subscription_leaves_the_error_alone() {
         let mut window = filled();
         window.dropped(&Subscription { id: 7, ..limit(10) }, 1);
-        assert_eq!(window.stalled, Some(9));
+        assert_eq!(window.blocked_by, Some(9));
     }
 }

@@ -25,8 +25,8 @@ struct Tricks {
     injected: VecDeque<u8>,
     /// True if a flush never ends, although the bytes arrive.
     hangs_in_flush: bool,
-    /// The time for which the thread stalls in the next flush.
-    stall_in_flush: Duration,
+    /// The time for which the thread is blocked in the next flush.
+    block_in_flush: Duration,
 }
 
 struct Socket(DuplexStream, Arc<Mutex<Tricks>>);
@@ -57,7 +57,7 @@ impl AsyncWrite for Socket {
 
     fn poll_flush(self: Pin<&mut Self>, cx: &mut Context) -> Poll<io::Result<()>> {
         let mut tricks = self.1.lock().unwrap();
-        let _ = pin!(advance(std::mem::take(&mut tricks.stall_in_flush))).poll(cx);
+        let _ = pin!(advance(std::mem::take(&mut tricks.block_in_flush))).poll(cx);
         if tricks.hangs_in_flush { Poll::Pending } else { Poll::Ready(Ok(())) }
     }
 
@@ -94,7 +94,7 @@ async fn all_answers_in_the_socket_beat_their_timeouts_even_after_a_second_stall
     tokio::spawn(async move {
         sleep_until(due).await;
         let_others_run().await;
-        // The thread stalls while the driver yields. The input stays hidden until the driver has yielded again.
+        // The thread is blocked while the driver yields. The input stays hidden until the driver has yielded again.
         advance(SECOND / 10).await;
         tokio::task::yield_now().await;
         let_others_run().await;
@@ -136,7 +136,7 @@ async fn a_confirmation_that_the_broker_has_got_is_not_taken_back() {
         sleep(SECOND).await;
         *tricks.lock().unwrap() = match is_answered {
             true => Tricks { hangs_in_flush: true, ..Tricks::default() },
-            false => Tricks { hides_input: true, stall_in_flush: SECOND * 60, ..Tricks::default() },
+            false => Tricks { hides_input: true, block_in_flush: SECOND * 60, ..Tricks::default() },
         };
         job.confirm();
         assert_eq!((client.close().await.is_ok(), client.counters().lost_confirmations), (is_answered, 0));

@@ -79,7 +79,7 @@
 //!
 //! A message without an acknowledgement is sent again if the broker will recognise its GUID: within the queue's
 //! deduplication time, and not in a broadcast queue. Otherwise its result is [`PutError::Unknown`]. Without heartbeats, the
-//! age of a message counts from the first time that you pass after `put`. A loop that stalls in between can repeat the
+//! age of a message counts from the first time that you pass after `put`. A loop that is blocked in between can repeat the
 //! message after the deduplication time.
 //!
 //! Confirmations wait until their queue has its subscriptions again, and the session drops the copies of their messages. A

@@ -129,7 +129,7 @@ pub struct Connection<S: Session> {
     has_events: bool,
     /// The latest time that the session was given.
     session_time: Duration,
-    /// The session's deadline when the loop was last told to read. A read that comes long after it shows a stall.
+    /// The session's deadline when the loop was last told to read. A read that comes long after it shows a late turn.
     deadline: Option<Duration>,
     timers: Timers,
     closing_timeout: Duration,

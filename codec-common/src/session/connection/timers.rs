@@ -1,15 +1,15 @@
 //! Passes the time to the session, so that no timer overtakes bytes that have already arrived.
 //!
-//! After a stall of the program, an answer may wait in the socket while its timeout is due. A loop that finds both ready,
-//! as `select!` does, could choose either. So if time has passed and the session wants input, a timer that is due waits for a
-//! last chance to read:
+//! A turn of the loop is *late* if the program has not run for a while. An answer may then wait in the socket while its timeout
+//! is due. A loop that finds both ready, as `select!` does, could choose either. So if time has passed and the session wants
+//! input, a timer that is due waits for a last chance to read:
 //!
 //! ```text
-//!           a timer is due                  a long read of a client after a stall
+//!           a timer is due                a long read of a client in a late turn
 //! Running ──────────────────► LastChance ──────────────────────────────────────► CatchingUp ◄─┐ each long read
 //!    │ ▲                          │                                                  │ │      │
 //!    │ └──────────────────────────┴── any other read, no read in time, or a limit ───┘ └──────┘
-//!    └── a long read of a client after a stall, if the loop was waiting ─► CatchingUp
+//!    └── a long read of a client in a late turn, if the loop was waiting ─► CatchingUp
 //! ```
 //!
 //! Events wait outside of `Running`, because a client runs its timers as soon as it has no more events.
@@ -24,7 +24,7 @@ pub(super) const LAST_CHANCE: Duration = Duration::from_millis(10);
 /// The length from which a read suggests that more bytes wait. TLS libraries return little more than this at once.
 const LONG_READ_BYTES: usize = 4000;
 
-/// The longest time, and the most bytes, that a client reads after a stall before its timers run. Sockets buffer less.
+/// The longest time, and the most bytes, that a client reads after a late turn before its timers run. Sockets buffer less.
 const CATCH_UP: Duration = Duration::from_millis(250);
 const CATCH_UP_BYTES: usize = 16 << 20;
 
@@ -67,7 +67,7 @@ impl<S: Session> Connection<S> {
         }
         let chance_end = match self.timers {
             Timers::LastChance(end) => end,
-            // If no time has passed, there was no stall.
+            // If no time has passed, the turn is not late.
             _ if now == previous => now,
             _ => now.saturating_add(LAST_CHANCE),
         };
@@ -84,12 +84,12 @@ impl<S: Session> Connection<S> {
 
     /// Returns the state of the timers after a read of `len` bytes.
     ///
-    /// If a stall has made a client's timer overdue, one read is not enough: the answer can be anywhere in the socket's
+    /// If a late turn has made a client's timer overdue, one read is not enough: the answer can be anywhere in the socket's
     /// buffer. But a timer that is only just due must not delay the events of a busy client.
     pub(super) fn timers_after_read(&self, len: usize) -> Timers {
         let now = self.session_time;
-        let has_stalled = self.deadline.is_some_and(|deadline| now.saturating_sub(deadline) > LAST_CHANCE);
-        if !has_stalled || len < LONG_READ_BYTES || !self.is_client() {
+        let is_late = self.deadline.is_some_and(|deadline| now.saturating_sub(deadline) > LAST_CHANCE);
+        if !is_late || len < LONG_READ_BYTES || !self.is_client() {
             return Timers::Running;
         }
         let end = match self.timers {

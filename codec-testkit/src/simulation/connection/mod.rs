@@ -38,8 +38,8 @@ enum Trouble {
     EarlyDisconnect,
     /// Cuts and reconnects, at any time.
     Outages,
-    /// These, and stalls in which calls time out.
-    Stalls,
+    /// These, and late turns, in which calls time out.
+    LateTurns,
 }
 
 /// Runs the simulation that these bytes describe.
@@ -56,8 +56,9 @@ pub fn run(data: &[u8]) {
 }
 
 fn simulate<P: Protocol>(choices: &mut Choices<'_>) {
-    use Trouble::{Close, EarlyDisconnect, HalfClose, Outages, Stalls};
-    let trouble = choices.pick(&[Trouble::None, HalfClose, Close, EarlyDisconnect, Outages, Outages, Stalls]);
+    use Trouble::{Close, EarlyDisconnect, HalfClose, LateTurns, Outages};
+    let trouble =
+        choices.pick(&[Trouble::None, HalfClose, Close, EarlyDisconnect, Outages, Outages, LateTurns]);
     trace::report(Step::Event(&(std::any::type_name::<P>(), trouble)));
     let mut world = if choices.below(2) == 0 { World::<P>::new() } else { World::ready() };
     world.answers_at_once = false;
@@ -70,15 +71,15 @@ fn simulate<P: Protocol>(choices: &mut Choices<'_>) {
             break;
         }
         step(&mut world, &mut slow_side, choices);
-        if matches!(trouble, Outages | Stalls) {
+        if matches!(trouble, Outages | LateTurns) {
             outage(&mut world, trouble, choices);
         }
         // Law 7: a server that asks for room stays within the room and one message, and its answers.
         assert!(world.server.session().fill().unsent_bytes < 700_000);
     }
     // A client that gives up still gets all results.
-    let gives_up = matches!(trouble, Outages | Stalls) && choices.below(3) == 0;
-    let mut has_late_answers = trouble == Stalls;
+    let gives_up = matches!(trouble, Outages | LateTurns) && choices.below(3) == 0;
+    let mut has_late_answers = trouble == LateTurns;
     match trouble {
         _ if gives_up => {}
         Trouble::None if choices.below(4) == 0 => {
@@ -91,7 +92,7 @@ fn simulate<P: Protocol>(choices: &mut Choices<'_>) {
         Trouble::None => end_after_all_work(&mut world),
         HalfClose | Close => end_from_the_server(&mut world, trouble, choices),
         EarlyDisconnect => disconnect_early(&mut world, choices),
-        Outages | Stalls => recover(&mut world, choices),
+        Outages | LateTurns => recover(&mut world, choices),
     }
 
     // Law 5: the end is final.
@@ -200,7 +201,7 @@ fn outage<P: Protocol>(world: &mut World<P>, trouble: Trouble, choices: &mut Cho
         255 => world.network.is_cut = true,
         254 => world.network.up.is_shut_down = true,
         253 => world.network.down.is_shut_down = true,
-        252 if trouble == Trouble::Stalls => pass(world, SECOND * choices.pick(&[5, 20, 70, 400])),
+        252 if trouble == Trouble::LateTurns => pass(world, SECOND * choices.pick(&[5, 20, 70, 400])),
         251 => assert!(call!(world.reconnect())),
         250 => {
             call!(world.client.lost(now));

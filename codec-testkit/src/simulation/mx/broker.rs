@@ -69,7 +69,7 @@ fn run_steps(first: u8, steps: &[u8]) -> (Input, Output) {
                 world.now += Duration::from_millis(choice as u64 * 40);
                 call!(output.timed_out(world.now));
             }
-            10 if action < 64 => world.stall(choice, &mut input, &mut output),
+            10 if action < 64 => world.pause_reading(choice, &mut input, &mut output),
             9 if action < 32 && choice < 32 => world.damage(step[1]),
             _ => world.receive(choice * 4, &mut input, &mut output),
         }
@@ -163,7 +163,7 @@ impl World {
     }
 
     /// Reads, and then lets time pass while the application takes no events.
-    fn stall(&mut self, choice: usize, input: &mut Input, output: &mut Output) {
+    fn pause_reading(&mut self, choice: usize, input: &mut Input, output: &mut Output) {
         self.receive(choice, input, output);
         call!(output.pause_reading());
         let time = Duration::from_millis(choice as u64 * 40);

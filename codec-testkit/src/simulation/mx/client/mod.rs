@@ -149,7 +149,7 @@ impl World {
     }
 
     /// Lets time pass while the application does not read.
-    fn stall(&mut self, choice: usize) {
+    fn pause_reading(&mut self, choice: usize) {
         self.is_reading = false;
         call!(self.output.pause_reading());
         for _ in 0..4 {
@@ -207,7 +207,7 @@ impl World {
             20 if action < 24 && !self.model.connection.is_down => self.peer.damage(choice),
             21 if choice < 40 => self.lose_connection(),
             22 => self.set_paused(choice < 100),
-            23 if choice & 7 == 0 => self.stall(choice),
+            23 if choice & 7 == 0 => self.pause_reading(choice),
             _ => self.exchange(choice),
         }
     }
