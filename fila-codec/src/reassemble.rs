@@ -149,8 +149,8 @@ impl Reassembler {
         stream.frames = stream.frames.saturating_add(1);
         let buffer = match &mut stream.state {
             State::Open(buffer) => buffer,
-            State::Draining if more => return Ok(Step::Nothing),
-            State::Draining => {
+            State::Discarding if more => return Ok(Step::Nothing),
+            State::Discarding => {
                 let frames = stream.frames;
                 self.remove(id);
                 return Ok(Step::Ended { frames, drained: true });
@@ -194,7 +194,7 @@ impl Reassembler {
         // The limits count no spare memory, so at most one unfinished operation may have it.
         let buffer = if self.open() == 0 { core::mem::take(&mut self.spare) } else { Vec::new() };
         let state =
-            if self.layout.info(header.opcode).is_some() { State::Open(buffer) } else { State::Draining };
+            if self.layout.info(header.opcode).is_some() { State::Open(buffer) } else { State::Discarding };
         self.begin_as(header, state, offset)?;
         match over(self.open(), self.limits.max_open_streams()) {
             Some(limit) => Err(self.poison(Reason::TooManyStreams { limit }, header)),
@@ -255,7 +255,7 @@ impl Reassembler {
         let more = header.continues();
         match self.streams.get(id) {
             None if !more => return Ok(()),
-            None => self.begin_as(header, State::Draining, 0)?,
+            None => self.begin_as(header, State::Discarding, 0)?,
             Some(stream) if stream.opcode == header.opcode && !more => {
                 self.remove(id);
                 return Ok(());
@@ -310,7 +310,7 @@ impl Reassembler {
         match self.streams.remove(id).map(|stream| stream.state) {
             Some(State::Open(buffer)) => self.buffered = self.buffered.saturating_sub(buffer.len()),
             Some(State::Poisoned | State::Aborted(_)) => self.poisoned = self.poisoned.saturating_sub(1),
-            Some(State::Draining) | None => {}
+            Some(State::Discarding) | None => {}
         }
     }
 

@@ -16,7 +16,7 @@ pub(super) enum State {
     /// The body, as far as it has arrived.
     Open(Vec<u8>),
     /// The opcode is unknown. The body is not kept.
-    Draining,
+    Discarding,
     /// The remaining frames are ignored.
     Poisoned,
     /// The same, but the last frame may never arrive. The number gives their order.

@@ -99,13 +99,13 @@ impl Incoming {
 
     /// Tells the guard that [`next`](Self::next) needs more bytes.
     #[inline]
-    pub(super) fn drained(&self, guard: &mut Guard) {
+    pub(super) fn input_handled(&self, guard: &mut Guard) {
         let frame = match self.skipped {
             (1.., offset) => Some(offset),
             _ => (self.backlog() > 0).then(|| self.frames.offset()),
         };
         let buffered = self.backlog().saturating_add(self.reassembler.buffered());
-        guard.drained(buffered, self.reassembler.oldest().or(frame));
+        guard.input_handled(buffered, self.reassembler.oldest().or(frame));
     }
 
     /// Drops an incomplete frame that is longer than a message may be, and then its further bytes.

@@ -80,9 +80,9 @@ impl<'i> Unread<'i> {
     }
 
     /// Tells the guard that no complete frame is left.
-    pub(super) fn drained(&self, guard: &mut Guard) {
+    pub(super) fn input_handled(&self, guard: &mut Guard) {
         let rest = self.bytes().len();
-        guard.drained(rest, (rest > 0).then(|| self.offset()));
+        guard.input_handled(rest, (rest > 0).then(|| self.offset()));
     }
 
     fn offset(&self) -> u64 {

@@ -352,7 +352,7 @@ impl Input {
                 Some(Found::Event(event)) => {
                     // After the last request, a loop that sleeps without asking again misses nothing.
                     if output.closing.is_none() && self.incoming.unread() == 0 {
-                        output.guard.drained(0, None);
+                        output.guard.input_handled(0, None);
                     }
                     return Ok(Some(event));
                 }
@@ -368,7 +368,7 @@ impl Input {
         }
         output.outgoing.release(&output.guard);
         let buffered = self.incoming.buffered();
-        output.guard.drained(buffered, (buffered > 0).then(|| self.incoming.frames().offset()));
+        output.guard.input_handled(buffered, (buffered > 0).then(|| self.incoming.frames().offset()));
         check_control_len(self.incoming.bytes())?;
         output.guard.check_unfinished().map_err(ended)
     }

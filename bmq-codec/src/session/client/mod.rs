@@ -274,7 +274,7 @@ impl Input {
             Ok(None) => {
                 let frames = self.incoming.frames();
                 let unfinished = (frames.buffered() > 0).then(|| frames.offset());
-                output.guard.drained(frames.buffered(), unfinished);
+                output.guard.input_handled(frames.buffered(), unfinished);
                 output.channel.silence.set_unfinished(unfinished);
                 return Ok(false);
             }

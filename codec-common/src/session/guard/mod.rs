@@ -145,8 +145,8 @@ impl Guard {
     ///
     /// `unfinished` is the offset in the stream of the oldest frame or operation that the peer has to finish.
     #[inline]
-    pub fn drained(&mut self, buffered: usize, unfinished: Option<u64>) {
-        if self.reading.drained(buffered, unfinished) {
+    pub fn input_handled(&mut self, buffered: usize, unfinished: Option<u64>) {
+        if self.reading.input_handled(buffered, unfinished) {
             self.downloading();
         }
     }
@@ -266,7 +266,7 @@ impl Guard {
         Some(self.now.saturating_add(left))
     }
 
-    /// Checks how long unfinished input has waited. Call this with the other timers, and after `drained`.
+    /// Checks how long unfinished input has waited. Call this with the other timers, and after `input_handled`.
     ///
     /// # Errors
     /// If it has waited too long.

@@ -82,7 +82,7 @@ impl Reading {
 
     /// Records that the input is handled. Returns true if the last read ended inside a frame.
     #[inline]
-    pub(super) fn drained(&mut self, buffered: usize, unfinished: Option<u64>) -> bool {
+    pub(super) fn input_handled(&mut self, buffered: usize, unfinished: Option<u64>) -> bool {
         self.buffered = buffered;
         if self.unfinished_input() != unfinished {
             self.unfinished =
@@ -122,7 +122,7 @@ impl Reading {
     /// Records that `buffered` bytes wait for the answer to the login. The session asks for no more, because more
     /// bytes would reach a limit and end it. `input_timeout` does not run, because the client did not cause the wait.
     pub fn hold_input(&mut self, buffered: usize) {
-        self.drained(buffered, None);
+        self.input_handled(buffered, None);
         self.holds_input = buffered > 0;
     }
 

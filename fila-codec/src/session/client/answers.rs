@@ -24,7 +24,7 @@ impl Output {
             (_, Opcode::PING) if !self.has_reserve() => {}
             (_, Opcode::PING) => self.emit(Pong {}, id),
             (_, Opcode::PONG) if self.pending.get(id).is_none() => self.pong(id),
-            (_, Opcode::DISCONNECT) => self.end(State::Left),
+            (_, Opcode::DISCONNECT) => self.end(State::Ending),
             (_, Opcode::ERROR) if id == RequestId::HANDSHAKE => {
                 self.end(State::Ended);
                 return true;

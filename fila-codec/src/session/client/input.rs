@@ -96,7 +96,7 @@ impl Input {
                 Ok(Step::Event) => break,
                 Ok(Step::Handled) => {}
                 Ok(Step::NeedsBytes) => {
-                    self.incoming.drained(&mut output.guard);
+                    self.incoming.input_handled(&mut output.guard);
                     output.run_timers();
                     if !output.has_event() {
                         output.release();

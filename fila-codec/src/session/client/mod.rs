@@ -161,6 +161,6 @@ pub enum ClientEvent<'i> {
     ///
     /// The leader in a cluster of the deployed layout answers every `ack` with `MessageNotFound`, even if it deletes the message.
     NotSettled(Uuid, Option<ErrorCode>),
-    /// [`Output::disconnect`] is complete, or the server leaves. All requests have had their results.
+    /// [`Output::disconnect`] is complete, or the server disconnects. All requests have had their results.
     Disconnected,
 }

@@ -19,8 +19,8 @@ impl Output {
 
     /// Enters the state without a connection.
     pub(super) fn lose_connection(&mut self) {
-        if self.state == State::Leaving {
-            return self.end(State::Left);
+        if self.state == State::Disconnecting {
+            return self.end(State::Ending);
         }
         if self.has_disconnected {
             return;
@@ -66,7 +66,7 @@ impl Output {
             }
         }
         self.subscriptions.restart(|id| self.pending.get(id).is_some());
-        self.drain = None;
+        self.pausing = None;
         let outgoing = mem::take(&mut self.outgoing.0);
         let mut waiting = mem::take(&mut self.waiting);
         if has_kept {

@@ -108,7 +108,7 @@ impl Input {
         }
         let Some(result) = self.incoming.next(&mut output.guard)? else {
             output.guard.buffers.release(&mut output.outgoing.0);
-            self.incoming.drained(&mut output.guard);
+            self.incoming.input_handled(&mut output.guard);
             return output.guard.check_unfinished().map(|()| None).map_err(Error::overrun);
         };
         let message = &mut self.incoming.message;

@@ -93,7 +93,7 @@ impl Output {
                 match self.take(command) {
                     Ok(event) => {
                         if unread.bytes().is_empty() {
-                            unread.drained(&mut self.guard);
+                            unread.input_handled(&mut self.guard);
                         }
                         return Ok(Some(event));
                     }
@@ -103,7 +103,7 @@ impl Output {
             self.check_unsent()?;
             self.fail(&command.request_id.to_cow(), refusal.code, refusal.message);
         }
-        unread.drained(&mut self.guard);
+        unread.input_handled(&mut self.guard);
         self.guard.buffers.release(&mut self.outgoing.0);
         self.guard.check_unfinished()?;
         Ok(None)

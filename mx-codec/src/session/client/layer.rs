@@ -16,7 +16,7 @@ codec_common::impl_session!(client
     Output, Input, ClientEvent, Error {
     #[inline]
     fn connection_role(&self) -> Role {
-        Role::Client { has_disconnected: self.is_leaving, lacks_answer: false }
+        Role::Client { has_disconnected: self.has_disconnected, lacks_answer: false }
     }
 
     fn end_connection(&mut self, input: &mut Input, _: &[u8], now: Duration) {
@@ -56,7 +56,7 @@ impl Output {
     #[must_use]
     pub fn deadline(&self) -> Option<Duration> {
         // The protocol has no message for a disconnect, so no bytes would wake the loop.
-        let is_ending = self.has_just_left || matches!(self.link, Link::Failed { is_reported: false, .. });
+        let is_ending = self.has_just_ended || matches!(self.link, Link::Failed { is_reported: false, .. });
         let has_event = is_ending || !self.unanswered.is_empty();
         let now = self.guard.now();
         if self.guard.reading.expects_next() || (has_event && !self.guard.reading.is_paused()) {

@@ -25,7 +25,7 @@ impl Output {
     /// exists. The connection then ends with [`Silent`](crate::session::Error::Silent), and a reconnect restores the consumer.
     pub fn resume(&mut self) {
         self.is_paused = false;
-        self.consumers.set_stopping(self.is_leaving);
+        self.consumers.set_stopping(self.has_disconnected);
         self.proceed();
     }
 

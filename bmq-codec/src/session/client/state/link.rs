@@ -12,7 +12,7 @@ pub(crate) enum Link {
     Negotiating,
     Open,
     /// `disconnect` waits for acknowledgements, which the broker would drop, and for closing queues.
-    Draining,
+    Flushing,
     /// The request with this id was sent. The broker ignores later requests and messages.
     Disconnecting(i32),
     /// The session has sent that request by itself, to get a new connection. It fails for this reason when the broker has
@@ -35,7 +35,7 @@ pub(crate) enum Link {
 impl Link {
     /// Returns true if requests and messages can be sent.
     pub(crate) const fn is_up(&self) -> bool {
-        matches!(self, Self::Open | Self::Draining)
+        matches!(self, Self::Open | Self::Flushing)
     }
 
     pub(crate) const fn is_starting(&self) -> bool {
@@ -44,7 +44,7 @@ impl Link {
 
     /// Returns true from the call of `disconnect` until it is complete.
     pub(crate) const fn is_ending(&self) -> bool {
-        matches!(self, Self::Draining | Self::Disconnecting(_))
+        matches!(self, Self::Flushing | Self::Disconnecting(_))
     }
 
     pub(crate) const fn is_disconnected(&self) -> bool {

@@ -51,8 +51,8 @@ pub(super) struct Application {
     pub(super) puts: BTreeMap<u64, (Handle, [u8; 4], bool)>,
     pub(super) expected: BTreeMap<(MessageGuid, Handle), i32>,
     pub(super) unconfirmed: Vec<Unconfirmed>,
-    pub(super) is_leaving: bool,
-    pub(super) has_left: bool,
+    pub(super) has_disconnected: bool,
+    pub(super) is_disconnected: bool,
     pub(super) trouble: Trouble,
     counter: u32,
 }
@@ -70,7 +70,10 @@ impl Application {
         let (uri, flags) = QUEUES[choice % QUEUES.len()];
         let (subscriptions, priorities) = self.subscriptions([1, 1, 2, 0][choice % 4]);
         let result = call!(output.open(uri, flags, &subscriptions));
-        assert_eq!(result.is_ok(), !self.is_leaving && self.queues.values().all(|queue| queue.uri != uri));
+        assert_eq!(
+            result.is_ok(),
+            !self.has_disconnected && self.queues.values().all(|queue| queue.uri != uri)
+        );
         if let Ok(handle) = result {
             assert!(
                 self.queues.insert(handle, Queue { uri, flags, priorities, ..Queue::default() }).is_none()
@@ -82,13 +85,13 @@ impl Application {
         let (subscriptions, priorities) = self.subscriptions(choice % 3);
         let is_free = matches!(output.queue_state(handle), Some(QueueState::Open | QueueState::Opening));
         let is_accepted = call!(output.configure(handle, &subscriptions)).is_ok();
-        assert_eq!(is_accepted, is_free && !self.is_leaving);
+        assert_eq!(is_accepted, is_free && !self.has_disconnected);
         self.queue(handle).changes.extend(is_accepted.then_some(priorities));
     }
 
     pub(super) fn close(&mut self, output: &mut Output, handle: Handle) {
         let is_accepted = call!(output.close(handle)).is_ok();
-        assert_eq!(is_accepted, !self.is_leaving && !self.queue(handle).is_closing);
+        assert_eq!(is_accepted, !self.has_disconnected && !self.queue(handle).is_closing);
         self.queue(handle).is_closing |= is_accepted;
     }
 
@@ -96,7 +99,8 @@ impl Application {
         self.counter += 1;
         let (payload, queue) = (self.counter.to_be_bytes(), &self.queues[&handle]);
         let options = if wants_ack { PutOptions::default() } else { PutOptions::default().without_ack() };
-        let is_allowed = !self.is_leaving && !queue.is_closing && queue.flags.contains(QueueFlags::WRITE);
+        let is_allowed =
+            !self.has_disconnected && !queue.is_closing && queue.flags.contains(QueueFlags::WRITE);
         match call!(output.put_with(handle, NO_PROPERTIES, &payload, options)) {
             Ok(number) => {
                 assert!(is_allowed && self.puts.insert(number, (handle, payload, wants_ack)).is_none())
@@ -124,7 +128,7 @@ impl Application {
     }
 
     pub(super) fn handle(&mut self, event: ClientEvent<'_>, output: &Output, peer: &Peer) {
-        assert!(!self.has_left || self.trouble.is_cut, "{event:?} follows the end");
+        assert!(!self.is_disconnected || self.trouble.is_cut, "{event:?} follows the end");
         if let ClientEvent::Opened(handle, Err(refusal)) | ClientEvent::Configured(handle, Err(refusal)) =
             &event
         {
@@ -158,7 +162,7 @@ impl Application {
                             peer.seen.get(&payload[..]).is_some_and(|seen| seen.1 < peer.connection.since);
                         // After some refusals the session disconnects by itself, and reports its error only at the
                         // end. During the application's `disconnect`, they only end it early.
-                        let is_ending = self.is_leaving || peer.connection.has_ended;
+                        let is_ending = self.has_disconnected || peer.connection.has_ended;
                         let has_failed = self.trouble.has_failed || (is_ending && self.trouble.has_refused);
                         assert!(wants_ack && (is_interrupted || self.trouble.is_slow || has_failed));
                     }
@@ -173,8 +177,8 @@ impl Application {
                 self.unconfirmed.push(unconfirmed);
             }
             ClientEvent::Disconnected => {
-                assert!(self.is_leaving && !self.has_left);
-                self.has_left = true;
+                assert!(self.has_disconnected && !self.is_disconnected);
+                self.is_disconnected = true;
                 self.assert_all_results();
             }
         }
@@ -186,7 +190,9 @@ impl Application {
             StatusCategory::E_TIMEOUT => self.trouble.is_slow,
             StatusCategory::E_NOT_CONNECTED => self.trouble.is_cut,
             StatusCategory::E_NOT_SUPPORTED => peer.is_old,
-            StatusCategory::E_CANCELED => self.is_leaving || queue.is_closing || queue.changes.len() > 1,
+            StatusCategory::E_CANCELED => {
+                self.has_disconnected || queue.is_closing || queue.changes.len() > 1
+            }
             _ => refusal.message == "no",
         }
     }
@@ -207,7 +213,7 @@ impl Application {
         for (handle, queue) in &self.queues {
             assert_eq!(output.queue_state(*handle).unwrap() == QueueState::Closing, queue.is_closing);
         }
-        let is_over = self.has_left || self.trouble.has_failed;
+        let is_over = self.is_disconnected || self.trouble.has_failed;
         self.expected.retain(|(_, handle), _| self.queues.contains_key(handle) && !is_over);
         assert!(self.expected.is_empty() || !peer.connection.wire.is_empty(), "dropped: {:?}", self.expected);
         let waiting = self.puts.values().filter(|put| put.2 || !peer.seen.contains_key(&put.1[..]));

@@ -68,10 +68,10 @@ fn simulate(bytes: &[u8]) {
         world.turn();
     }
     world.recover();
-    world.application.is_leaving = true;
+    world.application.has_disconnected = true;
     call!(world.output.disconnect());
     world.answer_all();
-    assert!(world.application.has_left && world.output.deadline().is_none());
+    assert!(world.application.is_disconnected && world.output.deadline().is_none());
     assert!(alloc_count::owned_by((world.input, world.output)) < 1 << 20);
 }
 
@@ -109,13 +109,13 @@ impl World {
                     .push_back(Some([StatusCategory::E_REFUSED, StatusCategory::E_NOT_READY][choice % 2]));
             }
             (28, _) => peer.is_full = choice < 64,
-            (29, _) if choice < 128 || application.has_left || application.trouble.has_failed => {
+            (29, _) if choice < 128 || application.is_disconnected || application.trouble.has_failed => {
                 self.reconnect()
             }
             (29, _) if choice < 192 => self.lose_connection(),
             (30, _) if choice >= 192 => self.pause(TIMEOUT / 4 * (choice as u32 % 8)),
             (30, _) if choice < 40 => {
-                application.is_leaving = true;
+                application.has_disconnected = true;
                 call!(output.disconnect());
             }
             (31, _) if choice < 64 => self.recover(),
@@ -168,7 +168,7 @@ impl World {
 
     fn wait(&mut self, time: Duration, is_busy: bool) {
         self.now += time;
-        if self.is_calm() && !self.application.is_leaving {
+        if self.is_calm() && !self.application.has_disconnected {
             self.calm_at = self.now;
         }
         self.application.trouble.is_slow |= self.now >= self.calm_at + TIMEOUT;
@@ -242,7 +242,7 @@ impl World {
         self.input.connection_lost(self.now, &mut self.output);
         assert!(self.output.transmit().is_empty() && !self.output.wants_input());
         self.turn();
-        assert_eq!(self.output.has_ended(), self.application.is_leaving);
+        assert_eq!(self.output.has_ended(), self.application.has_disconnected);
         self.application.trouble = Trouble { has_failed: true, ..Trouble::default() };
     }
 
@@ -252,8 +252,9 @@ impl World {
         self.input.reconnect(self.now, &mut self.output);
         self.turn();
         let application = &mut self.application;
-        assert_eq!(application.is_leaving, application.has_left);
-        (application.is_leaving, application.has_left, application.trouble.is_cut) = (false, false, false);
+        assert_eq!(application.has_disconnected, application.is_disconnected);
+        (application.has_disconnected, application.is_disconnected, application.trouble.is_cut) =
+            (false, false, false);
     }
 
     /// Lets the broker behave until both sides must agree.
@@ -263,7 +264,7 @@ impl World {
         // The longest wait after a refusal.
         self.wait(Duration::from_secs(5), false);
         self.answer_all();
-        if self.application.is_leaving || self.application.trouble.has_failed {
+        if self.application.has_disconnected || self.application.trouble.has_failed {
             self.reconnect();
             self.answer_all();
         }

@@ -82,7 +82,7 @@ struct Link {
     began: Duration,
     heard: Duration,
     is_connected: bool,
-    is_leaving: bool,
+    has_disconnected: bool,
     has_sent_disconnect: bool,
     /// The simulation has ended the connection.
     is_ending: bool,
@@ -132,7 +132,7 @@ impl World {
             }
             28 if choice < 32 => {
                 call!(self.output.disconnect());
-                self.link.is_leaving = true;
+                self.link.has_disconnected = true;
                 self.link.restoring.clear();
                 self.app.subscriptions.clear();
             }
@@ -154,7 +154,7 @@ impl World {
             true => call!(self.output.send(&Consume { credit: 3, ..Default::default() })),
             false => call!(self.output.send(&Enqueue::default())),
         };
-        if self.link.is_leaving || self.link.has_ended {
+        if self.link.has_disconnected || self.link.has_ended {
             result.unwrap_err();
         } else if self.app.calls.len() == MAX_PENDING {
             assert_eq!(result, Err(Error::Full));
@@ -195,7 +195,7 @@ impl World {
                 }
             }
         }
-        if link.is_connected && !link.is_leaving && !link.has_ended {
+        if link.is_connected && !link.has_disconnected && !link.has_ended {
             assert!(link.used.keys().eq(&app.subscriptions), "the sides disagree about the subscriptions");
             for (id, used) in &link.used {
                 let held = app.unsettled.iter().filter(|message| {
@@ -330,7 +330,7 @@ impl World {
                     let is_late = app.settling.remove(&id).unwrap() + TIMEOUT <= *now;
                     match code {
                         Some(_) => assert_eq!(code, link.answered.unwrap().1),
-                        None => assert!(is_late || is_lost || link.is_leaving),
+                        None => assert!(is_late || is_lost || link.has_disconnected),
                     }
                 }
                 ClientEvent::Delivered(unsettled, message) => {

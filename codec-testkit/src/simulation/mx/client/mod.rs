@@ -69,7 +69,7 @@ struct Connection {
     started: Duration,
     heard: Duration,
     is_logged_in: bool,
-    is_leaving: bool,
+    has_disconnected: bool,
     is_over: bool,
     /// True from `connection_lost` until `reconnect`.
     is_down: bool,
@@ -201,7 +201,7 @@ impl World {
                 self.reconnect()
             }
             19 if choice < 24 => {
-                self.model.connection.is_leaving = true;
+                self.model.connection.has_disconnected = true;
                 call!(self.output.disconnect());
             }
             20 if action < 24 && !self.model.connection.is_down => self.peer.damage(choice),
@@ -225,7 +225,7 @@ impl World {
     }
 
     fn send(&mut self, request: &(impl Request + Debug), call: Call) {
-        let is_over = self.model.connection.is_over || self.model.connection.is_leaving;
+        let is_over = self.model.connection.is_over || self.model.connection.has_disconnected;
         let fill = self.output.fill();
         match call!(self.output.send(request)) {
             Ok(id) => {
@@ -272,7 +272,7 @@ impl World {
         self.input.connection_lost(self.now, &mut self.output);
         self.peer = self.peer.next_connection();
         let connection = &mut self.model.connection;
-        connection.is_over = connection.is_leaving;
+        connection.is_over = connection.has_disconnected;
         connection.is_down = true;
         connection.is_suspect = false;
         self.take_lost();
@@ -283,7 +283,9 @@ impl World {
     fn take_lost(&mut self) {
         let Model { open, sent, connection, .. } = &self.model;
         let is_lost = |(id, (call, _)): &(&u64, &(Call, Duration))| {
-            connection.is_leaving || sent.contains(id) || matches!(call, Call::Cancel(_) | Call::Settle(_))
+            connection.has_disconnected
+                || sent.contains(id)
+                || matches!(call, Call::Cancel(_) | Call::Settle(_))
         };
         let mut lost: BTreeSet<u64> = open.iter().filter(is_lost).map(|(id, _)| *id).collect();
         while let Some(event) = trace::next(self.input.next(&mut self.output)).unwrap() {
@@ -304,7 +306,7 @@ impl World {
         }
         self.peer = self.peer.next_connection();
         let Model { wanted, uncertain, connection, is_paused, .. } = &mut self.model;
-        if connection.is_leaving {
+        if connection.has_disconnected {
             wanted.clear();
             uncertain.clear();
         }
@@ -338,7 +340,7 @@ impl World {
             let Message::Command(command) = *frame.decode(&LIMITS).unwrap().message() else { panic!() };
             let id: u64 = command.request_id.to_cow().parse().unwrap();
             assert!(!model.connection.is_over && model.connection.is_logged_in == (id > 2));
-            let is_stopping = model.is_paused || model.connection.is_leaving;
+            let is_stopping = model.is_paused || model.connection.has_disconnected;
             assert!(id <= 2 || (model.sent.insert(id) && !model.never_sent.contains(&id)), "a repetition");
             match model.open.get(&id) {
                 Some((Call::Settle(after), _)) => assert!(after.is_none_or(|id| model.sent.contains(&id))),
@@ -450,8 +452,8 @@ impl World {
             connection.was_paused || connection.restorable.len() + connection.restoring.len() > 0;
         let is_starting = !connection.is_logged_in || (is_changing && self.is_reading);
         // The timeouts of the session's own commands have no event during a disconnect.
-        connection.had_timeout |= connection.is_leaving && has_waited(connection.started, 1);
-        let has_left = connection.is_leaving && self.output.has_ended();
+        connection.had_timeout |= connection.has_disconnected && has_waited(connection.started, 1);
+        let is_disconnected = connection.has_disconnected && self.output.has_ended();
         match &error {
             _ if connection.is_over => {}
             Some(Error::Silent) => {
@@ -459,9 +461,9 @@ impl World {
                 assert!(is_silent || (is_starting && has_waited(connection.started, 1)));
             }
             Some(error) => assert!(is_damaged && error.is_fatal(), "{error}"),
-            None => assert!((!is_damaged || has_left) && (!is_early || connection.is_down)),
+            None => assert!((!is_damaged || is_disconnected) && (!is_early || connection.is_down)),
         }
-        connection.is_over |= error.is_some() || has_left;
+        connection.is_over |= error.is_some() || is_disconnected;
         assert_eq!(self.output.has_ended(), connection.is_over);
         let fill = self.output.fill();
         assert_eq!((fill.pending, fill.stored_bytes == 0), (model.open.len(), model.open.is_empty()));
@@ -470,8 +472,9 @@ impl World {
             assert_eq!((self.output.deadline(), self.output.is_drained()), (None, model.is_paused));
             return;
         }
-        let is_waiting =
-            !model.open.is_empty() || connection.is_leaving || (connection.is_suspect && self.is_reading);
+        let is_waiting = !model.open.is_empty()
+            || connection.has_disconnected
+            || (connection.is_suspect && self.is_reading);
         assert!(
             !is_waiting || timeout.is_zero() || self.output.deadline().is_some(),
             "a dead broker goes unnoticed"
@@ -494,7 +497,7 @@ impl World {
             Meaning::Response(id, succeeded) => {
                 if let Some(name) = connection.restoring.remove(&id)
                     && !succeeded
-                    && !connection.is_leaving
+                    && !connection.has_disconnected
                 {
                     assert!(
                         matches!(trace::next(input.next(output)), Err(Error::NotRestored { queue, .. }) if queue == name)
@@ -518,7 +521,10 @@ impl World {
             Meaning::Delivery(id) => {
                 let Ok(Some(ClientEvent::Delivered(message, _))) = trace::next(input.next(output)) else {
                     connection.is_over = true;
-                    return assert!(connection.is_leaving && connection.had_timeout, "a message is lost");
+                    return assert!(
+                        connection.has_disconnected && connection.had_timeout,
+                        "a message is lost"
+                    );
                 };
                 assert_eq!(message.id(), id);
                 model.unsettled.push((message, connection.number, model.last_call));
