@@ -15,6 +15,35 @@
 //! assert_eq!(ledger.json(&messages[0])["queue"], "bmq://bmq.test.mem.priority/fl");
 //! ```
 
+// # The passes
+//
+// 1. Collect (`event`). `bmq`, `fila` and `mx` read each frame into the record of its message (`record`), and into `clients` with
+//    their `queues` and consumers. If a request needs its result, it waits in `requests` first.
+// 2. Judge (`judged` in `complete`). Each step needs the ones before it:
+//    - `routing::connect` joins MessageX's deliveries with their PUBLISH, and `place_settlements` gives its settlements to messages.
+//    - `find_proxies` marks the connections to other brokers, whose deliveries are only copies.
+//    - `settle` gives each delivery its consumer and its outcome.
+//    - `blind` finds the deliveries that the input may lack.
+//    - `fate` gives each message its fate, or the `Doubt` that prevents one.
+// 3. Complete (`complete`). Each message is counted for its clients and consumers, and moves to `done`.
+// 4. Finish (`finish`). The consumers get their last numbers, and `handles`, `blind_spots` and `doubt` write the notes.
+//
+// `row` then makes JSON of the results. `table` and `client_table` make text.
+//
+// # Invariants
+//
+// - Frames come in any order, because each direction or connection can be a file. So a new rule that compares frames belongs in
+//   pass 2, and pass 1 only records what it needs.
+// - At the limit on memory, `make_room` runs passes 2 and 3 early, and returns the messages that stay to `records`. So pass 2 can
+//   see a message several times, and must not count it. Pass 3 sees it once.
+// - Whatever pass 1 keeps must count towards a `cost` that `event` checks, or the limit does not hold.
+// - A fate needs its evidence. If that is missing, the fate is unknown, and `doubt` has the reason for the note.
+//
+// # The way of a message
+//
+// BlazingMQ's PUT, ACK, PUSH and CONFIRM meet in one record, which `Records` finds by the GUID. The PUSH adds a `Delivery`, and the
+// CONFIRM a `Settlement`. `settle` pairs these two, `fate` makes the message `confirmed`, and `take_messages` returns it.
+
 mod blind;
 mod blind_spots;
 mod bmq;
