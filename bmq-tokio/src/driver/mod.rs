@@ -283,6 +283,8 @@ impl Driver {
     }
 
     /// Reads all bytes that have arrived. After a late turn, they may contain the answers whose timeouts are due.
+    ///
+    /// `Connection` solves the same problem in `codec-common/src/session/connection/timers.rs`. A fix here may be needed there too.
     async fn catch_up(
         &mut self,
         reader: &mut (impl AsyncRead + Unpin),

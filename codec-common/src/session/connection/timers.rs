@@ -13,6 +13,8 @@
 //! ```
 //!
 //! Events wait outside of `Running`, because a client runs its timers as soon as it has no more events.
+//!
+//! bmq-tokio has no `Connection`, and solves the same problem in `Driver::catch_up`. A fix here may be needed there too.
 
 use super::{Connection, Session};
 use crate::session::LARGE;
