@@ -59,7 +59,7 @@ pub(crate) const STEPS: &[Step] = &[
     Step::new("no-std", "tests of the core crates pass without std, and without alloc", no_std),
     Step::new(
         "programs",
-        "wirescope works with Wireshark and shells and states no wrong fate; examples work with mini-broker",
+        "wirescope works with Wireshark and shells and keeps its score of fates; examples work with mini-broker",
         programs,
     ),
     Step::new("recordings", "the codecs agree with data of other projects", recordings),

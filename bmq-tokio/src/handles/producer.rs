@@ -104,8 +104,7 @@ impl Producer {
     /// Like [`post`](Self::post), but does not wait for room.
     ///
     /// # Errors
-    /// [`Error::Full`] if `post` would wait, or if the message is empty or invalid, or the queue is closed. Nothing
-    /// is sent then.
+    /// [`Error::Full`] if `post` would wait, and otherwise the errors of `post`. Nothing is sent then.
     pub fn try_post(
         &self,
         properties: &[NewProperty<'_>],

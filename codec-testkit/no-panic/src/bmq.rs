@@ -1,7 +1,7 @@
 //! Entry points for reading with `bmq-codec`.
 //!
 //! `QueueUri::parse` is missing. nom splits inputs by indexing (`Input::take_from`, `take_split`), and the
-//! compiler cannot prove that these indexes are in range. The fuzz target `bmq_decode` covers it.
+//! compiler cannot prove that these indexes are in range. The fuzz targets `bmq_expression` and `bmq_inspect` cover it.
 
 use crate::digest::Digest;
 use crate::input;
