@@ -135,7 +135,7 @@ impl<B: Buffer, M: Build> EventBuilder<B, M> {
     /// Adds a message.
     ///
     /// # Errors
-    /// `full` if the message belongs into the next event: see [`EncodeError::is_full`]. `too_long` or `buffer_too_small` if it
+    /// `full` if the message belongs in the next event: see [`EncodeError::is_full`]. `too_long` or `buffer_too_small` if it
     /// fits no event. Other errors name a field that cannot be written, or that the official library refuses.
     #[inline(always)]
     pub fn push(&mut self, message: &M::New<'_>) -> Result<(), EncodeError> {

@@ -103,8 +103,8 @@ impl Host {
         let rest = rest.trim_end_matches('/');
         Err(Error::Address(match rest.rsplit_once(':') {
             _ if !scheme.eq_ignore_ascii_case("tcp") => "the scheme is not tcp",
-            _ if rest.contains('@') => "credentials belong into `Options::credentials`",
-            _ if rest.contains(',') => "a list belongs into `Options::connect_any`",
+            _ if rest.contains('@') => "credentials belong in `Options::credentials`",
+            _ if rest.contains(',') => "a list belongs in `Options::connect_any`",
             None => "the port is missing",
             Some(("", _)) => "the host is missing",
             Some((_, port)) if port.parse::<u16>().is_err() => "the port is not a number up to 65535",

@@ -164,7 +164,7 @@ impl Client {
     /// Finishes the work in progress, and closes the client. Call this when your program is asked to stop.
     ///
     /// It stops the deliveries, ends the streams, waits until every received [`Message`](crate::Message) is confirmed
-    /// or dropped, flushes, and closes. It waits through an outage. Sending works as long as any message is in work,
+    /// or dropped, flushes, and closes. It waits through an outage. Sending works as long as any message is in progress,
     /// so a job should confirm last. Broadcast messages that no consumer has taken yet are dropped, and the consumer
     /// gets [`Error::Lagged`].
     ///
@@ -185,7 +185,7 @@ impl Client {
     ///
     /// # Errors
     /// [`Error::Unfinished`] if:
-    /// - the drain gave up a send, or could not wait for a message in work,
+    /// - the drain gave up a send, or could not wait for a message in progress,
     /// - the client has ever given up a send whose [`Receipt`](crate::Receipt) was dropped unread,
     /// - a confirmation was never written, or the drain lost the connection to which it was written.
     ///
@@ -205,7 +205,7 @@ impl Client {
     /// its result, consumers end, and the calls of all clones fail. In an outage, it returns at once.
     /// [Waiting for a quorum](crate::Options::prove_quorum) is not an outage.
     ///
-    /// It does not wait for messages in work, which the broker delivers again. [`drain`](Self::drain) does.
+    /// It does not wait for messages in progress, which the broker delivers again. [`drain`](Self::drain) does.
     ///
     /// `Ok` means only that the client's node has read the confirmations. In a change of leader, jobs can run again.
     ///

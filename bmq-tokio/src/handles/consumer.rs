@@ -26,7 +26,7 @@ pub struct Consumer {
     has_ended: bool,
 }
 
-/// A message in work, and its bytes.
+/// A message in progress, and its bytes.
 type Taken = (Work, Bytes);
 
 impl Consumer {

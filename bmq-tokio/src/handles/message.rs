@@ -1,4 +1,4 @@
-//! A received message, and the count of those in work.
+//! A received message, and the count of those in progress.
 
 use std::cell::RefCell;
 use std::ops::Deref;
@@ -33,7 +33,7 @@ pub struct Message {
     work: Work,
 }
 
-/// Counts a message as in work until it is settled or dropped.
+/// Counts a message as in progress until it is settled or dropped.
 #[derive(Debug)]
 pub(crate) struct Work {
     pub(crate) queue: Arc<Queue>,

@@ -26,7 +26,7 @@ pub(crate) struct Drain {
 
 #[derive(Clone, Copy, PartialEq)]
 enum Phase {
-    /// Messages are in work, and their jobs can send.
+    /// Messages are in progress, and their jobs can send.
     Working,
     Flushing,
     /// All work is done, and there is no broker to tell.

@@ -31,7 +31,7 @@ pub(crate) struct Losses {
     unheard_sends: u64,
     /// The confirmations that a lost connection may have taken with it during a drain.
     pub(crate) doubtful_confirmations: u64,
-    /// The messages that were still in work at the end.
+    /// The messages that were still in progress at the end.
     pub(crate) abandoned_jobs: u64,
 }
 

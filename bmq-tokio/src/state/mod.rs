@@ -5,7 +5,7 @@
 //! The session has the states of the connection and of each queue. This module adds those of the end, in `ending`:
 //!
 //! ```text
-//!             drain               no job is in work            all is written and acknowledged
+//!             drain               no job is in progress        all is written and acknowledged
 //!   running ─────────► Working ─────────────────────► Flushing ───────────────────────────────► disconnecting
 //!      │                  │                              │ └─► DoneOffline, without a connection     │ ▲
 //!      │                  └──────── the time is up ──────┴──► Expired ◄──── a drain's time is up ────┘ │
@@ -29,7 +29,7 @@
 //! - Each queue of the application has a [`Slot`]. It stays while a handle exists, and afterwards while closing could lose work.
 //! - Each accepted send gets one result. If its receipt was dropped, a failure is logged and counted in [`Losses`].
 //! - The work of a turn does not grow with the number of queues or calls that wait. So an event wakes only its own call.
-//!   The exception are the rare calls in `Shared::retry`, which every turn wakes.
+//!   The exceptions are the rare calls in `Shared::retry`, which every turn wakes.
 //! - `connection_lost` must clear each field that belongs to one connection, also in the slots. It runs after failed attempts
 //!   too, and twice after a fatal error, so it must not count failures.
 //!

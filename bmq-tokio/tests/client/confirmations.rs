@@ -5,7 +5,7 @@ use tokio::time::sleep;
 
 use crate::scripted::{A, Fault, SECOND, Scripted, with_messages};
 
-/// Returns a client with three jobs in work, and a fourth that waits.
+/// Returns a client with three jobs in progress, and a fourth that waits.
 async fn with_jobs() -> (Scripted, Client, Consumer, Vec<Message>) {
     let (broker, client, _, mut consumer) = with_messages(Options::new(), 4).await;
     let mut jobs = Vec::new();

@@ -89,7 +89,7 @@ fn a_subscriber_can_use_the_client() {
         assert!(client.close().await.is_err());
         job.confirm();
     };
-    // A deadlock would stop this thread for ever.
+    // A deadlock would stop this thread forever.
     std::thread::spawn(|| {
         let runtime = tokio::runtime::Builder::new_current_thread().enable_time().start_paused(true).build();
         runtime.unwrap().block_on(scenario);

@@ -80,7 +80,7 @@ async fn the_pool_stops_while_it_waits_for_its_queue() {
     while pool.try_wait().unwrap().is_none() && start.elapsed() < SECOND * 30 {
         tokio::time::sleep(SECOND / 100).await;
     }
-    // This ends a pool that has ignored the signal, so that the test fails instead of waiting for ever.
+    // This ends a pool that has ignored the signal, so that the test fails instead of waiting forever.
     pool.kill().unwrap();
     assert!(pool.wait().unwrap().success());
 }

@@ -584,7 +584,7 @@ pub async fn with_messages(options: Options, count: usize) -> (Scripted, Client,
     (broker, client, producer, consumer)
 }
 
-/// Returns a client that has this many jobs of the queue `A` in work.
+/// Returns a client that has this many jobs of the queue `A` in progress.
 pub async fn with_jobs(options: Options, count: usize) -> (Scripted, Client, Producer, Vec<Message>) {
     let (broker, client, producer, mut consumer) = with_messages(options, count).await;
     let mut jobs = Vec::new();

@@ -8,7 +8,7 @@
 //! | `transfer` | whether an overdue answer may still be in line | starts again |
 //!
 //! Sessions call the first three parts directly. The `Guard` itself has the time, and the methods that need the time or
-//! several parts. `reset` and `close` start the parts again, so a new field for one connection belongs into a part.
+//! several parts. `reset` and `close` start the parts again, so a new field for one connection belongs in a part.
 //! They do not clear the fields of the `Guard` itself.
 //!
 //! # The calls of a session, in their order

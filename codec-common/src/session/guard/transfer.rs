@@ -2,7 +2,7 @@
 //!
 //! A request waits after the client's earlier messages, and its answer after the server's deliveries. On a slow link, that
 //! can take minutes although nothing is wrong, so the client must not give up its subscription. But moving bytes alone are
-//! no reason to wait: another queue can be busy for ever, and the request may be lost.
+//! no reason to wait: another queue can be busy forever, and the request may be lost.
 //!
 //! Only a round trip tells the two apart. So when the request times out, the client sends a *probe*: any request that the
 //! server answers at once. The probe's answer takes the same line, so the earlier request is lost if that answer comes first.
