@@ -2,7 +2,7 @@
 
 use crate::session::Error;
 
-pub(super) const ALREADY_OPEN: Error = Error::Usage("the queue is open");
+pub(super) const ALREADY_OPEN: Error = Error::Usage("the queue is already open");
 pub(super) const CLOSING: Error = Error::Usage("the queue is still closing");
 pub(super) const CONFIGURING: Error = Error::Usage("the queue is busy with another configuration");
 pub(super) const NOT_OPEN: Error = Error::Usage("the queue is not open");

@@ -97,6 +97,7 @@ fn errors_say_whether_to_try_again() {
     let (mut rig, queue) = Rig::with("bmq://d/q");
     let open = |rig: &mut Rig| rig.output.open("bmq://d/q", QueueFlags::WRITE, &[]).unwrap_err();
     assert!(open(&mut rig).is_already_open());
+    assert!(open(&mut rig).to_string().contains("already open"));
     rig.output.configure(queue, &[]).unwrap();
     assert!(rig.output.configure(queue, &[]).unwrap_err().is_busy());
     rig.output.close(queue).unwrap();
