@@ -19,7 +19,7 @@
 //
 // 1. Collect (`event`). `bmq`, `fila` and `mx` read each frame into the record of its message (`record`), and into `clients` with
 //    their `queues` and consumers. If a request needs its result, it waits in `requests` first.
-// 2. Judge (`judged` in `complete`). Each step needs the ones before it:
+// 2. Judge (`judged` in `complete`), in this order:
 //    - `routing::connect` joins MessageX's deliveries with their PUBLISH, and `place_settlements` gives its settlements to messages.
 //    - `find_proxies` marks the connections to other brokers, whose deliveries are only copies.
 //    - `settle` gives each delivery its consumer and its outcome.
@@ -36,7 +36,7 @@
 //   pass 2, and pass 1 only records what it needs.
 // - At the limit on memory, `make_room` runs passes 2 and 3 early, and returns the messages that stay to `records`. So pass 2 can
 //   see a message several times, and must not count it. Pass 3 sees it once.
-// - Whatever pass 1 keeps must count towards a `cost` that `event` checks, or the limit does not hold.
+// - All that pass 1 keeps must count towards the memory that `event` checks, or the limit does not hold.
 // - A fate needs its evidence. If that is missing, the fate is unknown, and `doubt` has the reason for the note.
 //
 // # The way of a message
