@@ -28,7 +28,8 @@
 //! - **A transmission:** a server calls `transmitting` first. `buffers.transmit_into` then moves the bytes. `impl_session!` calls
 //!   `wrote_part` after a partial write.
 //!
-//! A new time limit for all sessions needs no new call if `deadline` returns it and `check_unfinished` tests it.
+//! A new time limit for all sessions goes into `deadline` and `check_unfinished`. The timer of MessageX's broker tests
+//! `input_deadline` instead of the latter, so it needs the limit too.
 
 mod buffers;
 mod limits;
