@@ -1,4 +1,4 @@
-//! Runs the commands in the READMEs, and compares their output with the shown one.
+//! Runs the commands in the READMEs and wirescope's in `docs`, and compares their output with the shown one.
 
 use std::fs;
 use std::path::Path;
@@ -24,6 +24,8 @@ pub(crate) struct Block {
     pub(crate) language: String,
     /// The lines between the fences.
     pub(crate) text: String,
+    /// True if there is text between the preceding block and this one.
+    follows_text: bool,
 }
 
 /// Runs every `sh` block. The output must match the next block if it is a `text` block. Rust blocks are
@@ -50,8 +52,62 @@ pub(crate) fn check(ws: &Workspace) -> Result<()> {
             ensure!(same, "{name} does not show the output of these commands:\n{}\n{printed}", block.text);
         }
     }
+    check_pages(ws, &programs)?;
     pictures::check(ws, &programs.join("wirescope"))?;
     check_codecs(ws)
+}
+
+/// Runs each block of wirescope commands in `docs` whose output follows it directly.
+fn check_pages(ws: &Workspace, programs: &Path) -> Result<()> {
+    let mut count = 0;
+    for entry in fs::read_dir(ws.root.join("docs"))? {
+        let path = entry?.path();
+        if path.extension().is_none_or(|extension| extension != "md") {
+            continue;
+        }
+        let page = path.display();
+        for pair in blocks(&fs::read_to_string(&path)?).windows(2) {
+            let (commands, shown) = (&pair[0].text, &pair[1]);
+            let runs_wirescope = pair[0].language == "sh" && commands.contains("wirescope ");
+            let is_output = !shown.follows_text && matches!(&*shown.language, "text" | "json");
+            // The proxy needs a broker and a client, and runs until it is stopped.
+            if !runs_wirescope || !is_output || commands.contains("wirescope proxy") {
+                continue;
+            }
+            println!("\n{page}:\n{commands}");
+            // Some examples show malformed input, for which the exit status is 1.
+            let printed = shell(ws, programs, &format!("{{\n{commands}}} || [ $? = 1 ]")).output()?;
+            let same = if shown.language == "json" {
+                shows_json(&shown.text, &printed)
+            } else {
+                shown.text == printed
+            };
+            ensure!(same, "{page} does not show the output of these commands:\n{commands}\n{printed}");
+            count += 1;
+        }
+    }
+    ensure!(count > 0, "no page in docs shows the output of wirescope");
+    Ok(())
+}
+
+/// Compares JSON lines with those of a page. There, an indented line continues the preceding one, and `…` replaces any text.
+fn shows_json(shown: &str, printed: &str) -> bool {
+    let mut lines: Vec<String> = Vec::new();
+    for line in shown.lines() {
+        match lines.last_mut() {
+            Some(last) if line.starts_with(' ') => last.push_str(line.trim_start()),
+            _ => lines.push(line.to_owned()),
+        }
+    }
+    lines.len() == printed.lines().count()
+        && lines.iter().zip(printed.lines()).all(|(shown, printed)| abbreviates(shown, printed))
+}
+
+/// Returns true if `shown` equals `printed`, with any text in the place of each `…`.
+fn abbreviates(shown: &str, printed: &str) -> bool {
+    let Some((start, shown)) = shown.split_once('…') else { return shown == printed };
+    let Some(rest) = printed.strip_prefix(start) else { return false };
+    (0..=rest.len()).filter_map(|skipped| rest.get(skipped..)).any(|rest| abbreviates(shown, rest))
 }
 
 /// Builds the README's program for the three codecs with the shown dependencies, and compares its output.
@@ -95,11 +151,15 @@ fn shell(ws: &Workspace, programs: &Path, script: &str) -> Cmd {
 pub(crate) fn blocks(markdown: &str) -> Vec<Block> {
     let mut blocks = Vec::new();
     let mut open: Option<Block> = None;
+    let mut follows_text = false;
     for line in markdown.lines() {
         open = match (line.strip_prefix("```"), open.take()) {
-            (Some(language), None) => Some(Block { language: language.to_owned(), text: String::new() }),
+            (Some(language), None) => {
+                Some(Block { language: language.to_owned(), text: String::new(), follows_text })
+            }
             (Some(_), Some(block)) => {
                 blocks.push(block);
+                follows_text = false;
                 None
             }
             (None, Some(mut block)) => {
@@ -107,7 +167,10 @@ pub(crate) fn blocks(markdown: &str) -> Vec<Block> {
                 block.text.push('\n');
                 Some(block)
             }
-            (None, None) => None,
+            (None, None) => {
+                follows_text |= !line.is_empty();
+                None
+            }
         };
     }
     blocks
@@ -119,8 +182,27 @@ mod tests {
 
     #[test]
     fn finds_fenced_blocks_with_their_languages() {
-        let readme = "# Title\n\n```sh\na | b\nc\n```\n\nText with `code`.\n\n```text\n\nd\n```\n";
-        let block = |language: &str, text: &str| Block { language: language.into(), text: text.into() };
-        assert_eq!(blocks(readme), [block("sh", "a | b\nc\n"), block("text", "\nd\n")]);
+        let readme =
+            "# Title\n\n```sh\na | b\nc\n```\n\nText with `code`.\n\n```text\n\nd\n```\n\n```json\n```\n";
+        let block = |language: &str, text: &str, follows_text| Block {
+            language: language.into(),
+            text: text.into(),
+            follows_text,
+        };
+        assert_eq!(
+            blocks(readme),
+            [block("sh", "a | b\nc\n", true), block("text", "\nd\n", true), block("json", "", false)]
+        );
+    }
+
+    #[test]
+    fn shown_json_may_be_wrapped_and_abbreviated_but_not_differ() {
+        let printed = "{\"a\":1,\"b\":[2],\"c\":3}\n";
+        assert!(shows_json("{\"a\":1,\n \"b\":[2],\n  \"c\":3}\n", printed));
+        assert!(shows_json("{…,\"b\":[…],…}\n", printed));
+        assert!(!shows_json("{\"a\":1,\"c\":3}\n", printed));
+        assert!(!shows_json("{…,\"c\":4}\n", printed));
+        assert!(!shows_json("{…}\n", &printed.repeat(2)));
+        assert!(!shows_json("…\n", ""));
     }
 }

@@ -70,7 +70,11 @@ pub(crate) const STEPS: &[Step] = &[
     Step::new("targets", "core crates compile for bare metal and WebAssembly", targets),
     Step::new("no-panic", "no panic is linked into the codecs without features", no_panic::check),
     Step::new("deny", "licences and sources of dependencies are allowed", deny),
-    Step::new("readme", "the commands in the READMEs print the shown output", readme::check),
+    Step::new(
+        "readme",
+        "the commands in the READMEs, and wirescope's in docs, print the shown output",
+        readme::check,
+    ),
     Step::new("web", "the npm package and the page build, and the package's tests pass", web::check),
     Step::new("page", "the page works in a browser", web::check_page),
     Step::new("packages", "the crates can be published, with the files that they need", packages::check),
