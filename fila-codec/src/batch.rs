@@ -123,14 +123,12 @@ impl<T: Batch, B: Buffer> BatchBuilder<T, B> {
     pub fn push(&mut self, item: &T::Item<'_>) -> Result<(), EncodeError> {
         let mut errors = FirstError::new();
         let len = item.measure(&mut errors, T::ITEMS);
-        errors.result()?;
         let (count, most) = (lossless::<usize>(self.count), max_length(T::COUNT_LEN));
-        let room = if count < most {
-            self.reserve(len)
-        } else {
-            Err(EncodeError::too_many_items(count.saturating_add(1), most, T::ITEMS))
-        };
-        room.map_err(|error| error.with_full(self.fits_alone(len)))?;
+        if count >= most {
+            errors.report(EncodeError::too_many_items(count.saturating_add(1), most, T::ITEMS));
+        }
+        errors.result()?;
+        self.reserve(len).map_err(|error| error.with_full(self.fits_alone(len)))?;
         let end = self.buffer.written().len().saturating_sub(T::EMPTY_TAIL.len());
         self.buffer.truncate(end);
         item.encode(&mut self.buffer);

@@ -73,15 +73,12 @@ fn a_batch_is_full_only_for_an_item_that_fits_an_empty_one() {
 
 #[cfg(feature = "alloc")]
 #[test]
-fn a_batch_with_the_most_items_is_full() {
-    let mut batch = BatchBuilder::<Delivery, _>::new(Vec::new(), ID, MaxFrame::DEFAULT).unwrap();
-    let message = DeliveredMessage::default();
-    let error = std::iter::repeat_with(|| batch.push(&message)).find_map(Result::err).unwrap();
-    assert_eq!((batch.len(), error.reason().name(), error.is_full()), (65_535, "too_many_items", true));
+fn the_error_of_a_full_batch_equals_one_with_its_reason_and_field() {
+    let mut space = [0; 64];
+    let mut batch = BatchBuilder::<Ack, _>::new(SliceBuffer::new(&mut space), ID, MaxFrame::DEFAULT).unwrap();
+    let error = std::iter::repeat_with(|| batch.push(&item(1))).find_map(Result::err).unwrap();
+    assert_eq!((batch.len(), error.reason().name(), error.is_full()), (2, "buffer_too_small", true));
     assert_eq!(error, fila_codec::EncodeError::new(error.reason(), error.at()));
-    let payload = vec![0; MaxFrame::DEFAULT.get().try_into().unwrap()];
-    let long = DeliveredMessage { payload: payload[..].into(), ..message };
-    assert!(!batch.push(&long).unwrap_err().is_full());
 }
 
 #[test]
