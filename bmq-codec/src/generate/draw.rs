@@ -1,6 +1,7 @@
 //! Drawing events from bytes.
 
 use super::{AnyEvent, AnyMessage, AnyOption, interbroker};
+use crate::schema::generate::Enumerations;
 use crate::schema::{
     AuthenticationMessage, ControlMessage, ElectorMessage, NegotiationMessage, Part as _, Schema as _, Shape,
     generate, is_negotiation,
@@ -36,28 +37,37 @@ impl<'a> Arbitrary<'a> for AnyEvent {
             8 => {
                 let event_type = *u.choose(&WITH_SCHEMA)?;
                 let wants_json = u.arbitrary()?;
-                let event = Self::of_type(event_type, u)?;
+                let event = Self::draw(event_type, Enumerations::Known, u)?;
                 if wants_json { in_json(&event).unwrap_or(event) } else { event }
             }
-            9 => Self::of_type(*u.choose(&BETWEEN_BROKERS)?, u)?,
+            9 => Self::draw(*u.choose(&BETWEEN_BROKERS)?, Enumerations::Known, u)?,
             _ => Self::Heartbeat(u.arbitrary()?),
         })
     }
 }
 
 impl AnyEvent {
-    /// Returns an event of a type, with a valid body. The body of a type that is not assigned is random bytes.
+    /// Returns an event of a type, with a valid body. The body of a type that is not assigned is random bytes. Unlike with
+    /// `arbitrary`, an enumeration in a schema message can have an [unknown value](crate::schema::generate::message).
     ///
     /// # Errors
     /// Errors of the source.
     pub fn of_type(event_type: EventType, u: &mut Unstructured<'_>) -> Result<Self> {
+        Self::draw(event_type, Enumerations::AlsoUnknown, u)
+    }
+
+    fn draw(event_type: EventType, enumerations: Enumerations, u: &mut Unstructured<'_>) -> Result<Self> {
+        let schema = |shape, u: &mut Unstructured<'_>| {
+            generate::message_with(enumerations, shape, &[], u)
+                .map(|ber| Self::Schema(event_type, EncodingType::BER, ber))
+        };
         Ok(match event_type {
             EventType::CONTROL => {
                 let shape = if u.ratio(1u8, 4)? { NegotiationMessage::SHAPE } else { ControlMessage::SHAPE };
-                Self::schema(event_type, shape, &[], u)?
+                schema(shape, u)?
             }
-            EventType::AUTHENTICATION => Self::schema(event_type, AuthenticationMessage::SHAPE, &[], u)?,
-            EventType::ELECTOR => Self::schema(event_type, ElectorMessage::SHAPE, &[], u)?,
+            EventType::AUTHENTICATION => schema(AuthenticationMessage::SHAPE, u)?,
+            EventType::ELECTOR => schema(ElectorMessage::SHAPE, u)?,
             EventType::PUT => Self::Put(dialect(u)?, some(u, |u| message(u, false))?),
             EventType::PUSH => Self::Push(dialect(u)?, some(u, |u| message(u, true))?),
             EventType::ACK => Self::Ack(some(u, ack)?),
@@ -65,7 +75,7 @@ impl AnyEvent {
             EventType::REJECT => Self::Reject(some(u, reject)?),
             EventType::HEARTBEAT_REQ => Self::Heartbeat(true),
             EventType::HEARTBEAT_RSP => Self::Heartbeat(false),
-            _ => Self::Carried(event_type, interbroker::body(event_type, &[], u)?),
+            _ => Self::Carried(event_type, interbroker::body(event_type, enumerations, &[], u)?),
         })
     }
 
@@ -88,7 +98,7 @@ impl AnyEvent {
     /// Errors of the source, and a `path` that selects nothing.
     pub fn cluster_state(path: &[&str], u: &mut Unstructured<'_>) -> Result<Self> {
         let event_type = EventType::CLUSTER_STATE;
-        Ok(Self::Carried(event_type, interbroker::body(event_type, path, u)?))
+        Ok(Self::Carried(event_type, interbroker::body(event_type, Enumerations::AlsoUnknown, path, u)?))
     }
 }
 

@@ -5,6 +5,7 @@ use crate::interbroker::{
     ClusterStateRecordType, NewClusterStateRecord, NewRecovery, NewStorage, RecoveryFileChunkType,
     ReplicationReceipt, StorageFlags, StorageMessageType,
 };
+use crate::schema::generate::Enumerations;
 use crate::schema::{ClusterMessage, Part as _, Schema as _, generate};
 use crate::{EncodeError, EventHeader, EventType};
 use alloc::vec;
@@ -18,11 +19,16 @@ const MAX_WORDS: u8 = 24;
 const MAX_MESSAGES: u8 = 4;
 
 /// Returns the body of an event of this type. For CLUSTER_STATE, `path` selects the message.
-pub(super) fn body(event_type: EventType, path: &[&str], u: &mut Unstructured<'_>) -> Result<Vec<u8>> {
+pub(super) fn body(
+    event_type: EventType,
+    enumerations: Enumerations,
+    path: &[&str],
+    u: &mut Unstructured<'_>,
+) -> Result<Vec<u8>> {
     let mut event = match event_type {
         EventType::STORAGE | EventType::PARTITION_SYNC => storage(u)?,
         EventType::RECOVERY => recovery(u)?,
-        EventType::CLUSTER_STATE => cluster_state(path, u)?,
+        EventType::CLUSTER_STATE => cluster_state(enumerations, path, u)?,
         EventType::REPLICATION_RECEIPT => receipt(u)?,
         _ => return u.arbitrary(),
     };
@@ -73,8 +79,8 @@ fn recovery(u: &mut Unstructured<'_>) -> Result<Vec<u8>> {
     Ok(event.into_buffer())
 }
 
-fn cluster_state(path: &[&str], u: &mut Unstructured<'_>) -> Result<Vec<u8>> {
-    let ber = generate::message(ClusterMessage::SHAPE, path, u)?;
+fn cluster_state(enumerations: Enumerations, path: &[&str], u: &mut Unstructured<'_>) -> Result<Vec<u8>> {
+    let ber = generate::message_with(enumerations, ClusterMessage::SHAPE, path, u)?;
     let record = NewClusterStateRecord {
         record_type: *u.choose(ClusterStateRecordType::ALL)?,
         elector_term: u.arbitrary()?,

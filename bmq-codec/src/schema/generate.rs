@@ -24,17 +24,34 @@ const MAX_ITEMS: u8 = 4;
 const MAX_LEN: u8 = 24;
 
 /// Draws a message as the official library would write it. `path` names the selections of the outermost choices; the rest is
-/// random. An exhausted source gives the shortest values.
+/// random. An exhausted source gives the shortest values. One enumeration in 16 gets a value that the schema may not have.
 ///
 /// # Errors
 /// Those of the source, and `IncorrectFormat` if a choice has no selection with the given name or `path` is too long.
 pub fn message(shape: &'static Shape, path: &[&str], source: &mut Unstructured<'_>) -> Result<Vec<u8>> {
-    let mut draw = Draw { path, source, out: Vec::new() };
+    message_with(Enumerations::AlsoUnknown, shape, path, source)
+}
+
+/// The values that enumerations get. A decoder reports an unknown one, and the official one refuses it.
+#[derive(Clone, Copy, PartialEq)]
+pub(crate) enum Enumerations {
+    Known,
+    AlsoUnknown,
+}
+
+pub(crate) fn message_with(
+    enumerations: Enumerations,
+    shape: &'static Shape,
+    path: &[&str],
+    source: &mut Unstructured<'_>,
+) -> Result<Vec<u8>> {
+    let mut draw = Draw { enumerations, path, source, out: Vec::new() };
     draw.value(shape, SEQUENCE)?;
     if draw.path.is_empty() { Ok(draw.out) } else { Err(arbitrary::Error::IncorrectFormat) }
 }
 
 struct Draw<'d, 's> {
+    enumerations: Enumerations,
     /// The selections that are still to be made.
     path: &'d [&'d str],
     source: &'d mut Unstructured<'s>,
@@ -57,8 +74,7 @@ impl Draw<'_, '_> {
                 self.put_integer(tag, number);
             }
             Shape::Enumeration { values, .. } => {
-                // Sometimes a value that the schema does not have.
-                let unknown = self.source.ratio(1, 16)?;
+                let unknown = self.enumerations == Enumerations::AlsoUnknown && self.source.ratio(1, 16)?;
                 let value =
                     if unknown { low(self.integer()?).cast_signed() } else { self.source.choose(values)?.1 };
                 self.put_integer(tag, value.into());
