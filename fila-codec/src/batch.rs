@@ -68,7 +68,8 @@ batches! {
 /// Builds a batch in one frame, item by item. The frame is valid after every step.
 ///
 /// If an item does not fit, [`push`](Self::push) returns an error and changes nothing. If that error
-/// [`is_full`](EncodeError::is_full), send the frame, and put the item into the next one. Otherwise the item fits no such frame.
+/// [`is_full`](EncodeError::is_full), send the frame, and put the item into the next one. Otherwise the item would not fit without the other
+/// items either. Earlier frames in the same buffer count as taken space.
 ///
 /// ```
 /// use fila_codec::message::{Ack, AckItem};

@@ -212,6 +212,7 @@ impl Client {
     /// # Errors
     /// If the broker did not answer, so that it may have missed confirmations. [`Error::Unfinished`] if this call
     /// gave up a send, if a queue did so after its receipt was dropped, or if any confirmation was never written.
+    /// After any error, sends may have failed too; their receipts tell.
     pub async fn close(&self) -> Result<(), Error> {
         self.shared().call(ClientState::disconnect);
         self.closed().await

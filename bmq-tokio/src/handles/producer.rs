@@ -135,6 +135,9 @@ impl Producer {
     }
 
     /// Closes the queue for all its handles, after its messages have their results.
+    ///
+    /// Messages that get no acknowledgement within [`close_timeout`](crate::Options::close_timeout) fail. If you still hold their
+    /// receipts, only these tell you.
     pub async fn close(&self) {
         self.0.close().await;
     }
