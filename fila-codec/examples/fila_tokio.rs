@@ -45,7 +45,7 @@ static START: LazyLock<Instant> = LazyLock::new(Instant::now);
 /// The work for one message. Another worker can get the same message, so this must be repeatable.
 async fn job(message: OwnedMessage, time: Duration) -> io::Result<()> {
     sleep(time).await;
-    if message.payload == "fail once" && message.attempt_count == 0 {
+    if message.payload == "fail once" && message.attempt_count == 1 {
         return Err(io::Error::other("the message asks for a failure"));
     }
     eprintln!("done: {}", message.message_id);

@@ -230,7 +230,7 @@ fn the_worker_runs_no_job_twice_after_a_change_of_leader() {
 #[ignore = "needs the built examples: cargo xtask test --only programs"]
 fn the_worker_runs_failed_jobs_again_and_rejects_them_only_on_a_single_server() {
     for (id, nacks) in [(0, 100), (1, 0)] {
-        let mut node = Node { id, attempts: 0..2, ..Node::default() };
+        let mut node = Node { id, attempts: 1..3, ..Node::default() };
         let jobs: Vec<_> = (1..=CREDIT.into()).chain([GREETING]).collect();
         assert_eq!(node.run("fila_tokio", &["1"]), jobs);
         assert_eq!(node.nacks, nacks);
