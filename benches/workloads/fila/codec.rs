@@ -64,4 +64,41 @@ pub fn rows(table: &mut Table) {
         (0..100).for_each(|_| black_box(&parts).iter().for_each(|part| out.extend(*part)))
     });
     table.time("codec fila Delivery encode : memcpy of the parts", writing(100, encode), floor);
+    stream_decoders(table);
+}
+
+/// Both decoders read short frames into their buffer, in the segments of a TCP connection.
+fn stream_decoders(table: &mut Table) {
+    const SEGMENT_BYTES: usize = 1460;
+    let messages = [message!(DeliveredMessage, bytes(100), message_id: UUID, enqueued_at: TIME)];
+    let mut frame = Vec::new();
+    FrameEncoder::default().encode(&Delivery { messages: messages[..].into() }, ID, &mut frame).unwrap();
+    let stream = &*frame.repeat(100).leak();
+
+    let mut decoder = fila_codec::FixedDecoder::new([0; 2048], LIMITS);
+    let mut fixed = move || {
+        let mut frames = 0;
+        for segment in black_box(stream).chunks(SEGMENT_BYTES) {
+            decoder.space()[..segment.len()].copy_from_slice(segment);
+            decoder.advance(segment.len());
+            while black_box(decoder.next().unwrap()).is_some() {
+                frames += 1;
+            }
+        }
+        frames
+    };
+    let mut decoder = FrameDecoder::new(LIMITS);
+    let mut growing = move || {
+        let mut frames = 0;
+        for segment in black_box(stream).chunks(SEGMENT_BYTES) {
+            decoder.space(segment.len()).copy_from_slice(segment);
+            decoder.advance(segment.len());
+            while black_box(decoder.next().unwrap()).is_some() {
+                frames += 1;
+            }
+        }
+        frames
+    };
+    assert_eq!([fixed(), growing()], [100; 2]);
+    table.time("codec fila FixedDecoder, 100 B : FrameDecoder", work(100, fixed), work(100, growing));
 }

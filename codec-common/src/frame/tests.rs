@@ -2,6 +2,8 @@
 
 #![allow(clippy::arithmetic_side_effects, clippy::indexing_slicing, reason = "a test may panic")]
 
+mod fixed;
+
 use crate::invariant::lossless;
 use alloc::{vec, vec::Vec};
 

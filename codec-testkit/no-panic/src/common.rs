@@ -2,7 +2,7 @@
 
 use crate::digest::Digest;
 use crate::input;
-use codec_common::frame::{Frame, FrameHeader, FrameReason, PREFIX, Split, split_frame};
+use codec_common::frame::{FixedDecoder, Frame, FrameHeader, FrameReason, PREFIX, Split, split_frame};
 use codec_common::{Limits, utf8};
 
 /// A frame format with a length that does not include itself, and a type.
@@ -56,6 +56,52 @@ pub unsafe extern "C" fn common_frames(data: *const u8, len: usize, max_frame: u
             }
         }
     }
+}
+
+/// Splits a stream into frames in a buffer.
+///
+/// # Safety
+/// See [`input::bytes`] and [`input::buffer`].
+#[unsafe(no_mangle)]
+pub unsafe extern "C" fn common_fixed_decoder(
+    data: *const u8,
+    len: usize,
+    memory: *mut u8,
+    capacity: usize,
+    max_frame: usize,
+) -> u64 {
+    // SAFETY: the caller upholds the contract.
+    let (data, memory) = unsafe { (input::bytes(data, len), input::buffer(memory, capacity)) };
+    let mut decoder = FixedDecoder::<Framing, _>::new(memory, Limits::new());
+    let mut digest = Digest::default();
+    let mut rest = data;
+    // Each byte chooses a call, so that the compiler must assume any order.
+    for call in data {
+        let next = match call {
+            0 => decoder.next(),
+            1 => decoder.next_from(&mut rest),
+            2 => decoder.finish().map(|()| None),
+            3 => {
+                decoder.reset();
+                decoder.set_limits(Limits::new().with_max_frame(max_frame));
+                continue;
+            }
+            _ => {
+                digest.bytes(decoder.space());
+                decoder.advance(rest.len());
+                continue;
+            }
+        };
+        match next {
+            Ok(frame) => digest.bytes(frame.map_or(&[], |frame| frame.bytes())),
+            Err(error) => {
+                digest.number(error.offset());
+                digest.bytes(error.head());
+                digest.bytes(error.name().as_bytes());
+            }
+        }
+    }
+    digest.0
 }
 
 /// Checks bytes for UTF-8.

@@ -4,8 +4,8 @@ use crate::alloc_count;
 use bytes::BytesMut;
 use codec_common::Limits;
 use codec_common::frame::{
-    Frame, FrameCodec, FrameCodecError, FrameDecoder, FrameError, FrameHeader, FrameReason, PREFIX, Split,
-    split_frame,
+    FixedDecoder, Frame, FrameCodec, FrameCodecError, FrameDecoder, FrameError, FrameHeader, FrameReason,
+    PREFIX, Split, split_frame,
 };
 use std::marker::PhantomData;
 use tokio_util::codec::{Decoder, Encoder};
@@ -15,8 +15,8 @@ pub const CUTS: usize = 16;
 
 /// Splits `data` into frames at once and in chunks, and checks that frames and errors are the same.
 ///
-/// The last [`CUTS`] bytes choose the limit, the sizes of the chunks, and the way they are passed to the
-/// decoder. The bytes before them are the stream.
+/// The last [`CUTS`] bytes choose the limit, the buffer of a `FixedDecoder`, the sizes of the chunks, and the
+/// way they are passed to the decoder. The bytes before them are the stream.
 ///
 /// # Panics
 /// Panics if a check fails.
@@ -29,6 +29,9 @@ pub fn stream<H: FrameHeader>(data: &[u8]) {
     alloc_count::at_most("a stream decoder", 2 * stream.len() + Cut::LARGEST, || {
         in_chunks::<Plain<H>>(stream, cuts, &limits, &items, end);
     });
+    // The smallest buffers hold only a prefix, and the largest holds any frame of the stream.
+    let capacity = if limit >= 0xC0 { stream.len() } else { usize::from(limit >> 2).pow(2) };
+    in_fixed_buffer::<Plain<H>>(stream, cuts, &limits, capacity.max(PREFIX), &items, end);
     with_tokio::<H>(stream, cuts.first().map_or(1, |cut| Cut::of(*cut).len.max(1)), limits, &items, end);
 }
 
@@ -193,6 +196,48 @@ fn in_chunks<H: for<'a> FrameHeader<Frame<'a> = Frame<'a>>>(
     assert_eq!(finish.map_err(|error| error.reason()), end, "at the end of the input");
 }
 
+/// Passes the stream to a `FixedDecoder` in chunks. It must return `items`, except that it skips the frames that
+/// are longer than `capacity`.
+fn in_fixed_buffer<H: for<'a> FrameHeader<Frame<'a> = Frame<'a>>>(
+    stream: &[u8],
+    cuts: &[u8],
+    limits: &Limits,
+    capacity: usize,
+    items: &[Item<'_>],
+    end: Result<(), FrameReason>,
+) {
+    let mut decoder = FixedDecoder::<H, _>::new(vec![0; capacity], *limits);
+    let mut expected = Expected { items: items.iter(), failed: None };
+    let mut take = |given: Result<Option<Frame<'_>>, FrameError>| match given {
+        Err(error) if error.name() == "buffer_too_small" => {
+            expected.skip(error, capacity, end);
+            true
+        }
+        _ => expected.take(given),
+    };
+    let mut cuts = cuts.iter().copied().cycle();
+    let mut rest = stream;
+    while !rest.is_empty() {
+        let cut = Cut::of(cuts.next().unwrap_or(2));
+        let mut chunk = &rest[..cut.len.clamp(1, rest.len())];
+        if matches!(cut.way, Way::Space) {
+            let space = decoder.space();
+            assert!(!space.is_empty(), "there is no space, although all frames were taken");
+            let len = space.len().min(chunk.len());
+            space[..len].copy_from_slice(&chunk[..len]);
+            decoder.advance(len);
+            rest = &rest[len..];
+            while take(decoder.next()) {}
+        } else {
+            rest = &rest[chunk.len()..];
+            while take(decoder.next_from(&mut chunk)) {}
+            assert!(chunk.is_empty(), "a part of the chunk is left");
+        }
+    }
+    assert_eq!(expected.items.next(), None, "a frame did not come out of the fixed buffer");
+    assert_eq!(decoder.finish().map_err(|error| error.reason()), end, "at the end of the input");
+}
+
 /// The expected frames and errors.
 struct Expected<'i, 'a> {
     items: std::slice::Iter<'i, Item<'a>>,
@@ -201,6 +246,21 @@ struct Expected<'i, 'a> {
 }
 
 impl Expected<'_, '_> {
+    /// Checks that `error` is about the next frame, and that this frame does not fit.
+    fn skip(&mut self, error: FrameError, capacity: usize, end: Result<(), FrameReason>) {
+        let len = match (self.items.next(), end) {
+            (Some((at, item)), _) => {
+                assert_eq!(error.offset(), *at as u64, "the offset of a skipped frame");
+                item.map_or_else(|error| error.frame_len(), |bytes| Some(bytes.len()))
+            }
+            // The stream ends inside the skipped frame.
+            (None, Err(FrameReason::EofInFrame { have, need })) => Some((have + need) as usize),
+            (None, _) => panic!("too much came: {error:?}"),
+        };
+        assert_eq!(error.frame_len(), len, "the length of a skipped frame");
+        assert!(len > Some(capacity), "a frame that fits was skipped: {error:?}");
+    }
+
     /// Checks a result of the decoder. Returns true if more frames may follow.
     fn take(&mut self, given: Result<Option<Frame<'_>>, FrameError>) -> bool {
         let given = match given {
