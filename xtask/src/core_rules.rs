@@ -101,8 +101,7 @@ fn manifest_faults(manifest: &Table, shared: &Table) -> Vec<String> {
             faults.push(format!("feature `{feature}` does not imply `{parent}`"));
         }
     }
-    let dependencies = manifest.get("dependencies").and_then(Value::as_table).unwrap_or(&empty);
-    for (name, entry) in dependencies {
+    for (name, entry) in dependencies(manifest) {
         faults.extend(dependency_faults(name, entry, shared, features));
     }
     for (feature, enables) in strings_of(features) {
@@ -111,6 +110,13 @@ fn manifest_faults(manifest: &Table, shared: &Table) -> Vec<String> {
         }
     }
     faults
+}
+
+/// Returns the dependencies of a library: those for all targets, and those for some.
+fn dependencies(manifest: &Table) -> impl Iterator<Item = (&String, &Value)> {
+    let targets = manifest.get("target").and_then(Value::as_table).into_iter().flat_map(Table::values);
+    let specific = targets.filter_map(|target| target.get("dependencies"));
+    manifest.get("dependencies").into_iter().chain(specific).filter_map(Value::as_table).flatten()
 }
 
 /// Returns the violations of one dependency.
@@ -245,6 +251,20 @@ mod tests {
             "feature `alloc` enables `other/std` but does not imply `std`",
         ];
         assert_eq!(faults(bad), expected);
+    }
+
+    #[test]
+    fn checks_the_dependencies_of_single_targets() {
+        let manifest = r#"
+            features = { default = ["std"], std = ["alloc"], alloc = [] }
+            lints.workspace = true
+            [target.'cfg(unix)'.dependencies]
+            bytes = { workspace = true }
+            crc32c = { workspace = true }
+            [target.'cfg(unix)'.dev-dependencies]
+            winnow = "0.7"
+        "#;
+        assert_eq!(faults(manifest), ["dependency `crc32c` needs std, so it must be optional"]);
     }
 
     #[test]

@@ -1,11 +1,11 @@
 //! The checks, in the order in which they run. Fast ones come first.
 
-use anyhow::{Result, bail};
+use anyhow::{Result, bail, ensure};
 
 use crate::command::Cmd;
 use crate::outcome::Stop;
 use crate::toolchain::{self, BARE_METAL, NIGHTLY, WASM};
-use crate::workspace::{FUZZ, NO_PANIC, Workspace};
+use crate::workspace::{FUZZ, NO_ATOMICS, NO_PANIC, Workspace};
 use crate::{
     core_rules, docs, fuzz, guide, layers, no_panic, packages, peers, readme, scripts, semver, tools, web,
 };
@@ -67,7 +67,11 @@ pub(crate) const STEPS: &[Step] = &[
     Step::new("peers", "Mosquitto, RabbitMQ, Proton and moto accept what bridge-codec sends", bridge_peers),
     Step::new("docs", "the documentation builds as on docs.rs, without a warning", docs::check),
     Step::new("features", "every feature of the core crates compiles on its own", features),
-    Step::new("targets", "core crates compile for bare metal and WebAssembly", targets),
+    Step::new(
+        "targets",
+        "core crates compile for bare metal, also without atomics, and for WebAssembly",
+        targets,
+    ),
     Step::new("no-panic", "no panic is linked into the codecs without features", no_panic::check),
     Step::new("deny", "licences and sources of dependencies are allowed", deny),
     Step::new(
@@ -296,7 +300,22 @@ fn targets(ws: &Workspace) -> Result<()> {
     // This target has no `poll`, so it takes other code.
     ws.cmd(&format!("cargo check -p codec-io --all-features --target {WASM}")).run()?;
     // An example that needs no standard library.
-    ws.cmd(&format!("cargo build -p no-std-client --target {BARE_METAL}")).run()
+    ws.cmd(&format!("cargo build -p no-std-client --target {BARE_METAL}")).run()?;
+    without_atomics(ws)
+}
+
+/// Checks the sessions for processors without compare-and-swap, and that other processors do not pay for that.
+fn without_atomics(ws: &Workspace) -> Result<()> {
+    for target in [toolchain::CORTEX_M0, toolchain::RISCV_WITHOUT_ATOMICS] {
+        toolchain::ensure_target(ws, target)?;
+        clippy_in(ws, NO_ATOMICS).args(["--target", target, "--", "-D", "warnings"]).run()?;
+    }
+    for target in [BARE_METAL, WASM, toolchain::I686] {
+        let tree = ws.cmd(&format!("cargo tree --all-features --edges normal --target {target}"));
+        let tree = tree.args(ws.core_crates().flat_map(|name| ["-p", name])).output()?;
+        ensure!(!tree.contains("portable-atomic"), "{target} does not need portable-atomic:\n{tree}");
+    }
+    Ok(())
 }
 
 /// Checks the published crates with the oldest supported Rust version.

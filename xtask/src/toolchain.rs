@@ -12,6 +12,12 @@ pub(crate) const NIGHTLY: &str = "nightly";
 /// A target without an operating system.
 pub(crate) const BARE_METAL: &str = "thumbv7em-none-eabi";
 
+/// The Cortex-M0, which has no compare-and-swap.
+pub(crate) const CORTEX_M0: &str = "thumbv6m-none-eabi";
+
+/// A RISC-V processor without atomic instructions, such as that of the ESP32-C3.
+pub(crate) const RISCV_WITHOUT_ATOMICS: &str = "riscv32imc-unknown-none-elf";
+
 /// WebAssembly without an operating system.
 pub(crate) const WASM: &str = "wasm32-unknown-unknown";
 

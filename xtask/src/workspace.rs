@@ -16,13 +16,16 @@ const CORE_CRATES: [&str; 5] = ["codec-common", "fila-codec", "bmq-codec", "mx-c
 const OUTER_CRATES: [&str; 4] = ["codec-io", "bmq-tokio", "mini-broker", "wirescope"];
 
 /// Folders with their own workspace, which `--workspace` does not include.
-const OTHER_WORKSPACES: [&str; 2] = [FUZZ, NO_PANIC];
+const OTHER_WORKSPACES: [&str; 3] = [FUZZ, NO_PANIC, NO_ATOMICS];
 
 /// The fuzz targets, which need cargo-fuzz.
 pub(crate) const FUZZ: &str = "fuzz";
 
 /// The check that the codecs without features link no panic, which is built for WebAssembly.
 pub(crate) const NO_PANIC: &str = "codec-testkit/no-panic";
+
+/// The check that the sessions compile for processors without compare-and-swap.
+pub(crate) const NO_ATOMICS: &str = "codec-testkit/no-atomics";
 
 /// The workspace that this program belongs to.
 pub(crate) struct Workspace {
