@@ -3,8 +3,9 @@
 use std::env;
 use std::ffi::OsStr;
 use std::fs::File;
+use std::io::{BufRead, BufReader, Lines};
 use std::path::Path;
-use std::process::{Command, ExitStatus, Stdio};
+use std::process::{Child, ChildStdout, Command, ExitStatus, Stdio};
 
 use anstyle::Style;
 use anyhow::{Context, Result, bail};
@@ -117,6 +118,15 @@ impl Cmd {
         self.inner.status().with_context(|| format!("cannot start: {}", self.line))
     }
 
+    /// Prints and starts the command, without waiting for it.
+    pub(crate) fn spawn(mut self) -> Result<Background> {
+        self.show();
+        let child = self.inner.stdin(Stdio::null()).stdout(Stdio::piped()).spawn();
+        let mut child = child.with_context(|| format!("cannot start: {}", self.line))?;
+        let lines = BufReader::new(child.stdout.take().context("the output is not piped")?).lines();
+        Ok(Background { cmd: self, child, lines })
+    }
+
     /// Returns true if the command succeeds. Its output is discarded.
     pub(crate) fn succeeds(mut self) -> bool {
         let status = self.inner.stdin(Stdio::null()).stdout(Stdio::null()).stderr(Stdio::null()).status();
@@ -136,6 +146,36 @@ impl Cmd {
             bail!("failed ({status}): {}", self.line);
         }
         Ok(())
+    }
+}
+
+/// A running command. Dropping it kills the process.
+pub(crate) struct Background {
+    /// The command, for errors.
+    cmd: Cmd,
+    /// The process.
+    child: Child,
+    /// Its standard output.
+    lines: Lines<BufReader<ChildStdout>>,
+}
+
+impl Background {
+    /// Waits for the next line of output. Returns `None` at its end.
+    pub(crate) fn read_line(&mut self) -> Result<Option<String>> {
+        Ok(self.lines.next().transpose()?)
+    }
+
+    /// Waits for the end of the command. A failure is an error.
+    pub(crate) fn wait(&mut self) -> Result<()> {
+        self.cmd.check(self.child.wait())
+    }
+}
+
+impl Drop for Background {
+    fn drop(&mut self) {
+        // The process may have ended already.
+        let _ = self.child.kill();
+        let _ = self.child.wait();
     }
 }
 

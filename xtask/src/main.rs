@@ -8,6 +8,7 @@ mod command;
 mod compare;
 mod core_rules;
 mod docs;
+mod firmware;
 mod fuzz;
 mod guide;
 mod layers;
@@ -66,6 +67,8 @@ enum Task {
     Mutants(mutants::Args),
     /// Print a table of the benchmarks
     Bench(bench::Args),
+    /// Run the codecs and a client on an emulated microcontroller, and print their flash and memory
+    Firmware,
     /// Time wirescope next to that of another commit
     Compare(compare::Args),
     /// Test bmq-tokio next to the official client with real BlazingMQ clusters
@@ -101,6 +104,7 @@ fn run(task: &Task) -> Result<()> {
         Task::Fuzz(args) => fuzz::run(&ws, args),
         Task::Mutants(args) => mutants::run(&ws, args),
         Task::Bench(args) => bench::run(&ws, args),
+        Task::Firmware => firmware::run(&ws),
         Task::Compare(args) => compare::run(&ws, args),
         Task::Cluster(args) => cluster::run(&ws, args),
         Task::Web(args) => web::run(&ws, args),

@@ -50,6 +50,7 @@ const NEEDS: &[Need] = &[
         steps: &["page"],
     },
     Need { package: "valgrind", probe: "valgrind --version", steps: &["benches", "cost"] },
+    Need { package: "qemu-system-arm", probe: "qemu-system-arm --version", steps: &["firmware"] },
     Need { package: "zstd", probe: "zstd --version", steps: &["programs"] },
     Need { package: "g++", probe: "c++ --version", steps: &["fuzz"] },
 ];

@@ -7,7 +7,8 @@ use crate::outcome::Stop;
 use crate::toolchain::{self, BARE_METAL, NIGHTLY, WASM};
 use crate::workspace::{FUZZ, NO_ATOMICS, NO_PANIC, Workspace};
 use crate::{
-    core_rules, docs, fuzz, guide, layers, no_panic, packages, peers, readme, scripts, semver, tools, web,
+    core_rules, docs, firmware, fuzz, guide, layers, no_panic, packages, peers, readme, scripts, semver,
+    tools, web,
 };
 
 /// A check.
@@ -73,6 +74,11 @@ pub(crate) const STEPS: &[Step] = &[
         targets,
     ),
     Step::new("no-panic", "no panic is linked into the codecs without features", no_panic::check),
+    Step::new(
+        "firmware",
+        "the codecs and a client run on a micro:bit in QEMU, within their budgets",
+        firmware::check,
+    ),
     Step::new("deny", "licences and sources of dependencies are allowed", deny),
     Step::new(
         "readme",
@@ -146,7 +152,7 @@ pub(crate) fn build_programs(ws: &Workspace) -> Result<()> {
 fn fmt(ws: &Workspace) -> Result<()> {
     ws.cmd("cargo fmt --all --check").run()?;
     for folder in ws.other_workspaces() {
-        ws.cmd("cargo fmt --check --manifest-path").arg(format!("{folder}/Cargo.toml")).run()?;
+        ws.cmd("cargo fmt --check").dir(&ws.root.join(folder)).run()?;
     }
     Ok(())
 }

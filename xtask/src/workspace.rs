@@ -16,7 +16,7 @@ const CORE_CRATES: [&str; 5] = ["codec-common", "fila-codec", "bmq-codec", "mx-c
 const OUTER_CRATES: [&str; 4] = ["codec-io", "bmq-tokio", "mini-broker", "wirescope"];
 
 /// Folders with their own workspace, which `--workspace` does not include.
-const OTHER_WORKSPACES: [&str; 3] = [FUZZ, NO_PANIC, NO_ATOMICS];
+const OTHER_WORKSPACES: [&str; 4] = [FUZZ, NO_PANIC, NO_ATOMICS, FIRMWARE];
 
 /// The fuzz targets, which need cargo-fuzz.
 pub(crate) const FUZZ: &str = "fuzz";
@@ -26,6 +26,9 @@ pub(crate) const NO_PANIC: &str = "codec-testkit/no-panic";
 
 /// The check that the sessions compile for processors without compare-and-swap.
 pub(crate) const NO_ATOMICS: &str = "codec-testkit/no-atomics";
+
+/// The firmware for QEMU's micro:bit.
+pub(crate) const FIRMWARE: &str = "examples/firmware";
 
 /// The workspace that this program belongs to.
 pub(crate) struct Workspace {

@@ -1,0 +1,213 @@
+//! Runs the programs of `examples/firmware` on QEMU's micro:bit, and checks their flash, stack and heap.
+
+mod broker;
+mod qemu;
+
+use std::fs;
+use std::path::{Path, PathBuf};
+
+use anyhow::{Context, Result, ensure};
+
+use self::broker::{Broker, Trouble};
+use self::qemu::{Qemu, Report};
+use crate::command::Cmd;
+use crate::steps;
+use crate::toolchain::{self, BARE_METAL, CORTEX_M0};
+use crate::workspace::{FIRMWARE, Workspace};
+
+/// A program, and the most bytes that it may use. The heap has a fixed size, so a program that needs more fails.
+struct Budget {
+    /// The name of the program.
+    program: &'static str,
+    /// Its description in the table.
+    about: &'static str,
+    /// The bytes of flash.
+    flash: u32,
+    /// The bytes of stack, with any input.
+    stack: u32,
+}
+
+/// The programs in the package `checks`.
+const CHECKS: [Budget; 7] = [
+    Budget { program: "empty", about: "an empty program", flash: 2_000, stack: 100 },
+    Budget { program: "bmq-put", about: "BlazingMQ: a PUT", flash: 19_000, stack: 1_500 },
+    Budget { program: "bmq-control", about: "BlazingMQ: control messages", flash: 90_000, stack: 5_000 },
+    Budget {
+        program: "bmq-expression",
+        about: "BlazingMQ: `Expression::parse`",
+        flash: 30_000,
+        stack: 5_000,
+    },
+    Budget { program: "fila-enqueue", about: "Fila: an Enqueue", flash: 12_000, stack: 1_000 },
+    Budget { program: "fila-validate", about: "Fila: `validate` of a Consume", flash: 12_000, stack: 2_500 },
+    Budget { program: "mx-command", about: "MessageX: a command", flash: 30_000, stack: 5_000 },
+];
+
+/// The example client.
+const CLIENT: Budget =
+    Budget { program: "firmware", about: "the BlazingMQ client", flash: 256 * 1024, stack: 11 * 1024 };
+
+/// The most bytes of flash for the client on a Cortex-M4, whose code is denser.
+const CLIENT_FLASH_ON_CORTEX_M4: u32 = 220_000;
+
+/// The step `firmware`.
+pub(crate) fn check(ws: &Workspace) -> Result<()> {
+    toolchain::ensure_target(ws, CORTEX_M0)?;
+    cargo(ws, "clippy --workspace --all-features").args(["--", "-D", "warnings"]).run()?;
+    steps::build_programs(ws)?;
+    measure(ws)
+}
+
+/// `cargo xtask firmware`: prints the table, without the lints and the other programs of the step.
+pub(crate) fn run(ws: &Workspace) -> Result<()> {
+    toolchain::ensure_target(ws, CORTEX_M0)?;
+    ws.cmd("cargo build -p mini-broker").run()?;
+    measure(ws)
+}
+
+/// Builds and runs all programs, and prints their table. Exceeding a budget is an error.
+fn measure(ws: &Workspace) -> Result<()> {
+    // In one command, Cargo would turn `alloc` on for all. Without it, these programs cannot use an allocator.
+    cargo(ws, "build --release -p checks").run()?;
+    cargo(ws, "build --release --workspace --features checks/alloc --bin firmware --bin bmq-expression")
+        .run()?;
+
+    let mut rows = Vec::new();
+    for budget in &CHECKS {
+        let image = image(ws, CORTEX_M0, budget.program);
+        let report = Qemu::start(ws, &image, None)?.finish()?;
+        rows.push(Row::new(budget, &image, &report)?);
+    }
+    rows.push(run_client(ws)?);
+
+    println!("\n| program | flash | stack | stack, deepest input | heap |\n|---|--:|--:|--:|--:|");
+    for row in &rows {
+        println!("{}", row.line());
+    }
+    rows.iter().try_for_each(Row::check)?;
+    check_cortex_m4(ws)
+}
+
+/// Runs the client with a healthy broker, with one that stalls, and with one that sends the deepest input.
+fn run_client(ws: &Workspace) -> Result<Row> {
+    let image = image(ws, CORTEX_M0, CLIENT.program);
+    let broker = Broker::start(ws)?;
+    let mut row = Row::new(&CLIENT, &image, &broker.serve(ws, &image, Trouble::None)?)?;
+    let stalled = broker.serve(ws, &image, Trouble::Stall)?;
+    let nested = broker.serve(ws, &image, Trouble::Nesting)?;
+    row.stack = row.stack.max(stalled.figure("stack")?);
+    row.deepest = Some(nested.figure("stack")?);
+    row.heap = row.heap.max(Some(stalled.figure("heap")?.max(nested.figure("heap")?)));
+    Ok(row)
+}
+
+/// Links the client for a Cortex-M4, and checks its flash.
+fn check_cortex_m4(ws: &Workspace) -> Result<()> {
+    toolchain::ensure_target(ws, BARE_METAL)?;
+    cargo(ws, "build --release --target").arg(BARE_METAL).run()?;
+    let flash = flash(&image(ws, BARE_METAL, CLIENT.program))?;
+    println!("On a Cortex-M4, the client takes {} of flash.", kilobytes(flash));
+    ensure!(
+        flash <= CLIENT_FLASH_ON_CORTEX_M4,
+        "that is over its budget of {CLIENT_FLASH_ON_CORTEX_M4} bytes"
+    );
+    Ok(())
+}
+
+/// Returns a command for Cargo in the firmware's folder, where it finds the firmware's configuration.
+fn cargo(ws: &Workspace, arguments: &str) -> Cmd {
+    let cmd = ws.cmd(&format!("cargo --locked {arguments}")).dir(&ws.root.join(FIRMWARE));
+    cmd.hidden_env("CARGO_TARGET_DIR", ws.target.join(FIRMWARE))
+}
+
+/// Returns the path of a built program.
+fn image(ws: &Workspace, target: &str, program: &str) -> PathBuf {
+    ws.target.join(FIRMWARE).join(target).join("release").join(program)
+}
+
+/// Returns the bytes of flash that a program takes.
+fn flash(image: &Path) -> Result<u32> {
+    loaded_bytes(&fs::read(image)?).with_context(|| format!("{} is not an ELF file", image.display()))
+}
+
+/// Adds the lengths of the loaded segments in a little-endian ELF file of 32 bits.
+fn loaded_bytes(elf: &[u8]) -> Option<u32> {
+    /// The type of a segment that is loaded.
+    const PT_LOAD: u32 = 1;
+    let word = |at: usize| Some(u32::from_le_bytes(*elf.get(at..)?.first_chunk()?));
+    let half = |at: usize| Some(usize::from(u16::from_le_bytes(*elf.get(at..)?.first_chunk()?)));
+    let first_header = word(28)? as usize;
+    let header_len = half(42)?;
+    let headers = (0..half(44)?).map(|index| first_header + index * header_len);
+    headers.filter(|at| word(*at) == Some(PT_LOAD)).map(|at| word(at + 16)).sum()
+}
+
+/// Formats a number of bytes for the table.
+fn kilobytes(bytes: u32) -> String {
+    format!("{:.1} KB", f64::from(bytes) / 1000.0)
+}
+
+/// The bytes that a program has used.
+struct Row {
+    /// The program.
+    budget: &'static Budget,
+    /// Its code and constants.
+    flash: u32,
+    /// Its stack with ordinary input.
+    stack: u32,
+    /// Its stack with the deepest input, if the input matters.
+    deepest: Option<u32>,
+    /// Its heap, if it has one.
+    heap: Option<u32>,
+}
+
+impl Row {
+    /// Collects the figures of a run.
+    fn new(budget: &'static Budget, image: &Path, report: &Report) -> Result<Self> {
+        Ok(Self {
+            budget,
+            flash: flash(image)?,
+            stack: report.figure("stack")?,
+            deepest: report.figure("deepest").ok(),
+            heap: report.figure("heap").ok(),
+        })
+    }
+
+    /// Returns the line of the table.
+    fn line(&self) -> String {
+        let figures = [Some(self.flash), Some(self.stack), self.deepest, self.heap];
+        let cells = figures.map(|bytes| bytes.map(kilobytes).unwrap_or_default());
+        format!("| {} | {} |", self.budget.about, cells.join(" | "))
+    }
+
+    /// Returns an error if the program exceeds its budget.
+    fn check(&self) -> Result<()> {
+        let Budget { program, flash, stack, .. } = *self.budget;
+        let used = self.stack.max(self.deepest.unwrap_or(0));
+        ensure!(self.flash <= flash, "{program} takes {} bytes of flash; its budget is {flash}", self.flash);
+        ensure!(used <= stack, "{program} takes {used} bytes of stack; its budget is {stack}");
+        Ok(())
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn one_byte_over_a_budget_is_an_error() {
+        let row = |flash, stack, deepest| Row { budget: &CLIENT, flash, stack, deepest, heap: None };
+        assert!(row(CLIENT.flash, CLIENT.stack, Some(CLIENT.stack)).check().is_ok());
+        assert!(row(CLIENT.flash + 1, 0, None).check().is_err());
+        assert!(row(0, CLIENT.stack + 1, None).check().is_err());
+        assert!(row(0, 0, Some(CLIENT.stack + 1)).check().is_err());
+    }
+
+    #[test]
+    fn each_program_has_a_budget() {
+        let folder = Workspace::open().unwrap().root.join(FIRMWARE).join("checks/src/bin");
+        for path in crate::core_rules::sources(&folder).unwrap() {
+            assert!(CHECKS.iter().any(|budget| path.file_stem().unwrap() == budget.program), "{path:?}");
+        }
+    }
+}
