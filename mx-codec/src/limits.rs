@@ -17,8 +17,9 @@ pub const DEFAULT_PORT: u16 = 5678;
 ///
 /// `max_frame` counts the JSON text alone, as the length prefix does. `max_depth` is the number of objects and arrays that
 /// are open at once, including the message itself. It is unlimited by default: the broker delivers bodies of any depth, and
-/// reading them takes neither stack nor memory. Set it if payloads go to a parser with such a limit. The other limits have no
-/// effect.
+/// the stack for decoding them is bounded: beyond 128 levels, it takes 4 KiB more. A payload's `deserialize` is recursive, and
+/// needs stack for each level. Set `max_depth` if stack is scarce, or if payloads go to a parser with such a limit. The other
+/// limits have no effect.
 ///
 /// ```
 /// use mx_codec::{Envelope, LIMITS};
