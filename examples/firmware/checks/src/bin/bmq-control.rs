@@ -6,7 +6,7 @@ use core::hint::black_box;
 
 use bmq_codec::schema::{ControlMessage, NegotiationMessage, Schema};
 use bmq_codec::{Body, Buffer, EncodingType, FixedDecoder, SliceBuffer, build, limits};
-use checks::{CHUNK_BYTES, Checked, ensure};
+use checks::{CHUNK_BYTES, Checked, Wrong, ensure};
 
 /// It opens, configures and closes a queue, in BER.
 const RECORDED: &[u8] = include_bytes!("../../../../../testdata/bmq/cpp/cpp-consume-new.c2b.bin");
@@ -31,18 +31,16 @@ fn decode_and_encode() -> Checked {
     for mut chunk in black_box(RECORDED).chunks(CHUNK_BYTES) {
         while let Some(frame) = decoder.next_from(&mut chunk)? {
             let Body::Control(event) = frame.decode()?.body()? else { continue };
-            let mut memory = [0; 256];
-            let mut out = SliceBuffer::new(&mut memory);
             if messages == 0 {
-                build::negotiation_event(
-                    &mut out,
-                    EncodingType::BER,
-                    &event.read_ber::<NegotiationMessage>()?,
-                )?;
+                // This client is older than the member `userAgent`, so encoding would give other bytes.
+                let NegotiationMessage::ClientIdentity(client) = event.read_ber()? else { return Err(Wrong) };
+                ensure(client.process_name == "/mnt/app/client.py")?;
             } else {
+                let mut memory = [0; 256];
+                let mut out = SliceBuffer::new(&mut memory);
                 build::control_event(&mut out, EncodingType::BER, &event.read_ber::<ControlMessage>()?)?;
+                ensure(out.written() == frame.bytes())?;
             }
-            ensure(out.written() == frame.bytes())?;
             messages += 1;
         }
     }
