@@ -113,6 +113,8 @@ impl Buffer for SliceBuffer<'_> {
 #[inline(always)]
 fn copy(to: &mut [u8], from: &[u8]) {
     match from.len() {
+        // The other cases would take 3 KB of flash.
+        _ if crate::IS_MICROCONTROLLER => copy_long(to, from),
         16..=32 => overlapping::<16>(to, from),
         8..16 => overlapping::<8>(to, from),
         4..8 => overlapping::<4>(to, from),

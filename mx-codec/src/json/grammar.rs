@@ -1,6 +1,7 @@
 //! The tokens of JSON. Each function checks the token at the start of `rest` and returns the text after it.
 //!
-//! All are inlined into the scanner, so that `rest` stays in registers.
+//! All are inlined into the scanner, so that `rest` stays in registers. Without an operating system, the compiler decides,
+//! because the copies would take 7 KB of flash.
 
 use codec_common::Rule;
 use codec_common::invariant::certain;
@@ -58,7 +59,7 @@ fn skip_space(mut rest: &[u8]) -> &[u8] {
 }
 
 /// Checks the name of a member and the colon, with white space around both.
-#[inline(always)]
+#[cfg_attr(not(target_os = "none"), inline(always))]
 pub(super) fn name(rest: &[u8]) -> Step<'_, Name<'_>> {
     let [b'"', start @ ..] = rest else { return broken(rest, &NAME) };
     let (end, escaped) = string(start)?;
@@ -76,7 +77,7 @@ pub(super) struct Name<'a> {
 }
 
 /// Checks a string, starting after its opening quote. Returns true if it contains escapes.
-#[inline(always)]
+#[cfg_attr(not(target_os = "none"), inline(always))]
 pub(super) fn string(mut rest: &[u8]) -> Step<'_, bool> {
     let mut escaped = false;
     loop {
@@ -105,7 +106,7 @@ fn escape<'a>(rest: &'a [u8], tail: &'a [u8]) -> Step<'a> {
 }
 
 /// Checks a value that is neither a string nor a container.
-#[inline(always)]
+#[cfg_attr(not(target_os = "none"), inline(always))]
 pub(super) fn scalar(rest: &[u8]) -> Step<'_, Kind> {
     match rest {
         [b't', b'r', b'u', b'e', tail @ ..] | [b'f', b'a', b'l', b's', b'e', tail @ ..] => {
@@ -119,7 +120,7 @@ pub(super) fn scalar(rest: &[u8]) -> Step<'_, Kind> {
 }
 
 /// Checks a number, starting after its sign.
-#[inline(always)]
+#[cfg_attr(not(target_os = "none"), inline(always))]
 fn number(rest: &[u8]) -> Step<'_, Kind> {
     let mut rest = match rest {
         [b'0', b'0'..=b'9', ..] => return broken(certain(rest.get(1..)), &ZERO),

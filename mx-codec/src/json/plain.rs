@@ -1,6 +1,7 @@
 //! Finds the end of plain text: the inner loop of every string.
 
 use super::steps;
+use codec_common::IS_MICROCONTROLLER;
 use codec_common::invariant::{certain, lossless};
 
 /// The number of words to check one by one before checking whole blocks. Most strings of an envelope are
@@ -17,6 +18,10 @@ const LARGE_BLOCK: usize = 256;
 /// 0x20.
 #[inline(always)]
 pub(super) fn skip_plain(bytes: &[u8]) -> &[u8] {
+    // Without 64-bit registers, the code below takes much flash.
+    if IS_MICROCONTROLLER {
+        return by_bytes(bytes);
+    }
     let mut rest = bytes;
     for _ in 0..WORDS {
         steps::add(8);
@@ -33,6 +38,9 @@ pub(super) fn skip_plain(bytes: &[u8]) -> &[u8] {
 /// Returns true if `bytes` contain no special byte.
 #[inline]
 pub(super) fn is_plain(bytes: &[u8]) -> bool {
+    if IS_MICROCONTROLLER {
+        return by_bytes(bytes).is_empty();
+    }
     let Some(last) = bytes.last_chunk::<8>() else {
         return !bytes.iter().fold(false, |any, byte| any | is_special(*byte));
     };
@@ -75,7 +83,7 @@ fn skip_blocks<const N: usize>(mut bytes: &[u8]) -> &[u8] {
     bytes
 }
 
-/// Does the same as [`skip_plain`], for the last bytes of a text, which are less than a word.
+/// Does the same as [`skip_plain`], for the last bytes of a text, which are less than a word, and on microcontrollers.
 #[cold]
 #[inline(never)]
 fn by_bytes(mut bytes: &[u8]) -> &[u8] {
@@ -158,6 +166,7 @@ mod tests {
                 {
                     bytes[at] = byte;
                     assert_eq!(plain_len(&bytes), slow(&bytes));
+                    assert_eq!(by_bytes(&bytes), skip_plain(&bytes));
                     assert_eq!(is_plain(&bytes), !is_special(byte));
                 }
                 bytes[at] = b'a';

@@ -126,7 +126,7 @@ impl<'a> Scanner<'a> {
     /// Reads the next name and the colon, or returns `None` at the end of the object.
     ///
     /// Call this after the opening brace, with `first`, and after each value.
-    #[inline(always)]
+    #[cfg_attr(not(target_os = "none"), inline(always))]
     pub(crate) fn name(&mut self, first: bool) -> Result<Option<Text<'a>>> {
         let rest = match space(self.rest) {
             [b'}', tail @ ..] => {
@@ -144,7 +144,7 @@ impl<'a> Scanner<'a> {
     }
 
     /// Reads a value inside `depth` open containers. White space before it must have been skipped.
-    #[inline(always)]
+    #[cfg_attr(not(target_os = "none"), inline(always))]
     pub(crate) fn value(&mut self, depth: usize) -> Result<Raw<'a>> {
         let start = self.index();
         let kind = match self.rest {

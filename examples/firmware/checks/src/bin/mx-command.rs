@@ -43,5 +43,10 @@ fn decode_and_encode() -> Checked {
     let mut memory = [0; 256];
     let mut out = SliceBuffer::new(&mut memory);
     black_box(Command::new(names::QUEUE_DECLARE, "request-uuid", payload)).encode(&mut out, &LIMITS)?;
-    ensure(commands == 1 && out.written() == FRAME)
+    ensure(commands == 1 && out.written() == FRAME)?;
+
+    // A microcontroller has its own code to find the characters that need an escape.
+    out.truncate(0);
+    black_box(Command::new(names::QUEUE_DECLARE, "a\"b", payload)).encode(&mut out, &LIMITS)?;
+    ensure(out.written().windows(6).any(|text| text == br#""a\"b""#))
 }
