@@ -31,7 +31,7 @@ pub(super) enum Trouble {
     None,
     /// It waits, while the client continues to measure.
     Stall,
-    /// It sends a control message in JSON that is nested more deeply than any limit allows.
+    /// It sends the longest event that the client accepts, nested more deeply than any limit allows.
     Nesting,
 }
 
@@ -143,11 +143,13 @@ fn acknowledgements(event: &[u8]) -> usize {
     if event[4] == ACK { (event.len() - 12) / 24 } else { 0 }
 }
 
-/// Returns a control event in JSON, with an unknown member of 100 levels.
+/// Returns a control event of 512 bytes in JSON. Its text with an escape takes heap, and its 70 levels take stack.
 fn nested_event() -> Vec<u8> {
     /// The second word of the event's header: version 1 and type 1, a header of two words, and JSON.
     const CONTROL_IN_JSON: [u8; 4] = [0x41, 2, 0x20, 0];
-    let mut body = format!("{}0{}", r#"{"x":"#.repeat(100), "}".repeat(100)).into_bytes();
+    let text = "a".repeat(328);
+    let levels = "[".repeat(70) + &"]".repeat(70);
+    let mut body = format!(r#"{{"status":{{"message":"{text}\n","x":{levels}}}}}"#).into_bytes();
     let padding = 4 - body.len() % 4;
     body.resize(body.len() + padding, padding as u8);
     [&(8 + body.len() as u32).to_be_bytes(), &CONTROL_IN_JSON, &body[..]].concat()
