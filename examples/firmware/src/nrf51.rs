@@ -74,7 +74,7 @@ impl Register {
     }
 
     fn write(self, value: u32) {
-        // SAFETY: as in `read`. None of these peripherals accesses memory.
+        // SAFETY: as in `read`. These peripherals do not access memory.
         unsafe { (self.0 as *mut u32).write_volatile(value) }
     }
 

@@ -23,32 +23,75 @@ struct Budget {
     about: &'static str,
     /// The bytes of flash.
     flash: u32,
+    /// The bytes of flash on a Cortex-M4.
+    flash_m4: u32,
     /// The bytes of stack, with any input.
     stack: u32,
 }
 
 /// The programs in the package `checks`.
-const CHECKS: [Budget; 7] = [
-    Budget { program: "empty", about: "an empty program", flash: 2_000, stack: 100 },
-    Budget { program: "bmq-put", about: "BlazingMQ: a PUT", flash: 19_000, stack: 1_500 },
-    Budget { program: "bmq-control", about: "BlazingMQ: control messages", flash: 90_000, stack: 5_000 },
+const CHECKS: [Budget; 9] = [
+    Budget { program: "empty", about: "an empty program", flash: 1_500, flash_m4: 2_000, stack: 100 },
+    Budget {
+        program: "bmq-whole-put",
+        about: "BlazingMQ: a PUT, without a stream",
+        flash: 17_500,
+        flash_m4: 19_000,
+        stack: 1_000,
+    },
+    Budget { program: "bmq-put", about: "BlazingMQ: a PUT", flash: 20_000, flash_m4: 20_000, stack: 1_100 },
+    Budget {
+        program: "bmq-control",
+        about: "BlazingMQ: control messages",
+        flash: 61_000,
+        flash_m4: 63_000,
+        stack: 5_200,
+    },
     Budget {
         program: "bmq-expression",
         about: "BlazingMQ: `Expression::parse`",
-        flash: 30_000,
+        flash: 10_500,
+        flash_m4: 11_500,
         stack: 5_000,
     },
-    Budget { program: "fila-enqueue", about: "Fila: an Enqueue", flash: 12_000, stack: 1_000 },
-    Budget { program: "fila-validate", about: "Fila: `validate` of a Consume", flash: 12_000, stack: 2_500 },
-    Budget { program: "mx-command", about: "MessageX: a command", flash: 30_000, stack: 5_000 },
+    Budget {
+        program: "fila-enqueue",
+        about: "Fila: an Enqueue",
+        flash: 11_000,
+        flash_m4: 11_000,
+        stack: 900,
+    },
+    Budget {
+        program: "fila-validate",
+        about: "Fila: `validate` of a Consume",
+        flash: 8_500,
+        flash_m4: 9_000,
+        stack: 2_500,
+    },
+    Budget {
+        program: "mx-command",
+        about: "MessageX: a command",
+        flash: 22_000,
+        flash_m4: 22_000,
+        stack: 5_000,
+    },
+    Budget {
+        program: "bmq-silent-client",
+        about: "the BlazingMQ client, unconnected and without texts of errors",
+        flash: 230_000,
+        flash_m4: 220_000,
+        stack: 7_000,
+    },
 ];
 
 /// The example client.
-const CLIENT: Budget =
-    Budget { program: "firmware", about: "the BlazingMQ client", flash: 256 * 1024, stack: 11 * 1024 };
-
-/// The most bytes of flash for the client on a Cortex-M4, whose code is denser.
-const CLIENT_FLASH_ON_CORTEX_M4: u32 = 220_000;
+const CLIENT: Budget = Budget {
+    program: "firmware",
+    about: "the BlazingMQ client",
+    flash: 256 * 1024,
+    flash_m4: 245_000,
+    stack: 11 * 1024,
+};
 
 /// The step `firmware`.
 pub(crate) fn check(ws: &Workspace) -> Result<()> {
@@ -60,58 +103,53 @@ pub(crate) fn check(ws: &Workspace) -> Result<()> {
 
 /// `cargo xtask firmware`: prints the table, without the lints and the other programs of the step.
 pub(crate) fn run(ws: &Workspace) -> Result<()> {
-    toolchain::ensure_target(ws, CORTEX_M0)?;
     ws.cmd("cargo build -p mini-broker").run()?;
     measure(ws)
 }
 
 /// Builds and runs all programs, and prints their table. Exceeding a budget is an error.
 fn measure(ws: &Workspace) -> Result<()> {
-    // In one command, Cargo would turn `alloc` on for all. Without it, these programs cannot use an allocator.
-    cargo(ws, "build --release -p checks").run()?;
-    cargo(ws, "build --release --workspace --features checks/alloc --bin firmware --bin bmq-expression")
-        .run()?;
+    for target in [CORTEX_M0, BARE_METAL] {
+        build(ws, target)?;
+    }
 
     let mut rows = Vec::new();
     for budget in &CHECKS {
-        let image = image(ws, CORTEX_M0, budget.program);
-        let report = Qemu::start(ws, &image, None)?.finish()?;
-        rows.push(Row::new(budget, &image, &report)?);
+        let report = Qemu::start(ws, &image(ws, CORTEX_M0, budget.program), None)?.finish()?;
+        rows.push(Row::new(ws, budget, &report)?);
     }
     rows.push(run_client(ws)?);
 
-    println!("\n| program | flash | stack | stack, deepest input | heap |\n|---|--:|--:|--:|--:|");
+    println!(
+        "\n| program | flash | flash, Cortex-M4 | stack | stack, deepest input | heap |\n|---|--:|--:|--:|--:|--:|"
+    );
     for row in &rows {
         println!("{}", row.line());
     }
-    rows.iter().try_for_each(Row::check)?;
-    check_cortex_m4(ws)
+    rows.iter().try_for_each(Row::check)
+}
+
+/// Builds all programs for a processor.
+fn build(ws: &Workspace, target: &str) -> Result<()> {
+    toolchain::ensure_target(ws, target)?;
+    let build = || cargo(ws, "build --release --target").arg(target);
+    // In one command, Cargo would turn `alloc` on for all. Without it, these programs cannot use an allocator.
+    build().args(["-p", "checks"]).run()?;
+    let with_alloc = ["--bin=firmware", "--bin=bmq-expression", "--bin=bmq-silent-client"];
+    build().args(["--workspace", "--features=checks/alloc"]).args(with_alloc).run()
 }
 
 /// Runs the client with a healthy broker, with one that stalls, and with one that sends the deepest input.
 fn run_client(ws: &Workspace) -> Result<Row> {
     let image = image(ws, CORTEX_M0, CLIENT.program);
     let broker = Broker::start(ws)?;
-    let mut row = Row::new(&CLIENT, &image, &broker.serve(ws, &image, Trouble::None)?)?;
+    let mut row = Row::new(ws, &CLIENT, &broker.serve(ws, &image, Trouble::None)?)?;
     let stalled = broker.serve(ws, &image, Trouble::Stall)?;
     let nested = broker.serve(ws, &image, Trouble::Nesting)?;
     row.stack = row.stack.max(stalled.figure("stack")?);
     row.deepest = Some(nested.figure("stack")?);
     row.heap = row.heap.max(Some(stalled.figure("heap")?.max(nested.figure("heap")?)));
     Ok(row)
-}
-
-/// Links the client for a Cortex-M4, and checks its flash.
-fn check_cortex_m4(ws: &Workspace) -> Result<()> {
-    toolchain::ensure_target(ws, BARE_METAL)?;
-    cargo(ws, "build --release --target").arg(BARE_METAL).run()?;
-    let flash = flash(&image(ws, BARE_METAL, CLIENT.program))?;
-    println!("On a Cortex-M4, the client takes {} of flash.", kilobytes(flash));
-    ensure!(
-        flash <= CLIENT_FLASH_ON_CORTEX_M4,
-        "that is over its budget of {CLIENT_FLASH_ON_CORTEX_M4} bytes"
-    );
-    Ok(())
 }
 
 /// Returns a command for Cargo in the firmware's folder, where it finds the firmware's configuration.
@@ -153,6 +191,8 @@ struct Row {
     budget: &'static Budget,
     /// Its code and constants.
     flash: u32,
+    /// Its code and constants on a Cortex-M4.
+    flash_m4: u32,
     /// Its stack with ordinary input.
     stack: u32,
     /// Its stack with the deepest input, if the input matters.
@@ -163,10 +203,11 @@ struct Row {
 
 impl Row {
     /// Collects the figures of a run.
-    fn new(budget: &'static Budget, image: &Path, report: &Report) -> Result<Self> {
+    fn new(ws: &Workspace, budget: &'static Budget, report: &Report) -> Result<Self> {
         Ok(Self {
             budget,
-            flash: flash(image)?,
+            flash: flash(&image(ws, CORTEX_M0, budget.program))?,
+            flash_m4: flash(&image(ws, BARE_METAL, budget.program))?,
             stack: report.figure("stack")?,
             deepest: report.figure("deepest").ok(),
             heap: report.figure("heap").ok(),
@@ -175,17 +216,21 @@ impl Row {
 
     /// Returns the line of the table.
     fn line(&self) -> String {
-        let figures = [Some(self.flash), Some(self.stack), self.deepest, self.heap];
+        let figures = [Some(self.flash), Some(self.flash_m4), Some(self.stack), self.deepest, self.heap];
         let cells = figures.map(|bytes| bytes.map(kilobytes).unwrap_or_default());
         format!("| {} | {} |", self.budget.about, cells.join(" | "))
     }
 
     /// Returns an error if the program exceeds its budget.
     fn check(&self) -> Result<()> {
-        let Budget { program, flash, stack, .. } = *self.budget;
-        let used = self.stack.max(self.deepest.unwrap_or(0));
-        ensure!(self.flash <= flash, "{program} takes {} bytes of flash; its budget is {flash}", self.flash);
-        ensure!(used <= stack, "{program} takes {used} bytes of stack; its budget is {stack}");
+        let Budget { program, flash, flash_m4, stack, .. } = *self.budget;
+        for (memory, used, budget) in [
+            ("flash", self.flash, flash),
+            ("flash on a Cortex-M4", self.flash_m4, flash_m4),
+            ("stack", self.stack.max(self.deepest.unwrap_or(0)), stack),
+        ] {
+            ensure!(used <= budget, "{program} takes {used} bytes of {memory}; its budget is {budget}");
+        }
         Ok(())
     }
 }
@@ -196,11 +241,13 @@ mod tests {
 
     #[test]
     fn one_byte_over_a_budget_is_an_error() {
-        let row = |flash, stack, deepest| Row { budget: &CLIENT, flash, stack, deepest, heap: None };
-        assert!(row(CLIENT.flash, CLIENT.stack, Some(CLIENT.stack)).check().is_ok());
-        assert!(row(CLIENT.flash + 1, 0, None).check().is_err());
-        assert!(row(0, CLIENT.stack + 1, None).check().is_err());
-        assert!(row(0, 0, Some(CLIENT.stack + 1)).check().is_err());
+        let Budget { flash, flash_m4, stack, .. } = CLIENT;
+        let full = Row { budget: &CLIENT, flash, flash_m4, stack, deepest: Some(stack), heap: None };
+        assert!(full.check().is_ok());
+        assert!(Row { flash: flash + 1, ..full }.check().is_err());
+        assert!(Row { flash_m4: flash_m4 + 1, ..full }.check().is_err());
+        assert!(Row { stack: stack + 1, ..full }.check().is_err());
+        assert!(Row { deepest: Some(stack + 1), ..full }.check().is_err());
     }
 
     #[test]

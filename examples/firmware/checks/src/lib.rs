@@ -31,13 +31,19 @@ pub fn ensure(condition: bool) -> Checked {
 /// Runs a check, and prints its bytes of stack as `name: 123`. Ends the program if the check fails.
 pub fn run(name: &str, check: impl FnOnce() -> Checked) {
     let (result, stack) = runtime::stack::measure(check);
-    print(name.as_bytes());
-    print(b": ");
     if result.is_err() {
-        print(b"wrong result\n");
+        print(name.as_bytes());
+        print(b": wrong result\n");
         runtime::exit(false);
     }
-    print_number(stack);
+    print_figure(name, stack);
+}
+
+/// Prints a line such as `name: 123`.
+pub fn print_figure(name: &str, bytes: usize) {
+    print(name.as_bytes());
+    print(b": ");
+    print_number(bytes);
     print(b"\n");
 }
 

@@ -19,5 +19,6 @@ fn main() -> ! {
         let texts = NESTING.iter().map(|start| start.repeat(MAX_BYTES / start.len()));
         ensure(black_box(texts).all(|text| Expression::parse(&text).is_err()))
     });
+    checks::print_figure("heap", runtime::heap::peak());
     runtime::exit(true)
 }
