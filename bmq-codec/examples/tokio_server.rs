@@ -5,8 +5,8 @@
 //! cargo run -p bmq-codec --example blocking_client -- [ADDRESS]    # in another terminal
 //! ```
 //!
-//! A storage thread writes each message to standard output. Only then is it acknowledged and delivered. Pipe the
-//! output into `less` to stall the storage: the server stops reading, and its clients stay connected.
+//! A storage thread writes each message to standard output. Only then is it acknowledged and delivered. Pipe the output into
+//! `less` to block the storage: the server stops reading, and its clients stay connected.
 
 use std::collections::HashMap;
 use std::error::Error;

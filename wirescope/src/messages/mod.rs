@@ -25,7 +25,8 @@
 //    - `settle` gives each delivery its consumer and its outcome.
 //    - `blind` finds the deliveries that the input may lack.
 //    - `fate` gives each message its fate, or the `Doubt` that prevents one.
-// 3. Complete (`complete`). Each message is counted for its clients and consumers, and moves to `done`.
+// 3. Complete (`complete`). Each message is counted for its clients and consumers, and moves to `done`. If it is completed early,
+//    an open fate becomes unknown. A MessageX message can get a copy for each queue, with its own fate.
 // 4. Finish (`finish`). The consumers get their last numbers, and `handles`, `blind_spots` and `doubt` write the notes.
 //
 // `row` then makes JSON of the results. `table` and `client_table` make text.

@@ -7,29 +7,32 @@
 //! | `buffers` | the size of recent traffic, for which the session keeps memory | starts again |
 //! | `transfer` | whether an overdue answer may still be in line | starts again |
 //!
-//! Sessions call the first three parts directly. The `Guard` itself has the time, and the methods that need the time or
-//! several parts. `reset` and `close` start the parts again, so a new field for one connection belongs in a part.
-//! They do not clear the fields of the `Guard` itself.
+//! Sessions call the first three parts directly. The `Guard` itself has the time, and the methods that need the time or several
+//! parts. `reset` and `close` start all parts but `limits` again, so a new field for one connection belongs in one of those. They
+//! do not clear the fields of the `Guard` itself.
 //!
 //! # The calls of a session, in their order
 //!
 //! - **A new connection:** `set_time` and `reset` (or `new`), and `logged_in` after the login. `close` ends it.
 //! - **A read:** `set_time`, and then `received`. Start the timeouts of new calls only if `is_earlier_read` is false.
 //! - **The events of a read:** a client calls `downloading` for each delivery, and `probe_answered` for each answer to a probe. A
-//!   server calls `check_unsent` before it answers by itself. When more bytes are needed, call `input_handled`; until then the
-//!   session wants no input. A client then runs its timers, and a server calls `check_unfinished`.
+//!   server calls `check_unsent` for each read, and before it answers by itself. When more bytes are needed, call
+//!   `input_handled`; until then the session wants no input. A client then runs its timers, and a server calls
+//!   `check_unfinished`.
 //! - **A timer:** `set_time` comes first. A client stops there if `reading.expects_next()`, because the input may contain an
 //!   answer. Otherwise:
 //!   1. Read `has_progress` if you need it, because `ask` clears it.
 //!   2. Call `ask` if the protocol has heartbeats, and only then test whether the peer is dead.
 //!   3. Call `check_unfinished`. A client also calls `left_in_line` for each overdue request that keeps a subscription, and sends
 //!      a probe if that gives it more time.
-//! - **The deadline:** it is due at once if `reading.expects_next()`. Otherwise it must include `deadline`.
+//! - **The deadline:** it is due at once if `reading.expects_next()`, unless a server is congested. Otherwise it must include
+//!   `deadline`.
 //! - **A transmission:** a server calls `transmitting` first. `buffers.transmit_into` then moves the bytes. `impl_session!` calls
 //!   `wrote_part` after a partial write.
 //!
-//! A new time limit for all sessions goes into `deadline` and `check_unfinished`. The timer of MessageX's broker tests
-//! `input_deadline` instead of the latter, so it needs the limit too.
+//! A new time limit for all sessions goes into `deadline`, including its early return, and `check_unfinished`. A new `Overrun`
+//! also goes into `has_text`. The timer of MessageX's broker tests `input_deadline` instead of the latter, so it needs the limit
+//! too.
 
 mod buffers;
 mod limits;

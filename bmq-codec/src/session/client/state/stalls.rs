@@ -12,8 +12,8 @@ use crate::session::Handle;
 use core::mem;
 use core::time::Duration;
 
-/// The number of checks into which the timeout is divided. With a count instead of one deadline, the waits of calls that
-/// time out earlier add up, and a long stall of the application counts as only one check.
+/// The number of checks into which the timeout is divided. With a count instead of one deadline, the waits of calls that time out
+/// earlier add up, and a late turn counts as only one check.
 const CHECKS: u32 = 10;
 
 /// The number of checks after which the client may go back to a node that has failed at the same work.
