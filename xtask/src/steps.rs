@@ -265,7 +265,7 @@ fn miri(ws: &Workspace) -> Result<()> {
 fn esp_idf(ws: &Workspace) -> Result<()> {
     toolchain::ensure_nightly_component(ws, "rust-src")?;
     let check = "check -Zbuild-std=std,panic_abort -p codec-io --target";
-    // With a folder of its own, this does not wait for the builds of other steps.
+    // A separate folder avoids waiting for the builds of other steps.
     let cmd = ws.cmd(&format!("cargo +{NIGHTLY} {check} {} --target-dir", toolchain::ESP_IDF));
     cmd.arg(ws.target.join("esp-idf")).run()
 }

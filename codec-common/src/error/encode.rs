@@ -80,7 +80,7 @@ pub struct EncodeError {
     is_full: bool,
 }
 
-// A program that compares an error with one of its own knows only the reason and the field.
+// `is_full` does not count, so that an error equals the one that `new` makes from its reason and field.
 impl PartialEq for EncodeError {
     fn eq(&self, other: &Self) -> bool {
         self.at == other.at && self.reason == other.reason
