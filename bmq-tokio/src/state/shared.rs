@@ -114,6 +114,7 @@ impl Drop for Locked<'_> {
     #[inline]
     fn drop(&mut self) {
         let ClientState { wakes, log, .. } = &mut *self.state;
+        // #[gamma::skip(cond.always_true, reason = "only speed")]
         if !wakes.is_empty() || !log.is_empty() {
             self.unlocked =
                 Some(Unlocked { wakes: mem::take(wakes), lines: mem::take(log), client: self.client });

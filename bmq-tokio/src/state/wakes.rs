@@ -42,9 +42,11 @@ impl Wakes {
         if let Some(waker) = self.first.take() {
             waker.wake();
         }
+        // #[gamma::skip(cond.always_true, reason = "only speed")]
         if !self.others.is_empty() {
             self.others.drain(..).for_each(Waker::wake);
         }
+        // #[gamma::skip(cond.always_true, reason = "only speed")]
         if !self.answers.is_empty() {
             self.answers.drain(..).for_each(|answer| answer());
         }

@@ -206,6 +206,21 @@ async fn a_second_close_of_a_queue_ends_with_the_first() {
 }
 
 #[tokio::test(start_paused = true)]
+async fn the_close_of_a_queue_ends_with_an_earlier_close_of_its_client() {
+    for election in [SECOND * 15, SECOND * 100] {
+        let (broker, client, producer, receipt) = in_an_election(leaving()).await;
+        let (_, time, ()) = tokio::join!(
+            biased;
+            close(&client, &producer, true),
+            close(&client, &producer, false),
+            end_election(&broker, election)
+        );
+        assert!(time.as_secs() <= 30, "{time:?}");
+        assert_eq!(receipt.await.is_ok(), election < SECOND * 30);
+    }
+}
+
+#[tokio::test(start_paused = true)]
 async fn a_client_that_gives_up_ends_the_closes_that_wait() {
     for is_whole in [false, true] {
         let options = Options::new().prove_quorum(true).max_reconnects(1);
@@ -213,6 +228,16 @@ async fn a_client_that_gives_up_ends_the_closes_that_wait() {
         assert!(close(&client, &producer, is_whole).await < SECOND * 10);
         assert!(is_never_sent(receipt.await));
     }
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_client_that_gives_up_tells_a_waiting_send_why() {
+    let options = Options::new().prove_quorum(true).max_reconnects(1).max_unacknowledged_bytes(1000);
+    let (_broker, client, producer, _receipt) = in_an_election(options).await;
+    while producer.try_post(&[], "a").is_ok() {}
+    let error = soon(producer.send("a")).await.unwrap_err();
+    assert!(!matches!(error, Error::Closed));
+    assert_eq!(error.to_string(), client.close().await.unwrap_err().to_string());
 }
 
 #[tokio::test(start_paused = true)]

@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use mx_codec::json::Object;
 use mx_codec::names::*;
-use mx_codec::payload::{Auth, AuthOk, CancelOk, ConsumeOk, MessageDelivered};
+use mx_codec::payload::{Auth, AuthOk, CancelOk, ConsumeOk, MessageDelivered, QueueDeleteOk};
 use mx_codec::session::broker::{BrokerEvent, Input, Output, Settings, Unanswered, accept};
 use mx_codec::session::{Error, SessionLimits};
 use mx_codec::{Command, Encode, LIMITS, Message};
@@ -231,6 +231,10 @@ fn a_cancelled_consumer_makes_room_for_another() {
         (CONSUME, r#"{"queueName":"b"}"#, true, ""),
         (CANCEL, r#"{"consumerTag":"t"}"#, true, ""),
         (CONSUME, r#"{"queueName":"c"}"#, true, ""),
+        (QUEUE_DELETE, r#"{"queueName":"c"}"#, true, ERR_INTERNAL),
+        (CONSUME, r#"{"queueName":"d"}"#, false, ""),
+        (QUEUE_DELETE, r#"{"queueName":"c"}"#, true, ""),
+        (CONSUME, r#"{"queueName":"d"}"#, true, ""),
     ] {
         broker.send(command, payload);
         let event = broker.input.next(&mut broker.output).unwrap();
@@ -247,10 +251,42 @@ fn a_cancelled_consumer_makes_room_for_another() {
                     .output
                     .accept(command, &CancelOk { consumer_tag, queue_name, cancelled: true, message });
             }
+            Some(BrokerEvent::QueueDelete(command, _)) if code.is_empty() => {
+                broker.output.accept(command, &QueueDeleteOk { queue_name: "c".into(), deleted: true });
+            }
             Some(other) => other.refuse(&mut broker.output, code, ""),
             None => {}
         }
     }
+}
+
+#[test]
+fn a_consumer_counts_from_its_command_and_ends_only_with_its_last_tag() {
+    let consume = |broker: &mut Broker, queue: &str| {
+        broker.send(CONSUME, &format!(r#"{{"queueName":"{queue}"}}"#));
+        match broker.input.next(&mut broker.output).unwrap() {
+            Some(BrokerEvent::Consume(command, _)) => Some(command),
+            _ => None,
+        }
+    };
+    let cancel_what_is_gone = |broker: &mut Broker| {
+        broker.send(CANCEL, r#"{"consumerTag":"old"}"#);
+        let event = broker.input.next(&mut broker.output).unwrap().unwrap();
+        event.refuse(&mut broker.output, ERR_CONSUMER_NOT_FOUND, "");
+    };
+    let mut broker = Broker::logged_in(SessionLimits::new().with_max_subscriptions(1));
+    for tag in ["old", "new"] {
+        let command = consume(&mut broker, "a").unwrap();
+        if tag == "old" {
+            cancel_what_is_gone(&mut broker);
+            assert!(consume(&mut broker, "b").is_none());
+        }
+        let (queue_name, message) = Default::default();
+        let response = ConsumeOk { consumer_tag: tag.into(), queue_name, prefetch_count: 1, message };
+        broker.output.accept(command, &response);
+    }
+    cancel_what_is_gone(&mut broker);
+    assert!(consume(&mut broker, "b").is_none());
 }
 
 #[test]

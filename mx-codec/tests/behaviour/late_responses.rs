@@ -1,92 +1,10 @@
-//! Responses that arrive after a delivery has shown a newer consumer.
-
-use std::time::Duration;
+//! Responses that arrive after their timeout, or after a delivery has shown a newer consumer.
 
 use mx_codec::json::Object;
-use mx_codec::payload::{Consume, QueueDelete};
-use mx_codec::session::client::{Input, Output, Settings, connect};
-use mx_codec::{Encode, Event, LIMITS, Message, Response, names};
+use mx_codec::payload::Consume;
+use mx_codec::{Response, names};
 
-use crate::recordings::messages;
-
-struct Client {
-    input: Input,
-    output: Output,
-    now: Duration,
-}
-
-impl Client {
-    fn logged_in() -> Self {
-        Self::with_max_concurrent(8)
-    }
-
-    fn with_max_concurrent(max_concurrent: usize) -> Self {
-        let settings = Settings { max_concurrent, ..Settings::default() };
-        let (input, output) = connect(settings, Duration::ZERO);
-        let mut client = Self { input, output, now: Duration::ZERO };
-        client.accept("CONNECT");
-        client.accept("AUTH");
-        client
-    }
-
-    fn receive(&mut self, message: impl Encode) {
-        let mut bytes = Vec::new();
-        message.encode(&mut bytes, &LIMITS).unwrap();
-        self.input.space()[..bytes.len()].copy_from_slice(&bytes);
-        self.input.received(bytes.len(), self.now, &mut self.output);
-        while self.input.next(&mut self.output).unwrap().is_some() {}
-    }
-
-    fn time_out(&mut self) {
-        self.output.timed_out(self.now);
-        self.now += Settings::default().timeout;
-        self.output.timed_out(self.now);
-        // The session tests the connection after a timeout.
-        self.accept("CONNECT");
-    }
-
-    /// Checks that the session sends only this command, and returns its request id.
-    #[track_caller]
-    fn expect(&mut self, name: &str) -> String {
-        let mut commands = Vec::new();
-        let mut id = String::new();
-        messages(&self.output.transmit(), |envelope, _| {
-            let Message::Command(command) = envelope.message() else { panic!() };
-            commands.push(command.command.to_string());
-            id = command.request_id.to_string();
-        })
-        .unwrap();
-        assert_eq!(commands, [name]);
-        id
-    }
-
-    #[track_caller]
-    fn accept(&mut self, name: &str) {
-        let id = self.expect(name);
-        self.receive(Response::success(&id, Object::EMPTY));
-    }
-
-    fn consume(&mut self) -> String {
-        self.output.send(&Consume { queue_name: "q".into() }).unwrap();
-        self.expect("CONSUME")
-    }
-
-    fn delete(&mut self) -> String {
-        self.output.send(&QueueDelete { queue_name: "q".into() }).unwrap();
-        self.expect("QUEUE_DELETE")
-    }
-
-    fn respond(&mut self, id: &str, tag: &str) {
-        let payload = format!(r#"{{"consumerTag":"{tag}"}}"#);
-        self.receive(Response::success(id, Object::new(&payload).unwrap()));
-    }
-
-    fn deliver(&mut self, tag: &str) {
-        let payload =
-            format!(r#"{{"consumerTag":"{tag}","queueName":"q","messageId":"m","deliveryTag":"{tag}"}}"#);
-        self.receive(Event::new(names::MESSAGE_DELIVERED, Object::new(&payload).unwrap()));
-    }
-}
+use crate::scripted::Client;
 
 #[test]
 fn a_late_response_does_not_replace_a_newer_tag() {
@@ -198,4 +116,81 @@ fn a_deletion_ends_a_paused_consumer_if_the_later_consume_fails() {
     assert!(client.output.transmit().is_empty());
     // The consumer no longer counts towards the limit.
     client.output.send(&Consume { queue_name: "other".into() }).unwrap();
+}
+
+#[test]
+fn a_late_response_replaces_no_later_result() {
+    let mut client = Client::logged_in();
+    let first = client.consume();
+    client.time_out();
+    client.consume_as("new");
+    client.respond(&first, "old");
+    assert_eq!(client.pause(), ["new"]);
+}
+
+#[test]
+fn a_late_deletion_leaves_a_consumer_that_has_delivered_since() {
+    let mut client = Client::logged_in();
+    let delete = client.delete();
+    client.time_out();
+    client.consume();
+    client.deliver("new");
+    client.respond(&delete, "");
+    assert_eq!(client.pause(), ["new"]);
+}
+
+#[test]
+fn a_response_belongs_to_its_connection() {
+    let mut client = Client::logged_in();
+    let consume = client.consume();
+    client.time_out();
+    client.reconnect();
+    client.respond(&consume, "old");
+    assert_eq!(client.pause(), [""; 0]);
+}
+
+#[test]
+fn a_replaced_tag_counts_again_only_when_no_late_response_can_have_it() {
+    for is_paused in [false, true] {
+        let mut client = Client::logged_in();
+        let ids = [client.consume(), client.consume(), client.consume()];
+        client.time_out();
+        client.respond(&ids[0], "old");
+        client.respond(&ids[1], "new");
+        if is_paused {
+            assert_eq!(client.pause(), ["new"]);
+            client.consume_as("old");
+            assert_eq!(client.pause(), ["old"]);
+        } else {
+            client.consume();
+            client.respond(&ids[2], "old");
+            assert_eq!(client.pause(), ["new"]);
+        }
+    }
+}
+
+#[test]
+fn a_consumer_that_has_ended_is_kept_only_for_a_late_response() {
+    for is_deleted in [false, true] {
+        let mut client = Client::consuming("old");
+        let end = if is_deleted {
+            client.pause();
+            Some(client.delete())
+        } else {
+            client.cancel("old");
+            client.time_out();
+            None
+        };
+        let consume = client.consume();
+        if let Some(delete) = end {
+            client.respond(&delete, "");
+        }
+        client.time_out();
+        client.pause();
+        client.output.resume();
+        client.expect_nothing();
+        assert!(!client.has_room());
+        client.refuse(&consume);
+        assert!(client.has_room());
+    }
 }

@@ -18,18 +18,24 @@ mod chunks;
 mod client;
 #[cfg(feature = "serde")]
 mod client_session;
+#[cfg(feature = "serde")]
+mod consumers;
 mod frames;
 #[cfg(feature = "serde")]
 mod late_responses;
 #[cfg(feature = "serde")]
 mod payloads;
 mod recordings;
+#[cfg(feature = "serde")]
+mod scripted;
 mod strictness;
 #[cfg(feature = "serde")]
 mod with_serde_json;
 
 use codec_testkit::mx::{SAMPLES, frame};
 use mx_codec::{Message, Outcome};
+
+codec_testkit::count_allocations!();
 
 /// The payload of a message, as text.
 fn payload<'a>(message: &Message<'a>) -> Option<&'a str> {
