@@ -5,7 +5,7 @@
 use std::fs;
 use std::io::{self, IsTerminal};
 
-use anyhow::{Result, ensure};
+use anyhow::{Context, Result, ensure};
 
 use crate::tools;
 use crate::workspace::Workspace;
@@ -17,7 +17,7 @@ const WITH_MEMORY_LIMIT: &str = r#"ulimit -d 4000000 && exec "$@""#;
 /// Tells the user what to wait for.
 const PHASES: &str = "\
 building the optimised tests of all sessions with the planted bugs, which can take 15 minutes the first time
-the tests then run once without a bug, and once for each bug; target/cargo-gamma/gamma-progress.log gets each verdict";
+the tests then run once without a bug, and once for each bug; target/cargo-gamma/cache/*/gamma-progress.log gets each verdict";
 
 /// The environment of the tests.
 const ENVIRONMENT: [(&str, &str); 5] = [
@@ -61,15 +61,22 @@ pub(crate) fn run(ws: &Workspace, args: &Args) -> Result<()> {
 
 /// Returns the options that select the lines which have changed since a commit.
 fn changed_lines(ws: &Workspace, commit: &str) -> Result<Vec<String>> {
-    let diff =
-        ws.cmd("git diff --no-ext-diff --no-color --merge-base").args([commit, "--", "*.rs"]).output()?;
+    // The tool refuses a diff that has files of another workspace, such as the firmware.
+    let cmd = ws.cmd("git diff --no-ext-diff --no-color --merge-base").args([commit, "--"]);
+    let diff = cmd.args(patterns(ws)?).output()?;
     ensure!(
         !diff.is_empty(),
-        "no Rust file has changed since {commit}; name files, or an earlier commit with --since"
+        "no session and no file of bmq-tokio has changed since {commit}; name files, or an earlier commit with --since"
     );
     let path = ws.target.join("mutants.diff");
     fs::write(&path, diff)?;
     Ok(vec![format!("--in-diff={}", path.display())])
+}
+
+/// Returns the patterns of the files that can get bugs. Git understands them too.
+fn patterns(ws: &Workspace) -> Result<Vec<String>> {
+    let mut settings: toml::Table = fs::read_to_string(ws.root.join("gamma.toml"))?.parse()?;
+    Ok(settings.remove("files").context("gamma.toml has no `files`")?.try_into()?)
 }
 
 /// Returns the options that select files. The tool's `--file` would only add to those of `gamma.toml`.
@@ -90,6 +97,18 @@ fn files(ws: &Workspace, paths: &[String]) -> Result<Vec<String>> {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn the_patterns_select_the_sessions_and_no_other_workspace() {
+        let ws = Workspace::open().unwrap();
+        let files = ws.cmd("git ls-files --").args(patterns(&ws).unwrap()).output().unwrap();
+        for file in ["bmq-tokio/src/lib.rs", "mx-codec/src/session/client/timers.rs"] {
+            assert!(files.lines().any(|listed| listed == file), "{file}");
+        }
+        for folder in ws.other_workspaces() {
+            assert!(!files.contains(folder), "{folder}");
+        }
+    }
 
     #[test]
     fn selects_whole_names_of_files_and_folders_that_exist() {
