@@ -1,7 +1,7 @@
 //! The CPU time and the memory of bmq-tokio, next to a plain socket, the bare session, and itself with more load.
 //!
-//! `cargo bench -p bmq-tokio [-- TEXT]` prints the rows whose names contain the text. `PEERS_PYTHON` names a Python
-//! with the package `blazingmq`, which adds the official client.
+//! `cargo bench -p bmq-tokio --bench cpu [-- TEXT]` prints the rows whose names contain the text. `PEERS_PYTHON` names
+//! a Python with the package `blazingmq`, which adds the official client.
 
 mod bare;
 mod client;
