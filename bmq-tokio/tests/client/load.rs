@@ -81,9 +81,15 @@ async fn slow_a_million_sends_at_once_stay_within_the_limit() {
     let broker = Broker::new();
     let client = broker.client_with(Options::new().max_unacknowledged_bytes(LIMIT)).await;
     let producer = client.producer(&uri(BROADCAST)).await.unwrap();
-    let sends = std::iter::repeat_n(producer, 1_000_000)
-        .map(|producer| tokio::spawn(async move { producer.send("hello").await }));
-    for send in sends.collect::<Vec<_>>() {
+    let mut sends = Vec::new();
+    for _ in 0..100 {
+        let part = std::iter::repeat_n(producer.clone(), 10_000);
+        sends.extend(part.map(|producer| tokio::spawn(async move { producer.send("hello").await })));
+        // Tasks start in order. Behind a million, the connection's task would miss the heartbeats on a slow machine.
+        tokio::spawn(async {}).await.unwrap();
+    }
+    assert!(sends.iter().filter(|send| !send.is_finished()).count() > 500_000);
+    for send in sends {
         soon(send).await.unwrap().unwrap();
         assert!(client.fill().stored_bytes <= LIMIT);
     }
