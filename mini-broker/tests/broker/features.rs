@@ -5,9 +5,10 @@ use std::process::Command;
 /// Asks Cargo, because other crates of the workspace can turn the features on in this test.
 #[test]
 fn serde_json_gets_no_feature_that_changes_its_results() {
-    let arguments = "tree --offline -p mini-broker --edges normal --invert serde_json --depth 0 --format {f}";
+    let arguments = "tree --offline --edges normal --invert serde_json --depth 0 --format {f}";
     let output = Command::new(env!("CARGO"))
         .args(arguments.split(' '))
+        .args(["-p", env!("CARGO_PKG_NAME")])
         .current_dir(env!("CARGO_MANIFEST_DIR"))
         .output()
         .unwrap();
