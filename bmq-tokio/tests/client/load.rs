@@ -85,7 +85,7 @@ async fn slow_a_million_sends_at_once_stay_within_the_limit() {
     for _ in 0..100 {
         let part = std::iter::repeat_n(producer.clone(), 10_000);
         sends.extend(part.map(|producer| tokio::spawn(async move { producer.send("hello").await })));
-        // Tasks start in order. Behind a million, the connection's task would miss the heartbeats on a slow machine.
+        // The connection needs turns for its heartbeats. On a slow machine, a million starts take too long.
         tokio::spawn(async {}).await.unwrap();
     }
     assert!(sends.iter().filter(|send| !send.is_finished()).count() > 500_000);
