@@ -87,6 +87,7 @@ async fn slow_a_million_sends_at_once_stay_within_the_limit() {
         sends.extend(part.map(|producer| tokio::spawn(async move { producer.send("hello").await })));
         // The connection needs turns for its heartbeats. On a slow machine, a million starts take too long.
         tokio::spawn(async {}).await.unwrap();
+        assert!(client.fill().stored_bytes <= LIMIT);
     }
     assert!(sends.iter().filter(|send| !send.is_finished()).count() > 500_000);
     for send in sends {
