@@ -11,7 +11,7 @@ use crate::tools;
 use crate::workspace::Workspace;
 
 /// The commit of the last release.
-const RELEASE: &str = "5d6627260e6c302086b1c8e0721316bf013dd5fe";
+const RELEASE: &str = "9889340a9ed3bf0a1ce1be8e938afbe2d631e11b";
 
 /// The crates that the release published.
 const PUBLISHED: [&str; 9] = [
