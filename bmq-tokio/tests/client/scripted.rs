@@ -203,7 +203,7 @@ struct Connection {
     input: Input,
     output: Output,
     handles: BTreeMap<Handle, Open>,
-    closed_ids: BTreeSet<u32>,
+    closed_handles: BTreeSet<Handle>,
     opens: Vec<(String, Unanswered)>,
     puts: Vec<Put>,
     /// The time from which the node stores the next messages.
@@ -349,7 +349,7 @@ impl Connection {
             input,
             output,
             handles: BTreeMap::new(),
-            closed_ids: BTreeSet::new(),
+            closed_handles: BTreeSet::new(),
             opens: Vec::new(),
             puts: Vec::new(),
             next_store: Instant::now(),
@@ -400,7 +400,7 @@ impl Connection {
                 }
                 BrokerEvent::Connect(request, _) => output.accept(request),
                 BrokerEvent::Open(request, open) => {
-                    assert!(!self.closed_ids.contains(&open.handle.queue_id), "a queue id is used again");
+                    assert!(!self.closed_handles.contains(&open.handle), "a handle is used again");
                     if !open.queue.contains("/quorum-") {
                         state.used_node = self.node;
                     }
@@ -452,7 +452,7 @@ impl Connection {
                 BrokerEvent::Close(handle) => {
                     if let Some(open) = handles.remove(&handle) {
                         state.queue(&open.uri).closes += 1;
-                        self.closed_ids.insert(handle.queue_id);
+                        self.closed_handles.insert(handle);
                     }
                 }
                 BrokerEvent::Disconnect => {

@@ -1,5 +1,5 @@
 //! Random calls, dropped futures, handles and receipts, outages, refused and ignored reopens, a node that is cut off, a
-//! leader without a quorum, and slow links.
+//! leader without a quorum, slow links, and a replaced producer of a fan-out queue.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Arc, Mutex};
@@ -15,6 +15,7 @@ use crate::now;
 use crate::scripted::{Fault, NODES, SECOND, Scripted};
 
 const URIS: [&str; 3] = ["bmq://d/0", "bmq://d/1", "bmq://d/2"];
+/// A fan-out queue, whose consumer stays for the whole run.
 const HEALTHY: &str = "bmq://d/healthy";
 const BROADCAST: &str = "bmq://d/broadcast";
 const STALL: Duration = Duration::from_secs(20);
@@ -83,8 +84,10 @@ impl World {
         // Only the proof protects messages with eventual consistency.
         broker.change(|state| state.is_eventual = proves_quorum);
         let client = broker.connect(options).await.unwrap();
+        let producer = client.producer(HEALTHY).await.unwrap();
+        let consumer = client.consumer(&format!("{HEALTHY}?id=audit")).await.unwrap();
         Self {
-            healthy: client.open(HEALTHY).await.unwrap(),
+            healthy: (producer, consumer),
             broadcast: client.producer(BROADCAST).await.unwrap(),
             random,
             proves_quorum,
@@ -161,6 +164,7 @@ impl World {
             30 if uri == URIS[0] => self.cut_off_the_node().await,
             31 if uri == URIS[0] => self.slow_down_the_link().await,
             32 if uri == URIS[0] => self.silence_the_leader().await,
+            33 => self.replace_the_producer(patience).await,
             _ => yield_now().await,
         }
     }
@@ -242,11 +246,27 @@ impl World {
         }
     }
 
-    async fn assert_progress(&mut self) {
+    async fn replace_the_producer(&mut self, patience: Duration) {
+        self.healthy.0.close().await;
+        // This one is dropped at once, or its open is cancelled during an outage.
+        drop(timeout(patience, self.client.producer(HEALTHY)).await);
+        self.heal();
+        let opened = timeout(SECOND * 60, self.client.producer(HEALTHY)).await.expect("an open hangs");
+        let old = std::mem::replace(&mut self.healthy.0, opened.unwrap());
+        assert!(matches!(old.try_post(&[], "late"), Err(Error::Closed)), "a closed producer sends");
+        drop(old);
+        self.assert_progress().await;
+    }
+
+    fn heal(&self) {
         self.broker.change(|state| {
             state.is_down = false;
             state.cut_off.clear();
         });
+    }
+
+    async fn assert_progress(&mut self) {
+        self.heal();
         self.round_trip(0, SECOND * 2).await;
     }
 

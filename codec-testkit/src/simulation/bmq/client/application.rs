@@ -8,7 +8,7 @@ use bmq_codec::session::client::{
 };
 use bmq_codec::session::{Error, Handle, Subscription};
 use bmq_codec::{MessageGuid, NewProperty};
-use std::collections::{BTreeMap, VecDeque};
+use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::time::Duration;
 
 pub(super) const MAX_BYTES: usize = 600;
@@ -47,6 +47,8 @@ pub(super) struct Trouble {
 #[derive(Default)]
 pub(super) struct Application {
     pub(super) queues: BTreeMap<Handle, Queue>,
+    /// Every handle that the session has returned, also those of closed queues.
+    handles: BTreeSet<Handle>,
     /// The queue and payload of each message without a result, and whether it asked for one.
     pub(super) puts: BTreeMap<u64, (Handle, [u8; 4], bool)>,
     pub(super) expected: BTreeMap<(MessageGuid, Handle), i32>,
@@ -75,9 +77,8 @@ impl Application {
             !self.has_disconnected && self.queues.values().all(|queue| queue.uri != uri)
         );
         if let Ok(handle) = result {
-            assert!(
-                self.queues.insert(handle, Queue { uri, flags, priorities, ..Queue::default() }).is_none()
-            );
+            assert!(self.handles.insert(handle), "{handle:?} is used again");
+            self.queues.insert(handle, Queue { uri, flags, priorities, ..Queue::default() });
         }
     }
 
