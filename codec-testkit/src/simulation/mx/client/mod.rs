@@ -30,6 +30,8 @@ pub fn run(bytes: &[u8]) {
 }
 
 const MAX_REQUESTS: usize = 12;
+/// The number of times that a session repeats a restore which has failed with `ERR_CONSUME_FAILED`.
+const MAX_RETRIES: usize = 300;
 /// From this length on, a session uses the buffer of a command again.
 const LONG_BYTES: usize = 8 << 10;
 
@@ -60,6 +62,8 @@ struct Model {
     /// Each message with its connection and the last call before it.
     unsettled: Vec<(Unsettled, usize, u64)>,
     is_paused: bool,
+    /// The number of restores that have failed with `ERR_CONSUME_FAILED`.
+    failed_restores: usize,
     connection: Connection,
 }
 
@@ -83,6 +87,8 @@ struct Connection {
     restorable: BTreeSet<String>,
     /// The queue of each running command that restores one.
     restoring: BTreeMap<u64, String>,
+    /// The queues whose last restore has failed with `ERR_CONSUME_FAILED`.
+    waiting: BTreeSet<String>,
 }
 
 struct World {
@@ -119,7 +125,13 @@ impl World {
 
     fn finish(&mut self) {
         self.set_paused(false);
+        self.peer.has_outage = false;
         // The first round can still find damage on the wire, or a refusal.
+        self.calm_down();
+        // The session repeats a failed restore after a second.
+        self.now += Duration::from_secs(1);
+        call!(self.output.timed_out(self.now));
+        self.take_events(Vec::new());
         self.calm_down();
         if self.model.connection.is_over || self.model.connection.is_down {
             self.reconnect();
@@ -208,6 +220,7 @@ impl World {
             21 if choice < 40 => self.lose_connection(),
             22 => self.set_paused(choice < 100),
             23 if choice & 7 == 0 => self.pause_reading(choice),
+            24 if choice < 128 => self.peer.has_outage = choice < 64,
             _ => self.exchange(choice),
         }
     }
@@ -353,6 +366,7 @@ impl World {
                     }
                     if let Call::Cancel(queue) = call
                         && model.wanted.contains_key(queue)
+                        && !model.connection.waiting.contains(queue)
                         && !model.connection.was_paused
                         && !is_stopping
                     {
@@ -369,8 +383,13 @@ impl World {
                 }
                 None => {
                     let queue = member(command.payload, "queueName");
-                    assert!(model.connection.restorable.remove(&queue), "an ended consumer is restored");
+                    let may_repeat = model.connection.waiting.remove(&queue);
+                    let may_restore = model.connection.restorable.remove(&queue);
+                    assert!(may_restore || may_repeat, "an ended consumer is restored");
                     model.connection.restoring.insert(id, queue);
+                    // The model does not know when the session would give a consumer up, so outages end before that.
+                    model.failed_restores += usize::from(self.peer.has_outage);
+                    self.peer.has_outage &= model.failed_restores < MAX_RETRIES;
                 }
             }
             if let Some(queue) = self.peer.execute(id, &command, succeeds) {
@@ -448,8 +467,8 @@ impl World {
             }
         };
         let connection = &mut model.connection;
-        let is_changing =
-            connection.was_paused || connection.restorable.len() + connection.restoring.len() > 0;
+        let is_changing = connection.was_paused
+            || connection.restorable.len() + connection.restoring.len() + connection.waiting.len() > 0;
         let is_starting = !connection.is_logged_in || (is_changing && self.is_reading);
         // The timeouts of the session's own commands have no event during a disconnect.
         connection.had_timeout |= connection.has_disconnected && has_waited(connection.started, 1);
@@ -494,6 +513,11 @@ impl World {
                 assert!(matches!(trace::next(input.next(output)), Ok(Some(ClientEvent::Connected))));
                 connection.is_logged_in = true;
             }
+            Meaning::Outage(id) => match connection.restoring.remove(&id) {
+                // The consumer stays wanted, so `finish` demands that it returns.
+                Some(queue) => _ = connection.waiting.insert(queue),
+                None => self.take_event(Meaning::Response(id, false)),
+            },
             Meaning::Response(id, succeeded) => {
                 if let Some(name) = connection.restoring.remove(&id)
                     && !succeeded
@@ -513,7 +537,10 @@ impl World {
                     (Call::Consume(queue), Ok(payload)) => {
                         model.wanted.insert(queue, member(payload.as_object().unwrap(), "consumerTag"));
                     }
-                    (Call::Cancel(queue), _) => _ = model.wanted.remove(&queue),
+                    (Call::Cancel(queue), _) => {
+                        model.wanted.remove(&queue);
+                        connection.waiting.remove(&queue);
+                    }
                     _ => {}
                 }
                 connection.is_over = output.has_ended();

@@ -11,6 +11,8 @@ use mx_codec::{Command, Encode, Event, LIMITS, Response, names};
 pub(super) enum Meaning {
     /// The id of the command, and whether it succeeded.
     Response(u64, bool),
+    /// The id of a `CONSUME` that has failed with `ERR_CONSUME_FAILED`.
+    Outage(u64),
     /// The id of the message.
     Delivery(String),
     Damage,
@@ -19,6 +21,8 @@ pub(super) enum Meaning {
 /// The broker's side of one connection.
 #[derive(Default)]
 pub(super) struct Peer {
+    /// True while the database is away, so that each `CONSUME` fails.
+    pub(super) has_outage: bool,
     /// The tag for each consumed queue.
     pub(super) consumers: BTreeMap<String, String>,
     /// The number of messages that wait in each queue.
@@ -52,7 +56,7 @@ impl Peer {
         for (queue, _) in self.unsettled.values() {
             *ready.entry(queue.clone()).or_default() += 1;
         }
-        Self { ready, deliveries: self.deliveries, ..Self::default() }
+        Self { has_outage: self.has_outage, ready, deliveries: self.deliveries, ..Self::default() }
     }
 
     /// Executes a command. Returns the queue if it settled a message, and its consumer got the next one for that.
@@ -61,6 +65,11 @@ impl Peer {
         let member = |name| member(command.payload, name);
         let mut payload = "{}".to_owned();
         match &*command.command.to_cow() {
+            names::CONSUME if self.has_outage => {
+                let response = Response::failure(command.request_id, names::ERR_CONSUME_FAILED, "");
+                self.responses.push((frame(response), Meaning::Outage(id)));
+                return None;
+            }
             names::CONSUME if succeeds => {
                 let tag = self.consumers.entry(member("queueName")).or_insert(format!("c{id}"));
                 payload = format!(r#"{{"consumerTag":"{tag}"}}"#);
