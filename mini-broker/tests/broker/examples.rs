@@ -249,6 +249,52 @@ fn the_messagex_example_settles_its_job_after_an_error() {
 
 #[test]
 #[ignore = "needs the built examples: cargo xtask test --only programs"]
+fn the_messagex_example_repeats_each_command_that_fails_in_the_database() {
+    use mx_codec::json::Object;
+    use mx_codec::{Encode, Event, FrameDecoder, LIMITS, Message, Response, names};
+
+    let listener = std::net::TcpListener::bind("127.0.0.1:0").unwrap();
+    let address = listener.local_addr().unwrap().to_string();
+    let mut command = command("mx_tokio", &[&address, "ada", "x", "1"]);
+    let mut worker = Running(command.stderr(Stdio::null()).spawn().expect("the example is not built"));
+    let mut stream = listener.accept().unwrap().0;
+    stream.set_read_timeout(Some(Duration::from_secs(60))).unwrap();
+
+    let job =
+        Object::new(r#"{"consumerTag":"c","queueName":"greetings","deliveryTag":"1","body":"job"}"#).unwrap();
+    let mut failing = vec!["EXCHANGE_DECLARE", "QUEUE_DECLARE", "BIND", "CONSUME", "PUBLISH"];
+    let mut accepted = Vec::new();
+    let mut decoder = FrameDecoder::default();
+    while let len @ 1.. = stream.read(decoder.space(4096)).unwrap() {
+        decoder.advance(len);
+        let mut answers = Vec::new();
+        while let Some(frame) = decoder.next().unwrap() {
+            let Message::Command(command) = *frame.decode(&LIMITS).unwrap().message() else { panic!() };
+            let name = command.command.to_string();
+            if failing.first() == Some(&name.as_str()) {
+                let code = format!("ERR_{}_FAILED", failing.remove(0));
+                Response::failure(command.request_id, code.as_str(), "away")
+                    .encode(&mut answers, &LIMITS)
+                    .unwrap();
+                continue;
+            }
+            Response::success(command.request_id, job).encode(&mut answers, &LIMITS).unwrap();
+            if name == names::PUBLISH {
+                Event::new(names::MESSAGE_DELIVERED, job).encode(&mut answers, &LIMITS).unwrap();
+            }
+            accepted.push(name);
+        }
+        stream.write_all(&answers).unwrap();
+    }
+    assert_eq!(
+        accepted.join(" "),
+        "CONNECT AUTH EXCHANGE_DECLARE QUEUE_DECLARE BIND CONSUME PUBLISH CANCEL ACK"
+    );
+    assert!(worker.0.wait().unwrap().success());
+}
+
+#[test]
+#[ignore = "needs the built examples: cargo xtask test --only programs"]
 fn a_refused_login_ends_the_examples() {
     use fila_codec::session::server;
     use mx_codec::session::broker;
