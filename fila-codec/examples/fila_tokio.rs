@@ -8,7 +8,7 @@
 //! The arguments are `ADDRESS[,ADDRESS...] [COUNT [MILLISECONDS]]`. The worker sends itself `COUNT` messages
 //! (1,000) over the queue `greetings`, and ends when it has them all. With a count of 0 it works until Ctrl-C or
 //! SIGTERM. Each job takes `MILLISECONDS` (0). After an error, it finishes its jobs before it exits.
-//! The job of a message with the text `fail once` fails in its first attempt.
+//! The job of a message with the text `fail once` fails in its first attempt, and that of `fail always` in each.
 #![allow(clippy::arithmetic_side_effects, reason = "an example")]
 
 mod greetings;
@@ -38,18 +38,39 @@ const QUEUE: &str = "greetings";
 const MAX_JOBS: usize = 128;
 /// The number of finished jobs whose copies are recognised. It must exceed the acknowledgements that can wait.
 const MAX_DONE: usize = 20_000;
+/// How often the worker repeats a failed job for one delivery of a cluster. Only the end of its lease would bring the
+/// message back, and a busy node ends no leases.
+const CLUSTER_REPEATS: u32 = 2;
 /// Limits the jobs that run at a time.
 static SLOTS: Semaphore = Semaphore::const_new(32);
 static START: LazyLock<Instant> = LazyLock::new(Instant::now);
 
 /// The work for one message. Another worker can get the same message, so this must be repeatable.
-async fn job(message: OwnedMessage, time: Duration) -> io::Result<()> {
+async fn job(message: &OwnedMessage, time: Duration) -> io::Result<()> {
     sleep(time).await;
-    if message.payload == "fail once" && message.attempt_count == 1 {
+    if message.payload == "fail always" || (message.payload == "fail once" && message.attempt_count == 1) {
         return Err(io::Error::other("the message asks for a failure"));
     }
     eprintln!("done: {}", message.message_id);
     Ok(())
+}
+
+/// Runs a job, and repeats it up to `repeats` times while it fails.
+///
+/// A signal does not stop the repetitions, because a busy cluster would give the message to no other worker.
+async fn run_job(mut message: OwnedMessage, time: Duration, mut repeats: u32) -> io::Result<()> {
+    loop {
+        // Each attempt waits for a slot again, so the jobs that already wait run before a repetition.
+        let _slot = SLOTS.acquire().await;
+        let Err(error) = job(&message, time).await else { return Ok(()) };
+        eprintln!("failed: {}: {error}", message.message_id);
+        if repeats == 0 {
+            return Err(error);
+        }
+        repeats -= 1;
+        // This count comes from the server, and can already be the largest number.
+        message.attempt_count = message.attempt_count.saturating_add(1);
+    }
 }
 
 #[tokio::main(flavor = "current_thread")]
@@ -275,20 +296,18 @@ impl Worker {
             return session.grant(unsettled.subscription(), 1);
         }
         self.greetings.arrived(message.payload.as_bytes());
-        let work = job(message.into(), self.job_time);
-        self.jobs.spawn(async move {
-            let _slot = SLOTS.acquire().await;
-            (unsettled, work.await)
-        });
+        // A single server repeats a job after a `Nack`, as the queue's script decides.
+        let repeats = if self.is_cluster { CLUSTER_REPEATS } else { 0 };
+        let work = run_job(message.into(), self.job_time, repeats);
+        self.jobs.spawn(async move { (unsettled, work.await) });
     }
 
     fn settle(&mut self, message: Unsettled, result: io::Result<()>, session: &mut Output) {
         self.in_hand.remove(&message.id());
         // A failed job is not remembered, because it must run again.
         if let Err(error) = result {
-            eprintln!("failed: {}: {error}", message.id());
-            // A cluster does not deliver a message again after a `Nack`, but it does when the lease ends. Without an
-            // answer, the credit of the message does not return by itself.
+            // A cluster does not deliver a message again after a `Nack`. Without an answer, it does once the lease has
+            // expired and the node is idle. The credit of such a message does not return by itself.
             if self.is_cluster {
                 return session.grant(message.subscription(), 1);
             }

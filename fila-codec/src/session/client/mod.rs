@@ -59,7 +59,7 @@
 //! | Only the first item of a batch is kept. | Send one message in each `Enqueue`. The session refuses more, and settles one at a time. |
 //! | A former leader drops its consumers without a sign. | Call [`set_idle_interval`](Output::set_idle_interval), and follow the [advice](crate::message::Error::advice) of `NotLeader`. |
 //! | The leader answers a successful `ack` with `MessageNotFound`. | Do not treat [`NotSettled`](ClientEvent::NotSettled) with this code as an error. |
-//! | **After a [`nack`](Output::nack), the message is not delivered again.** | Drop the [`Unsettled`] of a failed job, and [`grant`](Output::grant) one credit. The message returns when its lease ends. |
+//! | **After a [`nack`](Output::nack), the message is not delivered again.** | Repeat a failed job in your worker. To give up for now, drop its [`Unsettled`], and [`grant`](Output::grant) one credit. The message returns only when its lease has expired and [the node is idle](crate#traps-of-the-deployed-servers). |
 //! | `ack`s are answered slowly, and a new leader delivers all unacknowledged messages again. | Remember the ids of recent jobs. Do not run a copy, and acknowledge it if the first `ack` failed. |
 
 mod answers;

@@ -2,7 +2,6 @@
 
 use std::io::{Read, Write};
 use std::net::TcpListener;
-use std::ops::Range;
 use std::thread;
 use std::time::{Duration, Instant};
 
@@ -35,9 +34,13 @@ struct Node {
     /// The names of the `Consume` and `CreateQueue` requests.
     requests: Vec<&'static str>,
     acks: Vec<u128>,
-    /// The attempts that are still to come of the jobs that fail once.
-    attempts: Range<u32>,
+    /// The text of the jobs that fail, until the credit of their last delivery has come back.
+    failing: Option<&'static str>,
+    /// The `attempt_count` of each delivery of these jobs that is still to come.
+    attempts: Vec<u32>,
     nacks: usize,
+    /// The number of failed attempts that the example has reported.
+    failures: usize,
 }
 
 impl Node {
@@ -63,6 +66,7 @@ impl Node {
         let output = worker.join().unwrap();
         let log = String::from_utf8(output.stderr).unwrap();
         assert!(output.status.success(), "{log}");
+        self.failures = log.lines().filter(|line| line.starts_with("failed: ")).count();
         let ids = log.lines().filter_map(|line| line.strip_prefix("done: "));
         let mut ids: Vec<_> = ids.map(|id| u128::from_str_radix(&id.replace('-', ""), 16).unwrap()).collect();
         ids.sort_unstable();
@@ -138,28 +142,33 @@ impl Node {
         }
         self.deliver_next_attempt(session);
         if self.jobs.is_empty()
+            && self.failing.is_none()
             && let Some(greeting) = self.greeting.take()
         {
             self.deliver(GREETING, &greeting, session);
         }
     }
 
-    /// Spends the whole credit on jobs that fail once. Their leases end when all of that credit has come back.
+    /// Spends the whole credit on jobs that fail. Their next delivery follows when all of that credit has come back.
     fn deliver_next_attempt(&mut self, session: &mut Output) {
-        if let Some(subscription) = self.subscription
-            && session.credit(subscription) == Some(CREDIT)
-            && let Some(attempt_count) = self.attempts.next()
-        {
-            self.jobs = (1..=CREDIT.into()).collect();
-            for id in &self.jobs {
-                let message = DeliveredMessage {
-                    message_id: Uuid::from_u128(*id),
-                    payload: b"fail once"[..].into(),
-                    attempt_count,
-                    ..Default::default()
-                };
-                assert!(session.deliver(subscription, &message).unwrap());
-            }
+        let Some(text) = self.failing else { return };
+        let Some(subscription) = self.subscription else { return };
+        if session.credit(subscription) != Some(CREDIT) {
+            return;
+        }
+        if self.attempts.is_empty() {
+            self.failing = None;
+            return;
+        }
+        let attempt_count = self.attempts.remove(0);
+        for id in 1..=CREDIT {
+            let message = DeliveredMessage {
+                message_id: Uuid::from_u128(id.into()),
+                payload: text.as_bytes().into(),
+                attempt_count,
+                ..Default::default()
+            };
+            assert!(session.deliver(subscription, &message).unwrap());
         }
     }
 
@@ -229,11 +238,29 @@ fn the_worker_runs_no_job_twice_after_a_change_of_leader() {
 #[test]
 #[ignore = "needs the built examples: cargo xtask test --only programs"]
 fn the_worker_runs_failed_jobs_again_and_rejects_them_only_on_a_single_server() {
-    for (id, nacks) in [(0, 100), (1, 0)] {
-        let mut node = Node { id, attempts: 1..3, ..Node::default() };
+    // A busy cluster ends no leases, so it delivers each job only once.
+    for (id, attempts, nacks) in [(0, vec![1, 2], 100), (1, vec![1], 0)] {
+        let mut node = Node { id, failing: Some("fail once"), attempts, ..Node::default() };
         let jobs: Vec<_> = (1..=CREDIT.into()).chain([GREETING]).collect();
         assert_eq!(node.run("fila_tokio", &["1"]), jobs);
+        node.acks.sort_unstable();
+        assert_eq!(node.acks, jobs);
         assert_eq!(node.nacks, nacks);
+        assert_eq!(node.failures, 100);
+    }
+}
+
+#[test]
+#[ignore = "needs the built examples: cargo xtask test --only programs"]
+fn the_worker_limits_the_attempts_of_jobs_that_always_fail() {
+    // 100 jobs arrive twice. Each delivery has one attempt on a single server, and three in a cluster.
+    for (id, failures, nacks) in [(0, 200, 200), (1, 600, 0)] {
+        let attempts = vec![1, u32::MAX];
+        let mut node = Node { id, failing: Some("fail always"), attempts, ..Node::default() };
+        assert_eq!(node.run("fila_tokio", &["1"]), [GREETING]);
+        assert_eq!(node.acks, [GREETING]);
+        assert_eq!(node.nacks, nacks);
+        assert_eq!(node.failures, failures);
     }
 }
 
