@@ -31,7 +31,8 @@ const MAX_USUAL_BYTES: usize = 2 << 20;
 /// also takes the parts of a `FramedRead`. Each codec's own `FrameCodec` has an example.
 ///
 /// The memory of a frame over 128 KiB is freed once you have dropped that frame and polled the stream again, unless
-/// frames of that length are usual on this stream and shorter than 8 MiB. The write buffer keeps its memory: after
+/// frames of that length are usual on this stream and shorter than 8 MiB. Other frames from the same read share that
+/// memory, so drop them too, and copy those that you keep. The write buffer keeps its memory: after
 /// sending a long frame, you can replace it through `write_buffer_mut`.
 pub struct FrameCodec<H> {
     limits: Limits,
