@@ -50,17 +50,9 @@
 //!
 //! # Clusters
 //!
-//! A server is a node of a cluster if the `node_id` of [`Connected`](ClientEvent::Connected) is not 0. Clusters of the deployed
-//! layout have these traps:
-//!
-//! | trap | what to do |
-//! |---|---|
-//! | **The `CreateQueue` of a queue that exists succeeds, and can leave the queue without a leader.** | Send it only after `Consume` got `QueueNotFound`, and at most once. A single server accepts the `Consume` of a missing queue, so there you send `CreateQueue` before it. |
-//! | Only the first item of a batch is kept. | Send one message in each `Enqueue`. The session refuses more, and settles one at a time. |
-//! | A former leader drops its consumers without a sign. | Call [`set_idle_interval`](Output::set_idle_interval), and follow the [advice](crate::message::Error::advice) of `NotLeader`. |
-//! | The leader answers a successful `ack` with `MessageNotFound`. | Do not treat [`NotSettled`](ClientEvent::NotSettled) with this code as an error. |
-//! | **After a [`nack`](Output::nack), the message is not delivered again.** | Repeat a failed job in your worker. To give up for now, drop its [`Unsettled`], and [`grant`](Output::grant) one credit. The message returns only when its lease has expired and [the node is idle](crate#traps-of-the-deployed-servers). |
-//! | `ack`s are answered slowly, and a new leader delivers all unacknowledged messages again. | Remember the ids of recent jobs. Do not run a copy, and acknowledge it if the first `ack` failed. |
+//! A server is a node of a cluster if the `node_id` of [`Connected`](ClientEvent::Connected) is not 0. **Read
+//! [the traps of a cluster](crate#traps-of-a-cluster) before you use one.** With the deployed layout, an ordinary request such as
+//! `CreateQueue` or `Nack` can stop a queue or a message.
 
 mod answers;
 mod held;
