@@ -1,4 +1,4 @@
-//! Decides the fate of each message. Each fate needs its evidence, as the table in `docs/messages.md` lists it.
+//! Decides the fate of each message. Each fate needs its evidence, as "Rules" in `docs/messages.md` says.
 
 use super::Ledger;
 use super::blind::{Blind, Unseen};
