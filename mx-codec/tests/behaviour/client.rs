@@ -1,4 +1,5 @@
 //! The example mx_client sends the same bytes as the official JavaScript SDK for the same calls, apart from request ids.
+//! It also repeats its own recorded sessions with the broker.
 
 #[allow(dead_code, reason = "the example has a main function")]
 #[path = "../../examples/mx_client.rs"]
@@ -7,11 +8,14 @@ mod example;
 use std::collections::VecDeque;
 use std::io::{Read, Write};
 use std::net::{TcpListener, TcpStream};
+use std::path::Path;
 use std::thread;
 
 use example::Client;
 use mx_codec::json::{Object, Raw, RawBuf};
-use mx_codec::payload::{Bind, Consume, ExchangeDeclare, Publish, QueueDeclare};
+use mx_codec::payload::{
+    Bind, Cancel, Consume, ConsumeOk, ExchangeDeclare, Publish, PublishOk, QueueDeclare,
+};
 use mx_codec::session::client::Settings;
 use mx_codec::{Encode, FrameDecoder, LIMITS, Message, Response};
 
@@ -34,18 +38,21 @@ fn replay(mut socket: TcpStream, mut answers: VecDeque<Vec<u8>>) -> Vec<u8> {
 }
 
 /// Runs a client with these answers, and returns the bytes that it sent.
-fn run(answers: VecDeque<Vec<u8>>, calls: impl FnOnce(&mut Client)) -> Vec<u8> {
+fn run(settings: Settings, answers: VecDeque<Vec<u8>>, calls: impl FnOnce(&mut Client)) -> Vec<u8> {
     let listener = TcpListener::bind("127.0.0.1:0").unwrap();
     let socket = TcpStream::connect(listener.local_addr().unwrap()).unwrap();
     let broker = thread::spawn(move || replay(listener.accept().unwrap().0, answers));
-    let settings = Settings {
+    calls(&mut Client::new(socket, settings));
+    broker.join().unwrap()
+}
+
+fn sdk_login() -> Settings {
+    Settings {
         client_name: "demo-client".into(),
         username: "demo-user".into(),
         password: "not-a-real-password".into(),
         ..Settings::default()
-    };
-    calls(&mut Client::new(socket, settings));
-    broker.join().unwrap()
+    }
 }
 
 /// What the SDK sends for the example in its README.
@@ -65,7 +72,7 @@ fn sends_what_the_sdk_sends_for_the_example_in_its_readme() {
         Response::success(&id.to_string(), Object::EMPTY).encode(&mut answer, &LIMITS).unwrap();
         answer
     });
-    let sent = run(answers.collect(), |client| {
+    let sent = run(sdk_login(), answers.collect(), |client| {
         let (name, durable) = ("orders.exchange".into(), Some(true));
         client.call(&ExchangeDeclare { name, r#type: "direct".into(), durable }).unwrap();
         client.call(&QueueDeclare { name: "orders".into(), durable, ..Default::default() }).unwrap();
@@ -90,11 +97,9 @@ fn sends_what_the_sdk_sends_for_the_example_in_its_readme() {
     assert!(sent == expected, "{}", String::from_utf8_lossy(&sent));
 }
 
-#[test]
-#[ignore = "needs outside data: cargo xtask test --only recordings"]
-fn outside_repeats_a_recorded_session_with_a_delivery() {
-    let folder = recordings::folder();
-    let read = |side: &str| std::fs::read(folder.join(format!("js-consume-empty.{side}.bin"))).unwrap();
+/// Plays the broker's side of a recording to a client, and checks that the client sends the other side.
+fn repeat(folder: &Path, name: &str, settings: Settings, calls: impl FnOnce(&mut Client)) {
+    let read = |side: &str| std::fs::read(folder.join(format!("{name}.{side}.bin"))).unwrap();
     // The session numbers its commands, and the SDK uses UUIDs.
     let mut ids = Vec::new();
     let renumbered = |text: &str, ids: &[String]| {
@@ -120,7 +125,57 @@ fn outside_repeats_a_recorded_session_with_a_delivery() {
     })
     .unwrap();
 
-    let sent = run(answers, |client| {
+    let sent = run(settings, answers, calls);
+    assert!(sent == expected, "{}", String::from_utf8_lossy(&sent));
+}
+
+fn live_login(password: &str) -> Settings {
+    Settings { username: "tester".into(), password: password.into(), ..Settings::default() }
+}
+
+#[test]
+fn repeats_the_live_session_of_the_example() {
+    repeat(&recordings::live_folder(), "example-00", live_login("test-password"), |client| {
+        client
+            .call(&ExchangeDeclare { name: "sales".into(), r#type: "topic".into(), durable: None })
+            .unwrap();
+        client.call(&QueueDeclare { name: "invoices".into(), ..Default::default() }).unwrap();
+        let bind = Bind {
+            exchange_name: "sales".into(),
+            queue_name: "invoices".into(),
+            routing_key: "order.*".into(),
+            arguments: Object::EMPTY,
+        };
+        client.call(&bind).unwrap();
+        let publish = Publish {
+            exchange_name: "sales".into(),
+            routing_key: "order.paid".into(),
+            message: Raw::new("\"one coffee\"").unwrap(),
+            headers: Object::EMPTY,
+        };
+        let published = client.call(&publish).unwrap();
+        assert_eq!(published.as_raw().deserialize::<PublishOk<'_>>().unwrap().routed_queues, 1);
+        let consumer = client.call(&Consume { queue_name: "invoices".into() }).unwrap();
+        let (unsettled, body) = client.message().unwrap();
+        assert_eq!(body.as_raw().as_str(), "\"one coffee\"");
+        let ConsumeOk { consumer_tag, .. } = consumer.as_raw().deserialize().unwrap();
+        client.call(&Cancel { consumer_tag }).unwrap();
+        client.ack(unsettled).unwrap();
+    });
+}
+
+#[test]
+fn reports_the_live_refusal_of_a_wrong_password() {
+    repeat(&recordings::live_folder(), "example-01", live_login("wrong"), |client| {
+        let error = client.call(&Consume { queue_name: "invoices".into() }).unwrap_err();
+        assert!(error.to_string().contains("ERR_AUTH_FAILED"), "{error}");
+    });
+}
+
+#[test]
+#[ignore = "needs outside data: cargo xtask test --only recordings"]
+fn outside_repeats_a_recorded_session_with_a_delivery() {
+    repeat(&recordings::folder(), "js-consume-empty", sdk_login(), |client| {
         client
             .call(&ExchangeDeclare { name: "idle".into(), r#type: "fanout".into(), durable: None })
             .unwrap();
@@ -145,5 +200,4 @@ fn outside_repeats_a_recorded_session_with_a_delivery() {
         assert_eq!(body.as_raw().as_str(), "\"late\"");
         client.ack(unsettled).unwrap();
     });
-    assert!(sent == expected, "{}", String::from_utf8_lossy(&sent));
 }

@@ -1,15 +1,20 @@
-//! Recorded streams of the real broker, its SDKs and a scripted client.
+//! Recorded streams of the broker: with our clients, and with its SDKs and a scripted client.
 //!
-//! They are not in the repository, because they contain texts of the broker.
+//! The latter are not in the repository, because they contain texts of the broker.
 
 use std::fs;
 use std::path::{Path, PathBuf};
 
 use mx_codec::{Encode, Envelope, FrameDecoder, LIMITS};
 
-/// The folder of the recordings.
+/// The folder of the recordings with the SDKs.
 pub(crate) fn folder() -> PathBuf {
     codec_testkit::fixtures::outside("mx/real")
+}
+
+/// The folder of the recordings with our clients.
+pub(crate) fn live_folder() -> PathBuf {
+    codec_testkit::fixtures::testdata().join("mx/live")
 }
 
 /// The `.bin` files of a folder, with their names.
@@ -35,6 +40,28 @@ pub(crate) fn messages(stream: &[u8], mut check: impl FnMut(&Envelope<'_>, &[u8]
     decoder.finish().map_err(|error| error.name().to_owned())
 }
 
+/// Checks that a frame encodes to its bytes, both as it was read and when it is built from its message.
+fn assert_encodes_to(envelope: &Envelope<'_>, frame: &[u8], name: &str) {
+    let (mut again, mut built) = (Vec::new(), Vec::new());
+    envelope.encode(&mut again, &LIMITS).unwrap();
+    envelope.message().encode(&mut built, &LIMITS).unwrap();
+    assert!(again == frame && built == frame, "{name}: {}", envelope.text());
+}
+
+#[test]
+fn live_frames_decode_without_a_finding_and_encode_to_the_same_bytes() {
+    let mut frames = 0;
+    for (name, stream) in streams(&live_folder()) {
+        let result = messages(&stream, |envelope, frame| {
+            assert_eq!(envelope.validate(), Ok(()), "{name}");
+            assert_encodes_to(envelope, frame, &name);
+            frames += 1;
+        });
+        assert_eq!(result, Ok(()), "{name}");
+    }
+    assert_eq!(frames, 377);
+}
+
 #[test]
 #[ignore = "needs outside data: cargo xtask test --only recordings"]
 fn outside_sessions_decode_and_encode_to_the_same_bytes_and_deliberate_errors_are_found() {
@@ -42,10 +69,7 @@ fn outside_sessions_decode_and_encode_to_the_same_bytes_and_deliberate_errors_ar
     let mut frames = 0;
     for (name, stream) in streams(&folder) {
         let result = messages(&stream, |envelope, frame| {
-            let (mut again, mut built) = (Vec::new(), Vec::new());
-            envelope.encode(&mut again, &LIMITS).unwrap();
-            envelope.message().encode(&mut built, &LIMITS).unwrap();
-            assert!(again == frame && built == frame, "{name}: {}", envelope.text());
+            assert_encodes_to(envelope, frame, &name);
             frames += 1;
         });
         let expected = match name.as_str() {
@@ -99,14 +123,26 @@ fn outside_commands_that_close_the_connection_are_refused_and_others_are_not() {
 
 #[cfg(feature = "serde")]
 #[test]
+fn live_payloads_have_exactly_the_documented_members() {
+    assert_eq!(check_payloads(&live_folder()), (165, 23));
+}
+
+#[cfg(feature = "serde")]
+#[test]
 #[ignore = "needs outside data: cargo xtask test --only recordings"]
 fn outside_payloads_of_sdks_and_broker_have_exactly_the_documented_members() {
+    let (requests, deliveries) = check_payloads(&folder());
+    assert!(requests > 100 && deliveries > 20, "only {requests} requests and {deliveries} deliveries");
+}
+
+/// Reads the payloads of successful commands and of deliveries into their types, and writes them again. Returns the number of each.
+#[cfg(feature = "serde")]
+fn check_payloads(folder: &Path) -> (usize, usize) {
     use crate::payloads;
     use mx_codec::{Message, json::Raw, payload::MessageDelivered};
     use std::collections::HashMap;
 
-    let folder = folder();
-    let streams: HashMap<_, _> = streams(&folder).into_iter().collect();
+    let streams: HashMap<_, _> = streams(folder).into_iter().collect();
     let (mut requests, mut deliveries) = (0, 0);
     for (name, answers) in streams.iter().filter(|(name, _)| name.ends_with(".b2c.bin")) {
         let mut commands = HashMap::new();
@@ -141,5 +177,5 @@ fn outside_payloads_of_sdks_and_broker_have_exactly_the_documented_members() {
         })
         .unwrap();
     }
-    assert!(requests > 100 && deliveries > 20, "only {requests} requests and {deliveries} deliveries");
+    (requests, deliveries)
 }
