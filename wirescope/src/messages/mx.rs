@@ -50,7 +50,7 @@ impl Ledger {
         let [exchange, key, body, headers, queue, tag, process] = members(payload, wanted);
         match name {
             names::PUBLISH => {
-                let exchange = Some(text(exchange).unwrap_or_default().into());
+                let exchange = Some(trimmed(exchange).unwrap_or_default().into());
                 let content = self.mx_content(body, headers, exchange, key);
                 let message = Message { producer: Some(at), content, ..Message::new(Mx, None, at.time) };
                 return Some(Request::Publish(Box::new(message)));
@@ -61,22 +61,24 @@ impl Ledger {
                 // Its queue is set when its delivery is found.
                 return Some(Request::Settle(None, Settlement::new(at, QueueId::default(), via, outcome)));
             }
-            names::CONSUME => return Some(Request::Consume(self.clients.queue(Mx, &text(queue)?), 0)),
+            names::CONSUME => return Some(Request::Consume(self.clients.queue(Mx, &trimmed(queue)?), 0)),
             names::CONNECT => {
                 _ = self.clients.all[at.client].process.get_or_insert(cut(&text(process)?).into())
             }
             names::EXCHANGE_DECLARE => {
                 let [name, kind] = members(payload, ["name", "type"]);
                 self.clients.cost += ENTRY;
-                return Some(Request::Declare(cut(&text(name)?).into(), Kind::from_name(&text(kind)?)));
+                return Some(Request::Declare(cut(&trimmed(name)?).into(), Kind::from_name(&text(kind)?)));
             }
-            names::EXCHANGE_DELETE => return Some(Request::DeleteExchange(cut(&text(exchange)?).into())),
-            names::QUEUE_DELETE => return Some(Request::DeleteQueue(self.clients.queue(Mx, &text(queue)?))),
+            names::EXCHANGE_DELETE => return Some(Request::DeleteExchange(cut(&trimmed(exchange)?).into())),
+            names::QUEUE_DELETE => {
+                return Some(Request::DeleteQueue(self.clients.queue(Mx, &trimmed(queue)?)));
+            }
             names::BIND | names::UNBIND => {
                 let binding =
-                    (cut(&text(key).unwrap_or_default()).into(), self.clients.queue(Mx, &text(queue)?));
+                    (cut(&text(key).unwrap_or_default()).into(), self.clients.queue(Mx, &trimmed(queue)?));
                 self.clients.cost += ENTRY;
-                return Some(Request::Bind(cut(&text(exchange)?).into(), binding, name == names::BIND));
+                return Some(Request::Bind(cut(&trimmed(exchange)?).into(), binding, name == names::BIND));
             }
             _ => {}
         }
@@ -86,7 +88,7 @@ impl Ledger {
     fn mx_delivery(&mut self, at: Place, payload: Object<'_>) {
         let wanted = ["queueName", "messageId", "deliveryTag", "body", "headers", "routingKey", "createdAt"];
         let [queue, id, tag, body, headers, key, created] = members(payload, wanted);
-        let (Some(queue), Some(id), Some(tag)) = (text(queue), text(id), text(tag)) else { return };
+        let (Some(queue), Some(id), Some(tag)) = (trimmed(queue), text(id), text(tag)) else { return };
         let queue = self.clients.queue(Mx, &queue);
         let mut content = self.mx_content(body, headers, None, key);
         if let Some(route) = &mut content.route {
@@ -165,4 +167,11 @@ fn members<'a, const N: usize>(object: Object<'a>, names: [&str; N]) -> [Option<
 
 fn text(value: Option<Raw<'_>>) -> Option<Cow<'_, str>> {
     Some(value?.as_text()?.to_cow())
+}
+
+/// Returns the name of a queue or an exchange as the broker uses it. This repeats `mx_codec::payload::trim_name`, which
+/// needs the feature `serde`.
+fn trimmed(value: Option<Raw<'_>>) -> Option<String> {
+    let is_space = |char: char| char == '\u{feff}' || (char.is_whitespace() && char != '\u{85}');
+    Some(text(value)?.trim_matches(is_space).to_owned())
 }

@@ -186,6 +186,46 @@ fn deleting_a_messagex_queue_or_exchange_removes_its_bindings() {
 }
 
 #[test]
+fn a_messagex_name_with_outer_spaces_gives_one_row_for_each_message() {
+    let rows = rows(&["mx/live/tour.pcap"], b"");
+    let rows_of = |name: &str| -> Vec<_> {
+        rows.iter()
+            .filter(|row| row["queue"].as_str().is_some_and(|queue| queue.contains(name)))
+            .cloned()
+            .collect()
+    };
+    // The client has treated these three queues alike, and the first has an ordinary name.
+    for name in ["a:b", "spaced", "bom"] {
+        let rows = rows_of(name);
+        assert_eq!(fates(&rows), fates(&rows_of("a:b")), "{name}");
+        assert!(
+            rows.len() == 3 && rows.iter().all(|row| row["queue"] == name && row["exchange"] == name),
+            "{rows:?}"
+        );
+    }
+}
+
+#[test]
+fn messagex_names_are_trimmed_as_in_the_broker_and_routing_keys_are_not() {
+    let done = |name: &str, payload: Value| [command("c", name, payload), response("c", json!({}))];
+    let bind = |exchange: &str, queue: &str, key: &str| {
+        done("BIND", json!({"exchangeName": exchange, "queueName": queue, "routingKey": key}))
+    };
+    let queue_after = |steps: &[[Frame; 2]]| {
+        record(&capture(&[steps.concat(), publish("1").into()].concat())).0[0]["queue"].clone()
+    };
+    for name in [" q\t", "\u{feff}q\u{a0}", "q\u{85}", "q\u{200b}", "a b"] {
+        assert_eq!(queue_after(&[bind(" e ", name, "k")]), mx_codec::payload::trim_name(name));
+    }
+    let bound = || bind("e", "q", "k");
+    assert_eq!(queue_after(&[bound(), done("QUEUE_DELETE", json!({"queueName": " q"}))]), Value::Null);
+    assert_eq!(queue_after(&[bound(), done("EXCHANGE_DELETE", json!({"exchangeName": " e"}))]), Value::Null);
+    let declare = |kind: &str| done("EXCHANGE_DECLARE", json!({"name": "e ", "type": kind}));
+    assert_eq!(queue_after(&[declare("fanout"), bind("e", "q", " k")]), "q");
+    assert_eq!(queue_after(&[declare("direct"), bind("e", "q", " k")]), Value::Null);
+}
+
+#[test]
 fn a_messagex_binding_counts_only_if_it_matches_the_key() {
     let queue = |kind: Option<&str>, pattern: &str| {
         let mut frames = Vec::new();
