@@ -47,7 +47,7 @@ pub enum MqttProtocol {
 /// | payload | payload |
 /// | topic, QoS, RETAIN flag | headers `mqtt.topic`, `mqtt.qos`, `mqtt.retained` |
 /// | user property `gobridge.subject` | subject, no header |
-/// | Content Type, Response Topic | headers `x-bridge.content-type`, `mqtt.response-topic` |
+/// | Content Type, Response Topic | headers `x-bridge.content-type`, `mqtt.response-topic`; an empty one gives no header |
 /// | Correlation Data | header `x-bridge.correlation-id` if it is text, else `x-bridge.correlation-data` |
 /// | Message Expiry Interval | expiry: receive time plus the interval |
 /// | other user properties | headers of the same name, the last one of each name. `mqtt.response-topic` replaces the Response Topic. Left out: the bridge's own names, and names and values that are over 256 bytes, not UTF-8 or have control characters |
@@ -138,11 +138,12 @@ fn properties(publish: &MqttPublish, report: &mut Report) -> Properties {
     read
 }
 
-/// Adds a header for a native property, unless a user property already set it.
+/// Adds a header for a native property, unless it is empty or a user property already set it.
 fn native(headers: &mut Headers, name: &str, shown: &str, text: Option<&str>, report: &mut Report) {
     let Some(text) = text else { return };
     let why = match text.len() {
-        0..=MAX_TEXT if is_safe(text) => {
+        0 => return,
+        1..=MAX_TEXT if is_safe(text) => {
             if headers.get(name).is_some() {
                 report.leave_out(shown, Why::Superseded);
             } else {
@@ -150,7 +151,7 @@ fn native(headers: &mut Headers, name: &str, shown: &str, text: Option<&str>, re
             }
             return;
         }
-        0..=MAX_TEXT => Why::Unsafe,
+        1..=MAX_TEXT => Why::Unsafe,
         _ => Why::TooLong,
     };
     report.count(shown, why, Counter::MqttIngressHeaderDropped);

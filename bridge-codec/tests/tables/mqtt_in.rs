@@ -143,6 +143,26 @@ fn response_topic_is_a_header() {
 }
 
 #[test]
+fn an_empty_content_type_or_response_topic_gives_no_header() {
+    let with = |text: &str, user: &[(&str, &str)]| {
+        receive(MqttPublish {
+            content_type: Some(text.into()),
+            response_topic: Some(text.into()),
+            ..publish(user)
+        })
+    };
+    for user in [&[][..], &[("mqtt.response-topic", "user")]] {
+        assert_eq!(with("", user), receive(publish(user)));
+    }
+    let blank = with(" ", &[]).value.headers;
+    assert_eq!(
+        (blank.text("x-bridge.content-type"), blank.text("mqtt.response-topic")),
+        (Some(" "), Some(" "))
+    );
+    assert_eq!(with("", &[("mqtt.response-topic", "")]).value.headers.text("mqtt.response-topic"), Some(""));
+}
+
+#[test]
 fn correlation_data_is_a_header() {
     let header = |data: &[u8], name| receive(with_correlation(data)).value.headers.get(name).cloned();
     assert_eq!(header(b"c-1", "x-bridge.correlation-id"), Some(text("c-1")));
