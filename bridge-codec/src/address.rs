@@ -6,7 +6,8 @@ use crate::{Code, Counter, Headers, MapError};
 
 /// A template for a destination address: `{name}` is replaced by the text header with exactly that name.
 ///
-/// The text of a header is not expanded again, and a `}` alone is plain text.
+/// The text of a header is not expanded again, and a `}` alone is plain text. With a route, see
+/// [`Route::carry`](crate::Route::carry) for the moment to render it.
 ///
 /// ```
 /// use bridge_codec::{AddressTemplate, Headers};
