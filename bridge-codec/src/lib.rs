@@ -30,7 +30,7 @@
 //! code. The defaults follow the code, and an option selects the documented rule: [`RetryHeaders`], [`Lifted`],
 //! [`Unclassified`], [`RejectedRule`].
 //!
-//! On the following points, this crate differs on purpose.
+//! On the following points, this crate differs on purpose. The list leaves out details such as the rounding of a float's last digit.
 //!
 //! ### All transports
 //!
@@ -49,15 +49,22 @@
 //!
 //! ### MQTT
 //!
+//! - **A received payload has no limit** by default. gobridge drops one over 256 KiB: see [`MqttReceiver::max_payload_bytes`].
+//! - **A Response Topic with a wildcard** is left out on sending. gobridge sends it.
 //! - **MQTT properties with control characters or non-characters** are left out, and such topics are refused, as are topics
 //!   of over 201 levels. Mosquitto closes the connection for them.
 //! - **MQTT topics** may start with `$`, except with `$share/`. Older versions of gobridge refuse them all.
 //! - **MQTT publishes with too many properties** are detected before any property is kept, with the Packet Identifier to
-//!   acknowledge. One with an invalid Response Topic is dropped too. Any other packet that MQTT calls malformed or a protocol
-//!   error closes the connection.
+//!   acknowledge. The adapter also drops one with an empty or wildcard Response Topic, which gobridge delivers. Any other
+//!   packet that MQTT calls malformed or a protocol error closes the connection.
 //!
 //! ### AMQP 1.0
 //!
+//! - **A sent message has no `priority`**, which means 4. Each durable message of gobridge has the priority 0.
+//! - **Described values, lists, maps and arrays** become other text than in gobridge. It includes the descriptor, sorts the
+//!   keys of a map, and writes null, bytes, times and large floats differently.
+//! - **Characters and decimals** become text. gobridge cannot read them.
+//! - **A `content-type` that is not ASCII** is left out on sending, and the adapter refuses such a symbol. gobridge sends it.
 //! - **An AMQP `absolute-expiry-time` of 0** means no expiry, as in Qpid Proton.
 //! - **An AMQP 1.0 expiry** is also sent as `ttl`, because RabbitMQ ignores `absolute-expiry-time`.
 //! - **A received `ttl`** ends the life of a message, also if `absolute-expiry-time` is later.
@@ -73,7 +80,7 @@
 //! - **A received `CC` or `BCC`** of RabbitMQ is left out. It would route the copy too, possibly back to its source.
 //! - **RabbitMQ's `x-delivery-count`** is a [retry count](RetryCount), which routes read and remove. It is left out of a first delivery.
 //! - **Tables of AMQP 0.9.1** get signed numbers instead of unsigned ones. The library that gobridge uses refuses the whole
-//!   message for an unsigned number of over 8 bits, and also for a table inside a table.
+//!   message for an unsigned number of 64 bits, and also for a table inside a table.
 //!
 //! ### Azure Service Bus
 //!
@@ -81,6 +88,9 @@
 //! - **Bytes** are not sent as application properties of Service Bus, which would refuse the message.
 //! - **A `TimeToLive` of Service Bus** gives the expiry if `ExpiresAt` is missing, unless it is 0 or means "never".
 //! - **UUIDs of Azure Service Bus** become text. gobridge keeps them as they are, and only AMQP senders can send that.
+//! - **Arrays and described values of Service Bus** become text. gobridge keeps their types.
+//! - **The header `asb.ttl`** is sent as a number. Without an outbox, gobridge cannot encode a message with a `TimeToLive` for
+//!   AMQP 1.0 or RabbitMQ.
 //!
 //! ### Two transports
 //!

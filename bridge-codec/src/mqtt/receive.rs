@@ -19,7 +19,9 @@ use crate::{
 /// The settings of an MQTT receiver.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct MqttReceiver {
-    /// The longest payload that is converted.
+    /// The longest payload that is converted. The default is no limit.
+    ///
+    /// gobridge's default is 262,144 bytes (256 KiB), and it acknowledges and drops a longer message.
     pub max_payload_bytes: Option<usize>,
     /// The version of the protocol.
     pub protocol: MqttProtocol,
