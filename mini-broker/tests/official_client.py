@@ -7,6 +7,7 @@ With --proxy, the client connects through `wirescope proxy`, and the capture tha
 """
 
 import json
+import os
 import queue
 import random
 import re
@@ -22,6 +23,8 @@ from blazingmq import AckStatus, CompressionAlgorithmType, PropertyType, QueueOp
 PRIORITY = "bmq://bmq.test.mem.priority/"
 FANOUT = "bmq://bmq.test.mem.fanout/"
 BROADCAST = "bmq://bmq.test.mem.broadcast/"
+# The seed of the property tests in Rust.
+SEED = int(os.environ.get("PROPTEST_RNG_SEED", "1"))
 # Seconds after which something that should happen counts as missing.
 PATIENCE = 30
 # The broker gives up a client that is silent for 11 intervals of 3 seconds.
@@ -172,7 +175,7 @@ def test_payloads_of_1_byte_to_1_mib(broker):
         client = Client(broker, compression)
         client.session.open_queue(uri, read=True, write=True)
         sizes = [1, 2, 3, 4, 5, 1023, 1024, 1025, 8191, 65536, 1000003, 1 << 20]
-        payloads = [random.randbytes(size) for size in sizes]
+        payloads = [random.Random(SEED + size).randbytes(size) for size in sizes]
         payloads += [b"compressible"[: size % 12 + 1] * (size // 4 + 1) for size in sizes]
         for payload in payloads:
             client.post(uri, payload, {"size": len(payload)})
@@ -344,8 +347,7 @@ def test_several_producers_and_consumers(broker):
 
 
 def test_random_messages(broker):
-    seed = random.randrange(2**32)
-    rng = random.Random(seed)
+    rng = random.Random(SEED)
     uri = PRIORITY + "random"
 
     def text(most):
@@ -373,7 +375,7 @@ def test_random_messages(broker):
         [message] = clients[0].receive()
         sent = (payload, properties, types, guids)
         received = (message.data, message.properties, message.property_types, {message.guid})
-        assert received == sent, f"seed {seed}, message {number}: {received} is not {sent}"
+        assert received == sent, f"seed {SEED}, message {number}: {received} is not {sent}"
     for client in clients:
         client.stop()
 

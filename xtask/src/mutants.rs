@@ -20,11 +20,9 @@ building the optimised tests of all sessions with the planted bugs, which can ta
 the tests then run once without a bug, and once for each bug; target/cargo-gamma/cache/*/gamma-progress.log gets each verdict";
 
 /// The environment of the tests.
-const ENVIRONMENT: [(&str, &str); 5] = [
+const ENVIRONMENT: [(&str, &str); 4] = [
     // With fewer threads, sleeps add up, and a test that hangs hides those that would fail.
     ("RUST_TEST_THREADS", "8"),
-    // Each run then gives the same verdicts.
-    ("PROPTEST_RNG_SEED", "1"),
     // A failure needs no explanation.
     ("RUST_BACKTRACE", "0"),
     ("PROPTEST_MAX_SHRINK_ITERS", "0"),

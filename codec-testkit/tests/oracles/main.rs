@@ -14,3 +14,11 @@ mod framed;
 mod gobridge_cases;
 mod mx_oracles;
 mod wirescope_oracles;
+
+#[test]
+fn property_tests_draw_the_same_inputs_in_each_run() {
+    use proptest::{prelude::*, strategy::ValueTree, test_runner::TestRunner};
+
+    let draw = || any::<u128>().new_tree(&mut TestRunner::default()).unwrap().current();
+    assert_eq!(draw(), draw(), "run Cargo inside the clone, or set PROPTEST_RNG_SEED to a number");
+}
