@@ -27,8 +27,8 @@ jobs:
 
   all-checks:
     runs-on: ubuntu-latest
-    # The script installs Debian packages, as root.
-    container: rust:bookworm
+    # The script installs Debian packages, as root. Lints and sizes depend on the compiler, so its version is fixed.
+    container: rust:1.95.0-bookworm
     timeout-minutes: 120
     steps:
       - uses: actions/checkout@v5
@@ -38,5 +38,4 @@ jobs:
           persist-credentials: false
       # The checkout belongs to another user than the container's.
       - run: git config --global --add safe.directory '*'
-      - run: rustup default stable
       - run: .ci/run ${{ github.event_name == 'workflow_dispatch' && '--release' || '' }}

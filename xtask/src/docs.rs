@@ -1,24 +1,38 @@
-//! The step `docs`: builds the documentation as docs.rs does, with nightly Rust and `--cfg docsrs`.
+//! The steps `docs` and `docs-rs`, which build the documentation of the published crates.
+//!
+//! docs.rs uses nightly Rust, whose warnings change from day to day. So only the step for releases builds as it does.
+
+use std::path::Path;
 
 use anyhow::{Result, ensure};
 use toml::Table;
 
+use crate::command::Cmd;
 use crate::toolchain::{self, NIGHTLY};
 use crate::workspace::{Workspace, read_manifest};
 
-/// The settings with which docs.rs builds what this step builds.
+/// The settings with which docs.rs builds what the step `docs-rs` builds.
 const SETTINGS: &str = "all-features = true\nrustdoc-args = ['--cfg', 'docsrs']";
 
 /// The start of rustdoc's mark on an item that needs a feature.
 const MARK: &str = "Available on <strong>crate feature";
 
-/// Builds the documentation of the published crates, and checks that each marks its features.
-pub(crate) fn check(ws: &Workspace) -> Result<()> {
-    toolchain::ensure_toolchain(ws, NIGHTLY)?;
-    let target = ws.target.join("docs");
-    let cmd = ws.cmd(&format!("cargo +{NIGHTLY} doc --no-deps --all-features --target-dir"));
+/// Returns the command that builds the documentation into a folder of its own.
+fn build(ws: &Workspace, cargo: &str, target: &Path) -> Cmd {
     let packages = ws.published_crates().flat_map(|name| ["-p", name]);
-    cmd.arg(&target).args(packages).env("RUSTDOCFLAGS", "--cfg docsrs -D warnings").run()?;
+    ws.cmd(&format!("{cargo} doc --no-deps --all-features --target-dir")).arg(target).args(packages)
+}
+
+/// Builds the documentation with the current toolchain.
+pub(crate) fn check(ws: &Workspace) -> Result<()> {
+    build(ws, "cargo", &ws.target.join("docs")).env("RUSTDOCFLAGS", "-D warnings").run()
+}
+
+/// Builds the documentation as docs.rs does, and checks that each crate marks its features.
+pub(crate) fn check_as_docs_rs(ws: &Workspace) -> Result<()> {
+    toolchain::ensure_toolchain(ws, NIGHTLY)?;
+    let target = ws.target.join("docs-rs");
+    build(ws, &format!("cargo +{NIGHTLY}"), &target).env("RUSTDOCFLAGS", "--cfg docsrs -D warnings").run()?;
 
     let settings = SETTINGS.parse::<Table>()?.into();
     for name in ws.published_crates() {

@@ -66,7 +66,7 @@ pub(crate) const STEPS: &[Step] = &[
     Step::new("recordings", "the codecs agree with data of other projects", recordings),
     Step::new("sessions", "the official BlazingMQ client works with mini-broker and bmq-tokio", sessions),
     Step::new("peers", "Mosquitto, RabbitMQ, Proton and moto accept what bridge-codec sends", bridge_peers),
-    Step::new("docs", "the documentation builds as on docs.rs, without a warning", docs::check),
+    Step::new("docs", "the documentation builds without a warning", docs::check),
     Step::new("features", "every feature of the core crates compiles on its own", features),
     Step::new(
         "targets",
@@ -107,6 +107,11 @@ pub(crate) const STEPS: &[Step] = &[
         semver::check,
     ),
     Step::for_release("api", "the Rust APIs and features of the last release remain", semver::compare_apis),
+    Step::for_release(
+        "docs-rs",
+        "the documentation builds as on docs.rs, without a warning",
+        docs::check_as_docs_rs,
+    ),
     Step::for_release("miri", "no undefined behaviour, on a big-endian processor", miri),
     Step::for_release("esp-idf", "codec-io compiles for the ESP32 with `std`", esp_idf),
     Step::for_release("fuzz", "fuzz targets have no lints, and find nothing with a new seed", fuzz),
@@ -331,7 +336,8 @@ fn msrv(ws: &Workspace) -> Result<()> {
     ws.cmd(&format!("cargo +{version} check")).run()
 }
 
-/// Checks the dependencies, but not their security advisories, because that list is not available everywhere.
+/// Checks the dependencies, but not their security advisories, because that list changes without a commit.
+/// The weekly workflow checks those.
 fn deny(ws: &Workspace) -> Result<()> {
     tools::ensure_tool(ws, &tools::DENY)?;
     ws.cmd("cargo deny check licenses bans sources").run()

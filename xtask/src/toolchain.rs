@@ -6,7 +6,7 @@ use anyhow::Result;
 
 use crate::workspace::Workspace;
 
-/// The toolchain that the sanitizer and Miri need.
+/// The toolchain of docs.rs, the sanitizer and Miri. No step for each change uses it, because it changes daily.
 pub(crate) const NIGHTLY: &str = "nightly";
 
 /// A target without an operating system.
