@@ -17,8 +17,10 @@ pub struct Producer(pub(crate) Arc<Queue>);
 impl Producer {
     /// Sends a message, and waits until the broker has stored it.
     ///
-    /// The call waits through an outage, unless you set a [`send_timeout`](crate::Options::send_timeout). After a
-    /// reconnect, the client sends the message again if the broker will recognise it. Otherwise, as in a broadcast
+    /// An unsent message waits through an outage, unless you set a [`send_timeout`](crate::Options::send_timeout). A sent one
+    /// waits at most for its queue's deduplication time, 5 minutes by default.
+    ///
+    /// After a reconnect, the client sends the message again if the broker will recognise it. Otherwise, as in a broadcast
     /// queue, the result is [`PutError::Unknown`](crate::PutError::Unknown). The client never repeats a message that the broker has refused.
     ///
     /// `Ok` means that the broker has acknowledged the message. A leader without a quorum can still lose it: see
