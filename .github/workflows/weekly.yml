@@ -47,7 +47,7 @@ jobs:
       - run: rustup update stable --no-self-update
       # This step also installs cargo-deny.
       - run: cargo xtask test --only deny
-      - run: target/tools/bin/cargo-deny --manifest-path ${{ matrix.manifest }} --config deny.toml check advisories
+      - run: PATH=$PATH:target/tools/bin cargo deny --manifest-path ${{ matrix.manifest }} --config deny.toml check advisories
 
   fuzz:
     strategy:
