@@ -24,6 +24,12 @@ const REFUSED: &str = "too many messages";
 /// A part of the warning for a message that is nested too deeply.
 const TOO_DEEP: &str = "nested";
 
+/// The seventh byte of a control event in BER.
+const BER: u8 = 0;
+
+/// The same byte for JSON.
+const JSON: u8 = 0x20;
+
 /// What the relay does before it passes on the first acknowledgement.
 #[derive(Clone, Copy, Debug, PartialEq)]
 pub(super) enum Trouble {
@@ -78,6 +84,25 @@ impl Broker {
         Ok(report)
     }
 
+    /// Lets the client log in, and refuses its queue with the longest event once it stores all the messages that it can.
+    pub(super) fn refuse(&self, ws: &Workspace, image: &Path) -> Result<Report> {
+        println!("trouble with the broker: a long refusal");
+        let listener = TcpListener::bind("127.0.0.1:0")?;
+        let mut qemu = Qemu::start(ws, image, Some(listener.local_addr()?))?;
+        let mut device = accept(&listener)?;
+        let mut broker = TcpStream::connect(self.address)?;
+        broker.write_all(&read_event(&device)?.context("the client has not logged in")?)?;
+        device.write_all(&read_event(&broker)?.context("the broker has not answered the login")?)?;
+        read_event(&device)?.context("the client has not opened its queue")?;
+        stall(&mut qemu, 1)?;
+        device.write_all(&long_refusal())?;
+
+        // The client ends with an error, so its exit status is that of a panic. Only its output tells them apart.
+        while qemu.read_line()? {}
+        ensure!(qemu.report.warnings("a (code -7)") == 1, "the client has not reported the refusal");
+        Ok(qemu.report)
+    }
+
     /// Connects the device to the broker until one of them closes. Returns the number of acknowledged messages.
     fn relay(&self, mut device: &TcpStream, qemu: &mut Qemu, trouble: Trouble) -> Result<usize> {
         let broker = TcpStream::connect(self.address)?;
@@ -95,11 +120,7 @@ impl Broker {
             if acknowledged == 0 && count > 0 {
                 match trouble {
                     Trouble::None => {}
-                    Trouble::Stall => {
-                        while qemu.report.warnings(REFUSED) < REFUSALS_IN_A_STALL {
-                            ensure!(qemu.read_line()?, "the client has ended during the stall");
-                        }
-                    }
+                    Trouble::Stall => stall(qemu, REFUSALS_IN_A_STALL)?,
                     Trouble::Nesting => device.write_all(&nested_event())?,
                 }
             }
@@ -108,6 +129,14 @@ impl Broker {
         }
         Ok(acknowledged)
     }
+}
+
+/// Waits until the client has refused this number of measurements.
+fn stall(qemu: &mut Qemu, refusals: usize) -> Result<()> {
+    while qemu.report.warnings(REFUSED) < refusals {
+        ensure!(qemu.read_line()?, "the client has ended during the stall");
+    }
+    Ok(())
 }
 
 /// Waits for the connection of QEMU, but not for ever, because QEMU may have failed to start.
@@ -145,12 +174,32 @@ fn acknowledgements(event: &[u8]) -> usize {
 
 /// Returns a control event of 512 bytes in JSON. Its text with an escape takes heap, and its 70 levels take stack.
 fn nested_event() -> Vec<u8> {
-    /// The second word of the event's header: version 1 and type 1, a header of two words, and JSON.
-    const CONTROL_IN_JSON: [u8; 4] = [0x41, 2, 0x20, 0];
     let text = "a".repeat(328);
     let levels = "[".repeat(70) + &"]".repeat(70);
-    let mut body = format!(r#"{{"status":{{"message":"{text}\n","x":{levels}}}}}"#).into_bytes();
+    control_event(JSON, format!(r#"{{"status":{{"message":"{text}\n","x":{levels}}}}}"#).into_bytes())
+}
+
+/// Returns a control event of 512 bytes in BER, which refuses the first request with a code.
+fn long_refusal() -> Vec<u8> {
+    const TEXT_BYTES: u16 = 478;
+    // A control message with the id 1.
+    let mut body = vec![0x30, 0x80, 0x80, 1, 1];
+    // Its choice is a status, with the category `E_REFUSED` and the code -7.
+    body.extend([0xA1, 0x80, 0xA0, 0x80, 0x80, 1, 0xFA, 0x81, 1, 0xF9]);
+    // The text, whose length has two bytes.
+    body.extend([0x82, 0x82]);
+    body.extend(TEXT_BYTES.to_be_bytes());
+    body.extend([b'a'; TEXT_BYTES as usize]);
+    // The ends of the status, the choice and the message.
+    body.extend([0; 6]);
+    control_event(BER, body)
+}
+
+/// Adds the header and the padding of a control event to its body.
+fn control_event(encoding: u8, mut body: Vec<u8>) -> Vec<u8> {
     let padding = 4 - body.len() % 4;
     body.resize(body.len() + padding, padding as u8);
-    [&(8 + body.len() as u32).to_be_bytes(), &CONTROL_IN_JSON, &body[..]].concat()
+    // Version 1 and type 1, and a header of two words.
+    let kind = [0x41, 2, encoding, 0];
+    [&(8 + body.len() as u32).to_be_bytes(), &kind, &body[..]].concat()
 }

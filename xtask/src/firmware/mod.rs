@@ -90,7 +90,7 @@ const CLIENT: Budget = Budget {
     about: "the BlazingMQ client",
     flash: 256 * 1024,
     flash_m4: 245_000,
-    stack: 11 * 1024,
+    stack: 10 * 1024,
 };
 
 /// The step `firmware`.
@@ -139,16 +139,19 @@ fn build(ws: &Workspace, target: &str) -> Result<()> {
     build().args(["--workspace", "--features=checks/alloc"]).args(with_alloc).run()
 }
 
-/// Runs the client with a healthy broker, with one that stalls, and with one that sends the deepest input.
+/// Runs the client with a healthy broker, and with ones that stall, send the deepest input, or refuse its queue.
 fn run_client(ws: &Workspace) -> Result<Row> {
     let image = image(ws, CORTEX_M0, CLIENT.program);
     let broker = Broker::start(ws)?;
     let mut row = Row::new(ws, &CLIENT, &broker.serve(ws, &image, Trouble::None)?)?;
     let stalled = broker.serve(ws, &image, Trouble::Stall)?;
     let nested = broker.serve(ws, &image, Trouble::Nesting)?;
-    row.stack = row.stack.max(stalled.figure("stack")?);
+    let refused = broker.refuse(ws, &image)?;
+    row.stack = row.stack.max(stalled.figure("stack")?).max(refused.figure("stack")?);
     row.deepest = Some(nested.figure("stack")?);
-    row.heap = row.heap.max(Some(stalled.figure("heap")?.max(nested.figure("heap")?)));
+    for report in [stalled, nested, refused] {
+        row.heap = row.heap.max(Some(report.figure("heap")?));
+    }
     Ok(row)
 }
 

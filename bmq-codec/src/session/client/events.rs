@@ -6,7 +6,8 @@ use crate::schema::{Status, StatusCategory};
 use crate::session::{Handle, Identity};
 use crate::{AckStatus, MessageGuid, PushMessage};
 use alloc::format;
-use alloc::string::{String, ToString};
+use alloc::string::String;
+use core::fmt::Write;
 use thiserror::Error;
 
 /// A message of the broker, or the result of a request.
@@ -49,12 +50,13 @@ impl Refusal {
 
     pub(super) fn decode(status: &Status<'_>) -> Self {
         let Status { category, code, message } = status;
-        let message = if [0, -1, category.0].contains(code) {
-            message.to_string()
-        } else {
-            format!("{message} (code {code})")
-        };
-        Self { category: *category, message }
+        let suffix =
+            if [0, -1, category.0].contains(code) { String::new() } else { format!(" (code {code})") };
+        // A string that grows for the suffix takes three times the text for a moment, which a small heap does not have.
+        let mut text = String::with_capacity(message.as_bytes().len().saturating_add(suffix.len()));
+        // Writing to a `String` cannot fail.
+        _ = write!(text, "{message}{suffix}");
+        Self { category: *category, message: text }
     }
 
     pub(super) fn cancelled(message: &str) -> Self {

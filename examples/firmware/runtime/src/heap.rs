@@ -6,7 +6,7 @@ use core::mem::MaybeUninit;
 use embedded_alloc::LlffHeap;
 use portable_atomic::{AtomicUsize, Ordering};
 
-const HEAP_BYTES: usize = 5000;
+const HEAP_BYTES: usize = 6000;
 
 struct Heap {
     blocks: LlffHeap,
