@@ -7,8 +7,8 @@ use crate::outcome::Stop;
 use crate::toolchain::{self, BARE_METAL, NIGHTLY, WASM};
 use crate::workspace::{FUZZ, NO_ATOMICS, NO_PANIC, Workspace};
 use crate::{
-    core_rules, docs, firmware, fuzz, guide, layers, no_panic, packages, peers, readme, scripts, semver,
-    tools, web,
+    core_rules, docs, firmware, fuzz, guide, layers, microcontroller, no_panic, packages, peers, readme,
+    scripts, semver, tools, web,
 };
 
 /// A check.
@@ -95,6 +95,11 @@ pub(crate) const STEPS: &[Step] = &[
     }),
     Step::for_release("tls", "the example with TLS has no lints, and its tests pass", tls_example),
     Step::for_release("i686", "tests of the core crates pass on a 32-bit processor", i686),
+    Step::for_release(
+        "microcontroller",
+        "tests of the codecs and sessions pass with the code for microcontrollers",
+        microcontroller::check,
+    ),
     Step::for_release("msrv", "the oldest supported Rust compiles the published crates", msrv),
     Step::for_release(
         "archives",

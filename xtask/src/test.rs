@@ -160,7 +160,19 @@ mod tests {
     fn the_steps_for_a_release_run_only_on_request() {
         assert_eq!(
             left_out(&[], false),
-            ["tls", "i686", "msrv", "archives", "semver", "api", "docs-rs", "miri", "esp-idf", "fuzz"]
+            [
+                "tls",
+                "i686",
+                "microcontroller",
+                "msrv",
+                "archives",
+                "semver",
+                "api",
+                "docs-rs",
+                "miri",
+                "esp-idf",
+                "fuzz"
+            ]
         );
         assert!(left_out(&[], true).is_empty());
         assert!(left_out(&["semver"], false).is_empty());
