@@ -110,7 +110,18 @@ fn count_from_the_start_in_each_outage() {
         }
         client.wait(1);
         assert_eq!(client.serve(2, NEW), ["CONSUME q"]);
+        client.output.pause();
+        assert_eq!(client.serve(1, "{}"), ["CANCEL new"]);
+        client.output.resume();
+    }
+}
+
+#[test]
+fn count_from_the_start_on_each_connection() {
+    let mut client = waiting();
+    for _ in 0..400 {
         client.reconnect();
+        assert_eq!(refuse(&mut client), ["CONSUME q"]);
     }
 }
 
