@@ -27,7 +27,7 @@ fn main() -> Result<(), Box<dyn Error>> {
     let socket = TcpStream::connect(address)?;
     socket.set_nodelay(true)?;
 
-    // Six bytes that no other client has: the broker drops a message if it knows its GUID.
+    // Six bytes that no other session has had: the broker drops a message if it knows its GUID.
     let [.., a, b, c, d, e, f] = UNIX_EPOCH.elapsed()?.as_nanos().to_be_bytes();
     let settings = Settings::new([a, b, c, d, e, f]);
     let start = Instant::now();
