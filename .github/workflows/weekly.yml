@@ -1,4 +1,4 @@
-# The checks whose answer can change without a commit. A failure here is news, and leaves main green.
+# Checks with new seeds, compilers and advisories. A failure here is news, and leaves main green.
 name: Weekly
 
 on:

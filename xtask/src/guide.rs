@@ -130,6 +130,8 @@ fn write_crate(ws: &Workspace, blocks: &[Block], folder: &Path) -> Result<()> {
     }
     let package = "[package]\nname = 'echo'\nedition = '2024'\n[lints.rust]\nwarnings = 'deny'\n";
     write(&folder.join("Cargo.toml"), &format!("{package}{dependencies}"))?;
+    // A new release of a dependency must not fail this step. Only smol and the crates that it adds are not locked.
+    fs::copy(ws.root.join("Cargo.lock"), folder.join("Cargo.lock"))?;
 
     let mut modules = String::new();
     for (number, block) in blocks.iter().filter(|block| block.language == "rust").enumerate() {

@@ -123,6 +123,8 @@ fn check_codecs(ws: &Workspace) -> Result<()> {
     let package = "[package]\nname = 'readme'\nedition = '2024'\n[lints.rust]\nwarnings = 'deny'\n";
     write(&folder.path().join("Cargo.toml"), &format!("{package}{dependencies}"))?;
     write(&folder.path().join("src/main.rs"), &program.text)?;
+    // A new release of a dependency must not fail this step.
+    fs::copy(ws.root.join("Cargo.lock"), folder.path().join("Cargo.lock"))?;
 
     // The steps `guide` and `packages` build most of the same dependencies, with these settings.
     let printed = Cmd::new("cargo run")
