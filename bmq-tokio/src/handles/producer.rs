@@ -18,7 +18,8 @@ impl Producer {
     /// Sends a message, and waits until the broker has stored it.
     ///
     /// An unsent message waits through an outage, unless you set a [`send_timeout`](crate::Options::send_timeout). A sent one
-    /// waits at most for its queue's deduplication time, 5 minutes by default.
+    /// waits at most for its queue's deduplication time, 5 minutes by default. In a queue without one, the
+    /// [`request_timeout`](crate::Options::request_timeout) applies.
     ///
     /// After a reconnect, the client sends the message again if the broker will recognise it. Otherwise, as in a broadcast
     /// queue, the result is [`PutError::Unknown`](crate::PutError::Unknown). The client never repeats a message that the broker has refused.
