@@ -101,6 +101,20 @@ fn starve_no_other_command_if_they_are_slow() {
 }
 
 #[test]
+fn are_repeated_after_the_slow_success_of_another_restore() {
+    let mut client = Client::logged_in(1);
+    client.consume();
+    client.output.send(&Consume { queue_name: "r".into() }).unwrap();
+    client.serve(1, NEW);
+    client.reconnect();
+    assert_eq!(refuse(&mut client), ["CONSUME q"]);
+    client.wait(5);
+    assert_eq!(client.serve(2, NEW), ["CONSUME r"]);
+    client.wait(1);
+    assert_eq!(client.serve(2, NEW), ["CONSUME q"]);
+}
+
+#[test]
 fn count_from_the_start_in_each_outage() {
     let mut client = waiting();
     for _ in 0..2 {
