@@ -11,7 +11,7 @@ use crate::tools;
 use crate::workspace::Workspace;
 
 /// The commit of the last release.
-const RELEASE: &str = "9889340a9ed3bf0a1ce1be8e938afbe2d631e11b";
+const RELEASE: &str = "53c2e434f8824f7bf5a5e4a0d4188b283d33ce3b";
 
 /// The crates that the release published.
 const PUBLISHED: [&str; 9] = [
