@@ -94,6 +94,11 @@ pub(crate) const STEPS: &[Step] = &[
         ws.cmd(&format!("{TESTS} --test cost -- --ignored --nocapture")).run()
     }),
     Step::for_release("tls", "the example with TLS has no lints, and its tests pass", tls_example),
+    Step::for_release(
+        "platforms",
+        "the published crates and their tests compile for Windows and macOS",
+        platforms,
+    ),
     Step::for_release("i686", "tests of the core crates pass on a 32-bit processor", i686),
     Step::for_release(
         "microcontroller",
@@ -251,6 +256,15 @@ fn sessions(ws: &Workspace) -> Result<()> {
 fn tls_example(ws: &Workspace) -> Result<()> {
     ws.cmd("cargo clippy -p tls-client --all-targets -- -D warnings").run()?;
     ws.cmd(TLS_TESTS).run()
+}
+
+/// Checks the default members for Windows and macOS. Some other members would need a C compiler for these systems.
+fn platforms(ws: &Workspace) -> Result<()> {
+    for target in [toolchain::WINDOWS, toolchain::MACOS] {
+        toolchain::ensure_target(ws, target)?;
+        ws.cmd("cargo check --all-targets --all-features --target").arg(target).run()?;
+    }
+    Ok(())
 }
 
 /// Runs the fast tests of the core crates with 32-bit pointers. The step `web` tests

@@ -162,6 +162,7 @@ mod tests {
             left_out(&[], false),
             [
                 "tls",
+                "platforms",
                 "i686",
                 "microcontroller",
                 "msrv",

@@ -21,6 +21,12 @@ pub(crate) const RISCV_WITHOUT_ATOMICS: &str = "riscv32imc-unknown-none-elf";
 /// WebAssembly without an operating system.
 pub(crate) const WASM: &str = "wasm32-unknown-unknown";
 
+/// Windows with Microsoft's tools.
+pub(crate) const WINDOWS: &str = "x86_64-pc-windows-msvc";
+
+/// macOS on Apple's processors.
+pub(crate) const MACOS: &str = "aarch64-apple-darwin";
+
 /// Linux on a 32-bit processor.
 pub(crate) const I686: &str = "i686-unknown-linux-gnu";
 
