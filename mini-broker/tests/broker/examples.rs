@@ -1,6 +1,7 @@
 //! The examples of the codecs, with the embedded broker.
 
 mod fila_cluster;
+mod mx_failed_ack;
 
 use std::io::{BufRead, BufReader, Read, Write};
 use std::net::SocketAddr;
