@@ -1,4 +1,4 @@
-//! The MessageX worker with a scripted broker that refuses its first `ACK`.
+//! The MessageX worker with a scripted broker at which its first `ACK` fails.
 
 use std::time::{Duration, Instant};
 
@@ -12,19 +12,29 @@ use super::{Running, command};
 
 const JOBS: usize = 3;
 
-/// The worker notices a silent queue after a minute, so a needless connection would come within this time too.
-const WATCH_TIME: Duration = Duration::from_secs(75);
+/// The worker notices a silent queue a minute after the refusal, or after the `ACK`'s timeout of 15 seconds.
+/// So a needless connection would come within this time too.
+const WATCH_TIME: Duration = Duration::from_secs(90);
 
-/// The state of the queue after the refusal.
+/// The broker's reaction to the first `ACK`.
+#[derive(PartialEq)]
+enum Fault {
+    Refusal(&'static str),
+    NoAnswer,
+    Disconnect,
+}
+
+/// The state of the queue after the fault.
 #[derive(PartialEq)]
 enum Queue {
     /// Only a new connection gets messages, as with a real broker that has lost an answer of its database.
     Blocked,
     Delivering,
+    Empty,
 }
 
 struct Broker {
-    code: &'static str,
+    fault: Fault,
     queue: Queue,
     acks: usize,
     connections: Vec<Instant>,
@@ -32,13 +42,13 @@ struct Broker {
 
 impl Broker {
     /// Runs a worker, and returns the broker with all that it has counted.
-    async fn watch(code: &'static str, queue: Queue) -> Self {
+    async fn watch(fault: Fault, queue: Queue) -> Self {
         let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
         let address = listener.local_addr().unwrap().to_string();
         let mut command = command("mx_tokio", &[&address, "ada", "x", "0"]);
         let mut worker = Running(command.spawn().expect("the example is not built"));
 
-        let mut broker = Self { code, queue, acks: 0, connections: Vec::new() };
+        let mut broker = Self { fault, queue, acks: 0, connections: Vec::new() };
         let serving = async {
             loop {
                 broker.serve(listener.accept().await.unwrap().0).await;
@@ -59,6 +69,9 @@ impl Broker {
             while let Some(frame) = decoder.next().unwrap() {
                 let Message::Command(command) = *frame.decode(&LIMITS).unwrap().message() else { panic!() };
                 self.answer(command, &mut answers);
+                if self.fault == Fault::Disconnect && command.command == names::ACK {
+                    return;
+                }
             }
             let _ = stream.write_all(&answers).await;
         }
@@ -73,14 +86,17 @@ impl Broker {
         let job = Object::new(&job).unwrap();
 
         if is_ack && self.acks == 1 {
-            Response::failure(command.request_id, self.code, "refused").encode(answers, &LIMITS).unwrap();
+            if let Fault::Refusal(code) = self.fault {
+                Response::failure(command.request_id, code, "refused").encode(answers, &LIMITS).unwrap();
+            }
             if self.queue == Queue::Blocked {
                 return;
             }
         } else {
             Response::success(command.request_id, job).encode(answers, &LIMITS).unwrap();
         }
-        if (is_ack || command.command == names::CONSUME) && self.acks < JOBS {
+        let jobs = if self.queue == Queue::Empty { 1 } else { JOBS };
+        if (is_ack || command.command == names::CONSUME) && self.acks < jobs {
             Event::new(names::MESSAGE_DELIVERED, job).encode(answers, &LIMITS).unwrap();
         }
     }
@@ -90,14 +106,18 @@ impl Broker {
 #[ignore = "needs the built examples: cargo xtask test --only programs"]
 async fn the_worker_connects_again_only_if_its_queue_stays_silent_after_a_failed_ack() {
     // The cases share one test, so that they wait at the same time.
-    let (blocked, delivering, other_code) = tokio::join!(
-        Broker::watch("ERR_ACK_FAILED", Queue::Blocked),
-        Broker::watch("ERR_ACK_FAILED", Queue::Delivering),
-        Broker::watch("ERR_INVALID_DELIVERY_TAG", Queue::Blocked),
+    let (blocked, delivering, other_code, unanswered, disconnected) = tokio::join!(
+        Broker::watch(Fault::Refusal("ERR_ACK_FAILED"), Queue::Blocked),
+        Broker::watch(Fault::Refusal("ERR_ACK_FAILED"), Queue::Delivering),
+        Broker::watch(Fault::Refusal("ERR_INVALID_DELIVERY_TAG"), Queue::Blocked),
+        Broker::watch(Fault::NoAnswer, Queue::Blocked),
+        Broker::watch(Fault::Disconnect, Queue::Empty),
     );
     assert_eq!((blocked.acks, blocked.connections.len()), (JOBS, 2));
     assert_eq!((delivering.acks, delivering.connections.len()), (JOBS, 1));
     assert_eq!((other_code.acks, other_code.connections.len()), (1, 1));
+    assert_eq!((unanswered.acks, unanswered.connections.len()), (JOBS, 2));
+    assert_eq!((disconnected.acks, disconnected.connections.len()), (1, 2));
 
     // Each new connection costs an unsettled message one of its deliveries, so it must not come at once.
     let waited = blocked.connections[1] - blocked.connections[0];
