@@ -78,12 +78,16 @@ async fn each_message_of_a_burst_reaches_the_queue() {
     assert_eq!(log.next().unwrap(), "subscribed");
     std::thread::spawn(|| log.count());
 
-    let payloads: Vec<_> = (0..300).map(|number| number.to_string()).collect();
-    publish(mqtt.port, &payloads).await;
     let mut consumer = bmq_tokio::connect(broker.bmq_address()).await.unwrap().consumer(URI).await.unwrap();
-    for payload in payloads {
-        let received = timeout(Duration::from_secs(60), consumer.receive()).await;
-        let message = received.unwrap_or_else(|_| panic!("message {payload} did not arrive")).unwrap();
-        assert_eq!(message.payload(), payload.as_bytes());
+    // A bridge that can hang sometimes survives a single burst.
+    for burst in 0..3 {
+        let payloads: Vec<_> = (0..300).map(|number| format!("{number} of burst {burst}")).collect();
+        publish(mqtt.port, &payloads).await;
+        for payload in payloads {
+            let received = timeout(Duration::from_secs(60), consumer.receive()).await;
+            let message = received.unwrap_or_else(|_| panic!("message {payload} did not arrive")).unwrap();
+            assert_eq!(message.payload(), payload.as_bytes());
+            message.confirm();
+        }
     }
 }
