@@ -11,7 +11,7 @@ use crate::tools;
 use crate::workspace::Workspace;
 
 /// The commit of the last release.
-const RELEASE: &str = "53c2e434f8824f7bf5a5e4a0d4188b283d33ce3b";
+const RELEASE: &str = "53fdb7a1c9f8e9690bb3b005aa86ac3ca2651736";
 
 /// The crates that the release published.
 const PUBLISHED: [&str; 9] = [
