@@ -18,7 +18,7 @@ use serde_json::Value;
 pub fn from_aws(value: &Value) -> Option<Vec<Result<Value, InputError>>> {
     let members = value.as_object()?;
     // An empty queue answers `{}`. Error replies and Lambda events are passed on to get their own errors.
-    let is_response = members.is_empty()
+    let is_response = members.iter().all(|(name, value)| is_metadata_of_success(name, value))
         || ["Messages", "__type", "Records"].iter().any(|name| members.contains_key(*name));
     if !is_response {
         let is_message =
@@ -34,6 +34,16 @@ pub fn from_aws(value: &Value) -> Option<Vec<Result<Value, InputError>>> {
         // The response does not keep the reason why a message is invalid.
         Ok(_) => value["Messages"].as_array().into_iter().flatten().map(message).collect(),
     })
+}
+
+/// Returns true for the member that boto3 or the JavaScript SDK adds to each response, unless it reports a failure.
+fn is_metadata_of_success(name: &str, value: &Value) -> bool {
+    let status = match name {
+        "ResponseMetadata" => &value["HTTPStatusCode"],
+        "$metadata" => &value["httpStatusCode"],
+        _ => return false,
+    };
+    status.is_null() || status == 200
 }
 
 fn message(item: &Value) -> Result<Value, InputError> {

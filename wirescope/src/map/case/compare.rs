@@ -1,5 +1,6 @@
 //! Compares the expected result of a case with the actual one.
 
+use crate::map::shapes::as_rfc3339;
 use bridge_codec::Timestamp;
 use serde_json::{Map, Value};
 
@@ -90,8 +91,9 @@ fn widened(value: &Value) -> Option<(&'static str, &Value)> {
     }
 }
 
-fn is_same_time(one: &str, other: &str) -> bool {
-    Timestamp::from_rfc3339(one).is_some_and(|time| Timestamp::from_rfc3339(other) == Some(time))
+fn is_same_time(expected: &str, actual: &str) -> bool {
+    Timestamp::from_rfc3339(&as_rfc3339(expected))
+        .is_some_and(|time| Timestamp::from_rfc3339(actual) == Some(time))
 }
 
 fn by_name(items: &[Value]) -> Vec<Value> {

@@ -15,10 +15,23 @@ use crate::fields::{FieldError, Fields, bytes};
 use bridge_codec::{Failure, Poison, Timestamp};
 use serde_json::{Value, json};
 
-/// Reads a time in the format of RFC 3339.
+/// Reads a time with a zone.
 pub(super) fn time(value: &Value) -> Result<Timestamp, FieldError> {
-    Timestamp::from_rfc3339(expect_text(value)?)
-        .ok_or_else(|| FieldError::new("", "must be an RFC 3339 time"))
+    Timestamp::from_rfc3339(&as_rfc3339(expect_text(value)?)).ok_or_else(|| {
+        FieldError::new("", "must be an RFC 3339 time with a zone, such as 2026-01-31T12:00:00Z")
+    })
+}
+
+/// Respells a time that has a space for its `T`, or an offset without a colon. Does not check the result.
+pub(super) fn as_rfc3339(text: &str) -> String {
+    let offset_at = text.rfind(['+', '-']).filter(|at| *at > "YYYY-MM-DD".len()).unwrap_or(text.len());
+    let (local, offset) = text.split_at(offset_at);
+    let local = local.trim_end().replace(' ', "T");
+    match offset.split_at_checked("+HH".len()) {
+        Some((hours, "")) => format!("{local}{hours}:00"),
+        Some((hours, minutes)) if !minutes.starts_with(':') => format!("{local}{hours}:{minutes}"),
+        _ => local + offset,
+    }
 }
 
 pub(super) fn show_time(time: Timestamp) -> Value {
