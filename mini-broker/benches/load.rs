@@ -1,6 +1,6 @@
 //! Messages per second and memory per idle connection, compared with an echo server in the same run.
 //!
-//! `cargo bench -p mini-broker` runs this.
+//! `cargo bench -p mini-broker [-- TEXT]` prints the tables whose titles contain the text.
 
 #[path = "../tests/common/mod.rs"]
 mod common;
@@ -30,9 +30,14 @@ fn main() {
     // The number of rounds, and of turns in each. The fastest round is shown. `cargo test` only checks that everything runs.
     let is_bench = std::env::args().any(|argument| argument == "--bench");
     let (rounds, turns) = if is_bench { (10, 1000) } else { (1, 10) };
+    let filter = std::env::args().skip(1).find(|argument| !argument.starts_with('-')).unwrap_or_default();
 
-    println!("messages of {} bytes that one client sends and receives, each second", PAYLOAD.len());
     for (at_once, protocols) in [(100, &["echo", "bmq", "fila"][..]), (1, &["echo", "bmq", "fila", "mx"])] {
+        let title =
+            format!("mini-broker: round trips of {} bytes each second, {at_once} at a time", PAYLOAD.len());
+        if !title.contains(&filter) {
+            continue;
+        }
         let mut best = vec![0f64; protocols.len()];
         // They take turns, so that other programs slow down all of them.
         for _ in 0..rounds {
@@ -48,12 +53,17 @@ fn main() {
                 *best = best.max(count as f64 / start.elapsed().as_secs_f64());
             }
         }
-        println!("{at_once} at a time");
+        println!("{title}");
         for (protocol, rate) in protocols.iter().zip(&best) {
             println!("{protocol:>6} {rate:>9.0}  {:.2} of echo", rate / best[0]);
         }
     }
-    println!("memory for each of {CONNECTIONS} idle connections");
+    let title = format!("mini-broker: memory for each of {CONNECTIONS} idle connections");
+    // The figure comes from `/proc`.
+    if !cfg!(target_os = "linux") || !title.contains(&filter) {
+        return;
+    }
+    println!("{title}");
     let floor = memory(&echo, "echo", b"hello");
     println!("{:>6} {floor:>5.1} KiB", "echo");
     for protocol in PROTOCOLS {

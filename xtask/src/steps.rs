@@ -151,7 +151,8 @@ const CLIPPY: &str =
 pub(crate) const TESTS: &str = "cargo test --all-features";
 
 /// Runs the tests of the other members. They share one command, because each selection of packages is a build of its own.
-const TOOL_TESTS: &str = "cargo test --all-features -p wirescope-web -p xtask -p benches -p mqtt-bridge -p no-std-client -p tls-tests";
+const TOOL_TESTS: &str =
+    "cargo test --all-features -p wirescope-web -p xtask -p mqtt-bridge -p no-std-client -p tls-tests";
 
 /// Runs the tests of the example with TLS.
 const TLS_TESTS: &str = "cargo test -p tls-client";
@@ -260,9 +261,12 @@ fn tls_example(ws: &Workspace) -> Result<()> {
 
 /// Checks the default members for Windows and macOS. Some other members would need a C compiler for these systems.
 fn platforms(ws: &Workspace) -> Result<()> {
+    // `--all-targets` would add the benchmark `workloads`, whose Criterion needs one too.
+    let check =
+        "cargo check --lib --bins --tests --examples --bench cpu --bench load --all-features --target";
     for target in [toolchain::WINDOWS, toolchain::MACOS] {
         toolchain::ensure_target(ws, target)?;
-        ws.cmd("cargo check --all-targets --all-features --target").arg(target).run()?;
+        ws.cmd(check).arg(target).run()?;
     }
     Ok(())
 }
@@ -365,8 +369,17 @@ fn deny(ws: &Workspace) -> Result<()> {
 /// Runs each benchmark once without measuring, which checks its assertions, such as "does not allocate".
 /// `cargo xtask bench` measures.
 fn benches(ws: &Workspace) -> Result<()> {
-    [TESTS, TOOL_TESTS].iter().try_for_each(|tests| ws.cmd(tests).args(["--bench", "*"]).run())?;
-    ws.cmd(&format!("{TOOL_TESTS} --bench workloads -- --growth")).run()
+    ws.cmd(TESTS).args(["--bench", "*"]).run()?;
+    ws.cmd(&format!("{TESTS} --bench workloads -- --growth")).run()?;
+
+    // Like `cargo bench -- FILTER`, this passes the filter to each benchmark of the default members.
+    let filtered = |filter| ws.cmd(TESTS).args(["--bench", "*", "--", filter]).output();
+    for filter in ["codec fila FixedDecoder", "produce 1 KiB", "an idle queue", "100 at a time"] {
+        ensure!(filtered(filter)?.contains(filter), "the filter `{filter}` selects no row");
+    }
+    let output = filtered("no such row")?;
+    ensure!(output.trim().is_empty(), "a benchmark ignores its filter:\n{output}");
+    Ok(())
 }
 
 /// Returns the steps with these names in their usual order, or all if there are no names.

@@ -99,8 +99,12 @@ impl Bench {
         rounds: usize,
         figure: fn(Figures, Work) -> f64,
     ) -> Result<()> {
+        let rows: Vec<_> = rows.iter().filter(|[name, ..]| name.contains(&self.filter)).collect();
+        if rows.is_empty() {
+            return Ok(());
+        }
         println!("\n| {title} : baseline | ours, {unit} | baseline | ratio |\n|---|---:|---:|---:|");
-        for [name, ours, baseline] in rows.iter().filter(|[name, ..]| name.contains(&self.filter)) {
+        for [name, ours, baseline] in rows {
             if *baseline == "python" && env::var_os("PEERS_PYTHON").is_none() {
                 println!("| {name} | left out: PEERS_PYTHON is not set | | |");
                 continue;

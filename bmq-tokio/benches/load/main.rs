@@ -22,6 +22,17 @@ const GROWTH: [(&str, &str); 5] = [
     ("refused", "restore all queues while the broker is not ready"),
 ];
 
+/// The name of a work, its size, and its row. The work `waiting` reads `/proc`.
+const MEMORY: &[(&str, usize, &str)] = &[
+    #[cfg(target_os = "linux")]
+    ("waiting", 10, "a waiting message of 10 B"),
+    #[cfg(target_os = "linux")]
+    ("waiting", 100, "a waiting message of 100 B"),
+    #[cfg(target_os = "linux")]
+    ("waiting", 1024, "a waiting message of 1024 B"),
+    ("idle", 300, "an idle queue after a burst"),
+];
+
 const ROUNDS: usize = 5;
 
 fn main() -> Result<()> {
@@ -35,12 +46,16 @@ fn main() -> Result<()> {
     // `cargo test` only checks that everything runs.
     let is_check = !arguments.iter().any(|argument| argument == "--bench");
     let (scale, rounds) = if is_check { (100, 1) } else { (1, ROUNDS) };
+    let filter = arguments.iter().find(|argument| !argument.starts_with('-')).map_or("", String::as_str);
 
-    println!(
-        "\n| bmq-tokio: CPU time for one message or queue | 1,000 queues, µs | 10,000 queues, µs | ratio |"
-    );
-    println!("|---|---:|---:|---:|");
-    for (work, name) in GROWTH {
+    let rows: Vec<_> = GROWTH.into_iter().filter(|(_, name)| name.contains(filter)).collect();
+    if !rows.is_empty() {
+        println!(
+            "\n| bmq-tokio: CPU time for one message or queue | 1,000 queues, µs | 10,000 queues, µs | ratio |"
+        );
+        println!("|---|---:|---:|---:|");
+    }
+    for (work, name) in rows {
         let pair = |_| Ok((measure(work, 1000, scale)?, measure(work, 10_000, scale)?));
         let mut pairs: Vec<(f64, f64)> = (0..rounds).map(pair).collect::<Result<_>>()?;
         pairs.sort_by(|a, b| (a.1 / a.0).total_cmp(&(b.1 / b.0)));
@@ -48,13 +63,13 @@ fn main() -> Result<()> {
         println!("| {name} | {few:.1} | {many:.1} | {:.2} |", many / few);
     }
 
-    println!("\n| bmq-tokio: memory | bytes |\n|---|---:|");
-    if cfg!(target_os = "linux") {
-        for len in [10, 100, 1024] {
-            println!("| a waiting message of {len} B | {:.0} |", measure("waiting", len, scale)?);
-        }
+    let rows: Vec<_> = MEMORY.iter().filter(|(.., name)| name.contains(filter)).collect();
+    if !rows.is_empty() {
+        println!("\n| bmq-tokio: memory | bytes |\n|---|---:|");
     }
-    println!("| an idle queue after a burst | {:.0} |", measure("idle", 300, scale)?);
+    for (work, size, name) in rows {
+        println!("| {name} | {:.0} |", measure(work, *size, scale)?);
+    }
     Ok(())
 }
 

@@ -1,1 +1,0 @@
-//! The benchmarks are in the folder `workloads`. See README.md.
