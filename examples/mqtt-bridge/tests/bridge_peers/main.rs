@@ -62,7 +62,7 @@ fn start_bridge(mqtt_port: u16, broker: SocketAddr) -> process::Running {
     process::Running::start(command.stdout(Stdio::piped()))
 }
 
-/// Starts a bridge to a [`HeldBroker`], and waits for its subscription. Also returns its lines about dropped messages.
+/// Starts a bridge to a [`HeldBroker`], and waits for its subscription. Also returns its lines, except those about `_odd`.
 async fn start_held(mqtt_port: u16) -> (HeldBroker, Receiver<String>, process::Running) {
     let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
     let mut bridge = start_bridge(mqtt_port, listener.local_addr().unwrap());
@@ -70,7 +70,7 @@ async fn start_held(mqtt_port: u16) -> (HeldBroker, Receiver<String>, process::R
     let lines = bridge.lines().lines().map(Result::unwrap);
     let (sender, log) = channel();
     std::thread::spawn(move || {
-        lines.filter(|line| !line.contains("left out")).try_for_each(|line| sender.send(line))
+        lines.filter(|line| !line.contains("_odd")).try_for_each(|line| sender.send(line))
     });
     assert_eq!(log.recv_timeout(PATIENCE).unwrap(), "subscribed");
     (broker, log, bridge)
