@@ -11,7 +11,7 @@ use crate::tools;
 use crate::workspace::Workspace;
 
 /// The commit of the last release.
-const RELEASE: &str = "53fdb7a1c9f8e9690bb3b005aa86ac3ca2651736";
+const RELEASE: &str = "a145d201e5466db43327c4e4aeb3f539b3a299ee";
 
 /// The crates that the release published.
 const PUBLISHED: [&str; 9] = [
