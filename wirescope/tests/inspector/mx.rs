@@ -1,5 +1,6 @@
 //! MessageX: lines contain everything in a stream, and can be edited.
 
+use crate::program;
 use assert_cmd::Command;
 use codec_testkit::mx::captures;
 use codec_testkit::mx::{SAMPLES, frame};
@@ -95,6 +96,11 @@ fn payloads_that_a_json_parser_would_change_are_text() {
         (r#"{ "a":1}"#, true),
         (r#"{"a":"\u00e5"}"#, true),
         (r#"{"a":"\ud800"}"#, true),
+        (r#"{"a":{"$serde_json::private::RawValue":"7"}}"#, true),
+        (r#"{"$serde_json::private::RawValue":"{}"}"#, true),
+        (r#"{"$serde_json::private::RawValue":7}"#, true),
+        (r#"{"a":{"$serde_json::private::Number":"7"}}"#, true),
+        (r#"{"a":"$serde_json::private::RawValue","$serde_json":1}"#, false),
     ] {
         let text = with_payload(payload);
         let line = line(&text);
@@ -185,6 +191,19 @@ fn the_program_decodes_explains_and_encodes() {
     let json = run(&["decode", "--json"]);
     let encoded = Command::cargo_bin("wirescope").unwrap().arg("encode").write_stdin(json).output().unwrap();
     assert_eq!(encoded.stdout, stream);
+}
+
+#[test]
+fn private_names_of_serde_json_survive_decode_and_encode() {
+    let private = r#"{"$serde_json::private::RawValue":"7"}"#;
+    // With an escape, the inspector asks the parser.
+    for exchange in ["jobs", r"\/"] {
+        let payload = format!(r#"{{"exchangeName":"{exchange}","message":{private}}}"#);
+        // An unknown command would be a finding, whose line keeps the bytes in `raw`.
+        let frame = frame(with_payload(&payload).replace("\"C\"", "\"PUBLISH\"").as_bytes());
+        let lines = program::run(&["decode", "--json", "-"], &frame).out;
+        assert!(program::run(&["encode"], lines).out == frame, "{payload}");
+    }
 }
 
 #[test]
