@@ -1,7 +1,7 @@
 //! JSON and random messages.
 
 use arbitrary::Unstructured;
-use fila_codec::shape::Style;
+use fila_codec::shape::{Shape, Style};
 use fila_codec::{FrameEncoder, Layout, Message, Opcode, RequestId, deployed};
 use proptest::prelude::*;
 
@@ -58,6 +58,30 @@ fn members_can_have_any_order_and_optional_members_can_be_missing() {
 fn integers_can_be_strings() {
     let strings = QUEUE.replace("18446744073709551615", "\"18446744073709551615\"");
     assert_eq!(read(Opcode::CREATE_QUEUE, &strings), read(Opcode::CREATE_QUEUE, QUEUE));
+}
+
+/// The step `versions` also runs this with serde_json's `arbitrary_precision`, which passes a float as an object.
+#[test]
+fn a_float_is_a_number_and_no_object() {
+    let read = |shape: Shape, json: &str| {
+        let (mut of_text, mut of_value) = (Vec::new(), Vec::new());
+        shape.read_json(&mut serde_json::Deserializer::from_str(json), &mut of_text)?;
+        shape.read_json(serde_json::from_str::<serde_json::Value>(json)?, &mut of_value)?;
+        assert_eq!(of_text, of_value, "{json}");
+        Ok::<_, serde_json::Error>(of_text)
+    };
+    for (json, number) in [("1.5", 1.5), ("-0.0", -0.0), ("2.50", 2.5), ("1E3", 1000.0), ("7", 7.0_f64)] {
+        assert_eq!(read(Shape::Float, json).unwrap(), number.to_be_bytes(), "{json}");
+    }
+    for (shape, json, problem) in [
+        (Shape::Float, "1e999", "number out of range"),
+        (Shape::Float, "{}", "invalid type: map, expected a number"),
+        (Shape::Float, r#"{"value":"1.5"}"#, "invalid type: map, expected a number"),
+        (Shape::Signed, "1.5", "invalid type: floating point `1.5`, expected an integer"),
+    ] {
+        let error = read(shape, json).unwrap_err().to_string();
+        assert!(error.contains(problem), "{json}: {error}");
+    }
 }
 
 #[test]
