@@ -297,6 +297,21 @@ fn the_fields_cover_all_bytes_of_a_frame() {
 }
 
 #[test]
+fn the_reason_for_a_detection_depends_only_on_the_header() {
+    for (opcode, names) in [(0x15, "Credit or CancelConsume"), (0x10, "Enqueue")] {
+        let frame = [0, 0, 0, 9, opcode, 0, 0, 0, 0, 7, 0, 0, 0];
+        let reason = format!("begins with a frame header: {names} with a body of 3 bytes");
+        for len in 10..=frame.len() {
+            assert_eq!(
+                Protocol::detect(&frame[..len]),
+                Some((Protocol::Fila, reason.clone())),
+                "{len} bytes"
+            );
+        }
+    }
+}
+
+#[test]
 fn detects_the_protocol() {
     let (mut found, mut other) = (0, 0);
     for (name, frame, vector) in with_bytes("good.jsonl", "frame") {
