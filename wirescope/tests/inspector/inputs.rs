@@ -168,6 +168,18 @@ fn encodes_the_lines_of_a_capture_as_a_capture() {
 }
 
 #[test]
+fn encode_gives_a_connection_the_port_of_its_protocol() {
+    for (conn, server) in [("0", "30114: bmq"), ("3", "5555: fila"), ("5", "5678: mx")] {
+        let selection = ["--show-secrets", "--conn", conn];
+        let (_, lines, _) = run(decode(&selection).arg(file("pcap/three-protocols.pcap")));
+        let encoded =
+            Command::cargo_bin("wirescope").unwrap().arg("encode").write_stdin(lines).output().unwrap();
+        let (_, _, notes) = run(decode(&["-"]).write_stdin(encoded.stdout));
+        assert!(notes.contains(&format!("> 192.0.2.1:{server}: ")), "{notes}");
+    }
+}
+
+#[test]
 fn encodes_one_direction_of_a_capture_as_its_bytes() {
     let (_, lines, _) = run(decode(&["--conn", "2", "--dir", "c2s"]).arg(file("pcap/three-protocols.pcap")));
     let mut encode = Command::cargo_bin("wirescope").unwrap();
