@@ -544,6 +544,21 @@ test("reads the dumps of Wireshark", async () => {
   }
 });
 
+test("a double click edits a value, and other clicks do not", async () => {
+  await open("blazingmq-properties.bin");
+  await choose(2);
+  const row = '#tree [data-pointer="/message/messages/0/queueId"]';
+  const value = await page.textContent(`${row} .value`);
+  await page.click(`${row} .value`);
+  await page.dblclick(`${row} .name`);
+  await page.dblclick('#tree [data-pointer="/length"] .value');
+  assert.equal(await page.locator("#tree input").count(), 0);
+  await page.dblclick(`${row} .value`);
+  await page.waitForSelector(`${row} input:focus`);
+  assert.equal(await page.inputValue(`${row} input`), value);
+  await page.keyboard.press("Escape");
+});
+
 test("an edit is applied when the field loses the focus", async () => {
   await open("blazingmq-properties.bin");
   await choose(2);
