@@ -190,16 +190,11 @@ protocol("mx", "MessageX", function(proto)
                 tell("queue=" .. queue)
             end
             item:append_text(string.format(", %s %s", found.type or "?", about))
-            if is_secret or deepest > MAX_DEPTH or not is_shown(item) then
+            if is_secret or deepest > MAX_DEPTH then
                 return
             end
             item:add_packet_field(fields.json, range, ENC_UTF_8):set_hidden()
-            -- The JSON dissector changes the columns: keep what is there, and drop what it adds.
-            pinfo.cols.protocol:fence()
-            pinfo.cols.info:fence()
-            Dissector.get("json"):call(range:tvb(), pinfo, item)
-            pinfo.cols.protocol:clear()
-            pinfo.cols.info:clear()
+            add_json(item, range, pinfo)
         end)
     end
 

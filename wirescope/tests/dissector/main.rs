@@ -2,6 +2,7 @@
 
 mod bmq;
 mod fila;
+mod json;
 mod mx;
 mod pdml;
 mod schema;
@@ -192,6 +193,25 @@ fn reports_malformed_frames_without_lua_errors() {
         }
     }
     assert!(told > 50, "{told} frames were cut short");
+}
+
+#[test]
+#[ignore = "needs tshark: cargo xtask test --only programs"]
+fn a_header_of_0_words_is_malformed() {
+    let tshark = Tshark::new();
+    for name in ["PUT", "PUSH"] {
+        let mut frame = Generator::new(Protocol::Bmq, name, 1, &Wanted::default()).unwrap().frame().unwrap();
+        let shown = |frame: &[u8]| {
+            let mut capture = Capture::new();
+            capture.connection(frame);
+            tshark.run(file_of(&capture).path(), &["-Y", "bmq.malformed", "-V"])
+        };
+        assert_eq!(shown(&frame), "");
+        // The low five bits of this byte are the words of the first message's header.
+        frame[15] &= 0xE0;
+        let text = shown(&frame);
+        assert!(text.contains("message at byte 8: a header must have at least 1 word"), "{text}");
+    }
 }
 
 #[test]
