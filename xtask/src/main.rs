@@ -29,6 +29,7 @@ mod steps;
 mod test;
 mod toolchain;
 mod tools;
+mod versions;
 mod wasm;
 mod web;
 mod workspace;

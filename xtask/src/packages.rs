@@ -81,8 +81,8 @@ fn check_files(ws: &Workspace, package: &Path) -> Result<()> {
     Ok(())
 }
 
-/// Creates a command of Cargo that runs in a folder outside the repository.
-fn cargo(ws: &Workspace, folder: &Path, line: &str) -> Cmd {
+/// Creates a command of Cargo that runs in a folder, and builds apart from the other steps.
+pub(crate) fn cargo(ws: &Workspace, folder: &Path, line: &str) -> Cmd {
     let cmd = Cmd::new(line).dir(folder).hidden_env("CARGO_TARGET_DIR", ws.target.join("packages"));
     cmd.hidden_env("CARGO_PROFILE_DEV_DEBUG", "false").hidden_env("CARGO_INCREMENTAL", "0")
 }

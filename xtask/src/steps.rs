@@ -8,7 +8,7 @@ use crate::toolchain::{self, BARE_METAL, NIGHTLY, WASM};
 use crate::workspace::{FUZZ, NO_ATOMICS, NO_PANIC, Workspace};
 use crate::{
     core_rules, docs, firmware, fuzz, guide, layers, microcontroller, no_panic, packages, peers, readme,
-    scripts, semver, tools, web,
+    scripts, semver, tools, versions, web,
 };
 
 /// A check.
@@ -106,6 +106,11 @@ pub(crate) const STEPS: &[Step] = &[
         microcontroller::check,
     ),
     Step::for_release("msrv", "the oldest supported Rust compiles the published crates", msrv),
+    Step::for_release(
+        "versions",
+        "the crates compile with their lowest dependencies, and work with the versions and features of others",
+        versions::check,
+    ),
     Step::for_release(
         "archives",
         "the archives of the crates work outside the repository",
