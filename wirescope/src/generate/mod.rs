@@ -4,6 +4,8 @@
 //! `arbitrary` of the codecs. They decode without errors or findings, even in strict mode, except for those
 //! in the dialect of the Node.js SDK. Their values are extreme, unless you set [`Wanted::realistic`].
 //!
+//! MessageX's bytes also depend on the version of serde_json: older ones write the float `1e+109` as `1e109`.
+//!
 //! ```
 //! use wirescope::generate::{Generator, Wanted};
 //! use wirescope::protocol::Protocol;
