@@ -166,6 +166,7 @@ mod tests {
                 "i686",
                 "microcontroller",
                 "msrv",
+                "versions",
                 "archives",
                 "semver",
                 "api",
