@@ -11,7 +11,7 @@ use crate::tools;
 use crate::workspace::Workspace;
 
 /// The commit of the last release.
-const RELEASE: &str = "a145d201e5466db43327c4e4aeb3f539b3a299ee";
+const RELEASE: &str = "eb4e98fa08a3438a907c866808c86fb8582019ef";
 
 /// The crates that the release published.
 const PUBLISHED: [&str; 9] = [
