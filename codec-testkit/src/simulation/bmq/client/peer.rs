@@ -243,6 +243,11 @@ impl Peer {
             infos.push(SubQueueInfo { id, rda: Rda::UNLIMITED });
         }
         if !infos.is_empty() {
+            // Repeated and unknown ids must not change what the applications get.
+            if choice % 3 == 2 {
+                infos.insert(choice % infos.len(), SubQueueInfo { id: u32::MAX, rda: Rda::UNLIMITED });
+                infos.extend_from_within(..);
+            }
             let option = [MessageOption::SubQueueIdsOld, MessageOption::SubQueueInfos][choice % 2];
             let options = &[option(SubQueueInfos::Items(&infos))];
             let mut event = PushBuilder::new(Vec::new());

@@ -6,7 +6,10 @@ use bmq_codec::build::{HEARTBEAT_REQ, control_event};
 use bmq_codec::schema::{ControlMessage, QueueFlags, Status, StatusCategory};
 use bmq_codec::session::client::*;
 use bmq_codec::session::{Credentials, Error, Subscription};
-use bmq_codec::{Body, EncodingType, Event, MessageGuid, NewProperty, PropertyValue};
+use bmq_codec::{
+    Body, EncodingType, Event, MessageGuid, MessageOption, NewProperty, NewPush, PropertyValue, PushBuilder,
+    SubQueueInfo, SubQueueInfos,
+};
 use proptest::prelude::*;
 use std::time::Duration;
 
@@ -31,6 +34,29 @@ fn one_push_reaches_each_application_and_only_the_last_close_is_final() {
     }
     rig.output.close(a).and(rig.output.close(b)).unwrap();
     rig.answer().expect("stop stop close final", "Closed Closed");
+}
+
+#[test]
+fn a_push_reaches_each_subscription_once_in_the_order_of_its_list_without_allocating() {
+    let (mut rig, a) = Rig::with("bmq://d/q?id=a");
+    let b = rig.open("bmq://d/q?id=b");
+    // The subscription of `a` then has the ids 1 and 3.
+    rig.answer().output.configure(a, &subscription(1)).unwrap();
+    rig.answer();
+    let infos = [99, 2, 2, 3, 99, 1, 2].map(|id| SubQueueInfo { id, ..SubQueueInfo::DEFAULT });
+    let options = &[MessageOption::SubQueueIdsOld(SubQueueInfos::Items(&infos))];
+    let mut event = PushBuilder::new(Vec::new());
+    event.push(&NewPush { options, payload: b"x", ..NewPush::default() }).unwrap();
+    let mut deliver = || {
+        receive(&mut rig.input, &mut rig.output, event.bytes());
+        let queues = [(); 3].map(|()| match rig.input.next(&mut rig.output).unwrap()? {
+            ClientEvent::Delivered(unconfirmed, _) => Some(unconfirmed.queue()),
+            other => panic!("{other:?}"),
+        });
+        assert_eq!(queues, [Some(b), Some(a), None]);
+    };
+    deliver();
+    codec_testkit::alloc_count::none("a second delivery", deliver);
 }
 
 #[test]
