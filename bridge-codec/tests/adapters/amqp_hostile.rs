@@ -1,6 +1,7 @@
 //! Messages that try to exhaust the reader's stack, memory or time.
 
 use super::amqp::decode;
+use bridge_codec::{AmqpSections, Limits};
 use codec_testkit::fixtures::hex;
 
 fn reason(bytes: &[u8]) -> &'static str {
@@ -38,6 +39,20 @@ fn does_not_allocate_for_a_count() {
     let list =
         [&hex("00 53 76 d0")[..], &(4 + 1000 * 10_u32).to_be_bytes(), &1000_u32.to_be_bytes()].concat();
     assert_eq!(reason(&[list, one.repeat(1000)].concat()), "count_too_large");
+}
+
+#[test]
+fn max_items_allows_a_descriptor_on_each_item_but_not_a_chain_on_each() {
+    let read = |value: &str, max_items| {
+        let bytes = hex(&format!("00 53 77 {value}")).into();
+        let sections = AmqpSections::decode(&bytes, &Limits::new().with_max_items(max_items));
+        sections.map_or_else(|error| error.reason().name(), |_| "read")
+    };
+    let list = |item: &str| format!("d0 {:08x} 00000064 {}", 4 + 100 * hex(item).len(), item.repeat(100));
+    assert_eq!(read(&list("0044 40"), 100), "read");
+    assert_eq!(read(&("0044".repeat(64) + "40"), 0), "read");
+    assert_eq!(read(&list("0044 0044 40"), 100), "count_too_large");
+    assert_eq!(read(&list("e0 06 00 0044 0044 40"), 100), "count_too_large");
 }
 
 /// Truncates a message at every length and changes every byte. Reading must return a message or an error.

@@ -6,15 +6,16 @@ use crate::generate::bridge::{self as generate, Received};
 use arbitrary::Unstructured;
 use bmq_codec::compression::Inflater;
 use bmq_codec::{NewPut, PutBuilder, PutMessage};
+use bridge_codec::amqp::sections::MAX_DEPTH;
 use bridge_codec::sqs::api::{SqsDestination, attributes_md5, send_message};
 use bridge_codec::{
-    Amqp091Sender, AmqpBody, AmqpMessage, AmqpReceiver, AmqpSections, AmqpSender, AsbReceiver, AsbSender,
-    BmqMessage, BmqSender, ContentHash, Envelope, FilaSender, Identity, Limits, MapError, Mapped, MqttPacket,
-    MqttPacketError, MqttProtocol, MqttReceiver, MqttSender, MxSender, Payload, Poison, Report, SqsReceiver,
-    SqsSender, Timestamp, amqp_to_envelope, amqp091_to_envelope, asb_to_envelope, bmq_to_envelope,
-    envelope_to_amqp_at, envelope_to_amqp091, envelope_to_asb, envelope_to_bmq, envelope_to_deployed_fila,
-    envelope_to_fila, envelope_to_mqtt, envelope_to_mx, envelope_to_sqs, fila_to_envelope, mqtt,
-    mqtt_to_envelope, mx_to_envelope, names, sqs_to_envelope,
+    Amqp091Sender, AmqpBody, AmqpMessage, AmqpReceiver, AmqpSections, AmqpSender, AmqpValue, AsbReceiver,
+    AsbSender, BmqMessage, BmqSender, ContentHash, Envelope, FilaSender, Identity, Limits, MapError, Mapped,
+    MqttPacket, MqttPacketError, MqttProtocol, MqttReceiver, MqttSender, MxSender, Payload, Poison, Report,
+    SqsReceiver, SqsSender, Timestamp, amqp_to_envelope, amqp091_to_envelope, asb_to_envelope,
+    bmq_to_envelope, envelope_to_amqp_at, envelope_to_amqp091, envelope_to_asb, envelope_to_bmq,
+    envelope_to_deployed_fila, envelope_to_fila, envelope_to_mqtt, envelope_to_mx, envelope_to_sqs,
+    fila_to_envelope, mqtt, mqtt_to_envelope, mx_to_envelope, names, sqs_to_envelope,
 };
 use bytes::Bytes;
 use fila_codec::message::{DeliveredMessage, EnqueueMessage};
@@ -267,10 +268,38 @@ pub fn bridge_amqp_sections(data: &[u8]) {
             assert!(error.offset() <= data.len(), "{error}");
         }
     }
+    keeps_max_items(&bytes);
     // Also check a message that is generated from the bytes.
     if let Ok(Received::Amqp(message)) = generate::received(&mut Unstructured::new(data)) {
         built(message);
     }
+}
+
+/// Checks that `max_items` bounds the number of values inside the sections, however long the input is.
+fn keeps_max_items(bytes: &Bytes) {
+    const MAX_ITEMS: usize = 8;
+    let Ok(sections) = AmqpSections::decode(bytes, &Limits::new().with_max_items(MAX_ITEMS)) else { return };
+    let mut values = match sections.message.body {
+        Some(AmqpBody::Value(value)) => vec![value],
+        Some(AmqpBody::Sequence(lists)) => lists.concat(),
+        _ => Vec::new(),
+    };
+    values.extend(sections.message.application_properties.into_iter().flatten().map(|(_, value)| value));
+    let annotations = [sections.delivery_annotations, sections.message_annotations, sections.footer];
+    values.extend(annotations.into_iter().flatten().map(AmqpValue::Map));
+    let mut count = 0;
+    while let Some(value) = values.pop() {
+        count += 1;
+        match value {
+            AmqpValue::Described(pair) => values.extend([pair.0, pair.1]),
+            AmqpValue::List(items) => values.extend(items),
+            AmqpValue::Map(pairs) => values.extend(pairs.into_iter().flat_map(<[_; 2]>::from)),
+            AmqpValue::Array(array) => values.extend([array.descriptors, array.items].concat()),
+            _ => {}
+        }
+    }
+    // Four sections are values themselves, and each descriptor adds two values.
+    assert!(count <= 4 + MAX_ITEMS + 2 * (MAX_ITEMS + MAX_DEPTH), "{count} values");
 }
 
 /// Checks that written bytes decode, and encode to the same bytes. Values are not compared, as NaN is not

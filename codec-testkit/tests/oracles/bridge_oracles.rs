@@ -26,6 +26,15 @@ fn a_long_list_of_nulls_uses_limited_memory() {
     oracle::bridge_amqp_sections(&bytes);
 }
 
+#[test]
+fn a_tree_of_descriptors_has_a_limited_number_of_values() {
+    let mut tree = vec![0x40];
+    for _ in 0..8 {
+        tree = [&[0][..], &tree, &tree].concat();
+        oracle::bridge_amqp_sections(&[&[0, 0x53, 0x77][..], &tree].concat());
+    }
+}
+
 proptest! {
     #![proptest_config(ProptestConfig::with_cases(500))]
 
