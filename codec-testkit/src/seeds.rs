@@ -141,13 +141,16 @@ fn aborted_operations() -> Vec<Seed> {
 /// Returns zlib streams with each kind of block.
 fn zlib_streams() -> Vec<Seed> {
     let texts = [&b"hello"[..], &[b'x'; 1500], &crate::mx::SAMPLES.concat().into_bytes()];
-    numbered([0, 1, 9].into_iter().flat_map(|level| {
+    let whole = [0, 1, 9].into_iter().flat_map(|level| {
         texts.map(|text| {
             let mut stream = vec![0];
             Deflater::new(level).deflate(text, &mut stream);
             stream
         })
-    }))
+    });
+    // A stored block, and then one of an unknown type.
+    let corrupt = b"\0\x78\x01\0\x05\0\xFA\xFFhello\x07".to_vec();
+    numbered(whole.chain([corrupt]))
 }
 
 /// Returns inputs for each reader of the bridge, after the byte that chooses it.

@@ -53,6 +53,22 @@ fn the_limit_on_inflated_data_limits_memory() {
 }
 
 #[test]
+fn a_corrupt_stream_uses_up_the_budget_as_far_as_it_was_inflated() {
+    let good = deflated(&[7; 500]);
+    for (damaged, inflated) in [(good.len() - 1, 500), (0, 0)] {
+        let mut bad = good.clone();
+        bad[damaged] ^= 1;
+        for left in [499, 500] {
+            let mut inflater = Inflater::new();
+            inflater.set_budget(inflated + left);
+            let error = inflater.inflate(&bad, 500, 0, &AT).unwrap_err();
+            assert_eq!(error.reason(), Reason::Inflate { rule: &CORRUPT });
+            assert_eq!(inflater.inflate(&good, 500, 0, &AT).is_ok(), left == 500, "byte {damaged}");
+        }
+    }
+}
+
+#[test]
 fn refuses_streams_without_an_end_or_with_bytes_after_it() {
     let stream = deflated(&noise(3000));
     let mut inflater = Inflater::new();
