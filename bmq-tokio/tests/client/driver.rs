@@ -14,7 +14,7 @@ use tokio::sync::watch;
 use tokio::time::{Instant, advance, sleep, sleep_until};
 
 use crate::log::Log;
-use crate::scripted::{A, SECOND, Scripted, with_messages};
+use crate::scripted::{A, B, SECOND, Scripted, with_messages};
 use crate::{now, soon};
 
 #[derive(Default)]
@@ -116,6 +116,38 @@ async fn timers_run_although_every_read_finds_bytes() {
     tricks.lock().unwrap().injected = event.repeat(20).into();
     assert!(matches!(receipt.await, Err(Error::Put(PutError::Unknown))));
     assert!(!tricks.lock().unwrap().injected.is_empty());
+}
+
+#[tokio::test(start_paused = true)]
+async fn the_first_send_after_a_long_pause_waits_for_the_next_connection() {
+    for is_broadcast in [false, true] {
+        let (broker, tricks, client, _producer, _consumer) = connect(Options::new()).await;
+        broker.change(|state| state.queue(B).is_broadcast = is_broadcast);
+        let producer = client.producer(B).await.unwrap();
+        // The broker drops the client while its task does not run.
+        tricks.lock().unwrap().hides_input = true;
+        broker.change(|state| state.cuts += 1);
+        sleep(SECOND).await;
+        let receipt = producer.try_post(&[], "a").unwrap();
+        tokio::spawn(async move { tricks.lock().unwrap().hides_input = false });
+        advance(SECOND * 600).await;
+        receipt.await.unwrap();
+        assert_eq!(broker.state().queue(B).payloads(), ["a"]);
+    }
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_flush_ends_with_its_write_even_if_the_same_turn_finds_the_connection_closed() {
+    let (broker, tricks, client, producer, mut consumer) = connect(Options::new()).await;
+    producer.send("a").await.unwrap();
+    let job = consumer.receive().await.unwrap();
+    sleep(SECOND).await;
+    broker.state().is_down = true;
+    broker.state().cuts += 1;
+    tricks.lock().unwrap().block_in_flush = SECOND * 10;
+    job.confirm();
+    soon(client.flush()).await.unwrap();
+    assert_eq!(broker.state().read_confirmations.len(), 1);
 }
 
 #[tokio::test(start_paused = true)]
