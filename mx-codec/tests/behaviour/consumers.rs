@@ -160,6 +160,26 @@ fn a_cancel_waits_for_a_restore_that_has_not_started() {
 }
 
 #[test]
+fn a_waiting_cancel_keeps_its_consumer_although_a_restore_overtakes_it() {
+    for (tag, sent) in [("restored", "new"), ("old", "new"), ("unknown", "unknown")] {
+        let mut client = Client::with_max_concurrent(1);
+        client.consume_as("old");
+        client.reconnect();
+        let restore = client.expect("CONSUME");
+        client.respond(&restore, "restored");
+        client.pause();
+        let running = client.delete();
+        client.output.send(&Cancel { consumer_tag: tag.into() }).unwrap();
+        client.output.resume();
+        client.refuse(&running);
+        let restore = client.expect("CONSUME");
+        client.respond(&restore, "new");
+        assert_eq!(client.accept_cancels(), [sent]);
+        assert_eq!(client.pause().is_empty(), sent == "new");
+    }
+}
+
+#[test]
 fn a_cancel_never_has_the_tag_of_an_earlier_restore() {
     let mut client = Client::consuming("old");
     client.reconnect();
