@@ -1,8 +1,9 @@
 //! Pausing the deliveries.
 
-use super::laws::{NOTHING, consume, consumer, credit};
+use super::laws::{NOTHING, consume, consumer, credit, error};
 use super::{Client, delivery, hello};
 use crate::specified;
+use fila_codec::ErrorCode;
 use fila_codec::message::*;
 
 #[test]
@@ -38,6 +39,20 @@ fn only_messages_of_the_resumed_subscription_return_credit() {
     client.output.ack(old);
     std::mem::take(&mut client.unsettled).into_iter().for_each(|message| client.output.ack(message));
     assert!(client.sent().ends_with(&credit(1)));
+}
+
+#[test]
+fn a_late_credit_exhausted_is_no_answer_to_a_resume() {
+    for (code, survives) in [(ErrorCode::CreditExhausted, true), (ErrorCode::Forbidden, false)] {
+        let (mut client, []) = consumer();
+        client.output.pause();
+        client.output.resume();
+        client.sent();
+        let events =
+            client.answer(&[error(code, 1), specified(ConsumeOk::default(), 1), delivery(1, &[2])].concat());
+        assert_eq!(events[0], format!("1: {code} "));
+        assert_eq!((client.unsettled.len() == 1, client.sent().is_empty()), (survives, survives));
+    }
 }
 
 #[test]
