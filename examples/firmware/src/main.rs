@@ -2,6 +2,7 @@
 #![no_std]
 #![no_main]
 
+mod clock;
 mod nrf51;
 
 use core::fmt::Display;

@@ -4,6 +4,8 @@
 
 use core::time::Duration;
 
+use crate::clock::Clock;
+
 const UART_STARTRX: Register = Register(0x4000_2000);
 const UART_STARTTX: Register = Register(0x4000_2008);
 const UART_RXDRDY: Register = Register(0x4000_2108);
@@ -23,7 +25,9 @@ const RNG_VALRDY: Register = Register(0x4000_D100);
 const RNG_VALUE: Register = Register(0x4000_D508);
 
 /// The chip, with its peripherals switched on.
-pub struct Chip(());
+pub struct Chip {
+    clock: Clock,
+}
 
 impl Chip {
     pub fn start() -> Self {
@@ -37,13 +41,13 @@ impl Chip {
         for task in [UART_STARTRX, UART_STARTTX, RNG_START, TIMER_START] {
             task.write(1);
         }
-        Self(())
+        Self { clock: Clock::default() }
     }
 
-    /// Returns the time since the start. It wraps after 71 minutes.
+    /// Returns the time since the start.
     pub fn now(&self) -> Duration {
         TIMER_CAPTURE.write(1);
-        Duration::from_micros(TIMER_CC.read().into())
+        self.clock.at(TIMER_CC.read())
     }
 
     pub fn random_byte(&self) -> u8 {

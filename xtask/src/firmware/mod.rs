@@ -238,6 +238,12 @@ impl Row {
     }
 }
 
+// The firmware has no tests of its own, and no run in QEMU lasts until its counter wraps.
+#[cfg(test)]
+#[path = "../../../examples/firmware/src/clock.rs"]
+#[allow(unreachable_pub, reason = "a file of another program")]
+mod clock;
+
 #[cfg(test)]
 mod tests {
     use super::*;
@@ -258,6 +264,15 @@ mod tests {
         let folder = Workspace::open().unwrap().root.join(FIRMWARE).join("checks/src/bin");
         for path in crate::core_rules::sources(&folder).unwrap() {
             assert!(CHECKS.iter().any(|budget| path.file_stem().unwrap() == budget.program), "{path:?}");
+        }
+    }
+
+    #[test]
+    fn the_clock_goes_on_when_its_counter_wraps() {
+        let clock = clock::Clock::default();
+        for minutes in [0, 1, 1, 71, 72, 143, 144] {
+            let time = std::time::Duration::from_secs(60 * minutes);
+            assert_eq!(clock.at(time.as_micros() as u32), time);
         }
     }
 }
