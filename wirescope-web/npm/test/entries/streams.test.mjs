@@ -118,6 +118,15 @@ test("limits apply", () => {
   assert.throws(() => mx.decoder({ maxFrame: 0 }), /maxFrame: must be an integer/);
 });
 
+test("Fila joins any number of frames, up to any maxMessage", async () => {
+  const codec = await loadWatched("fila");
+  const frames = (length, maxFrame) =>
+    codec.encode({ type: "Enqueue", request_id: 1, messages: [{ queue: "q", payload: new Uint8Array(length) }] }, { maxFrame });
+  const read = (bytes, options) => codec.decoder(options).feed(bytes).map((frame) => frame.error?.reason ?? frame.type);
+  assert.deepEqual(read(frames(300_000, 64)), ["Enqueue"]);
+  assert.deepEqual(read(frames(130 << 20, 1 << 20), { maxMessage: 131 << 20 }), ["Enqueue"]);
+});
+
 test("chunks can be any bytes, and nothing else", () => {
   const event = push({ payload: filled(4, 1) });
   const shared = new Uint8Array(new SharedArrayBuffer(event.length));
