@@ -129,6 +129,11 @@ test("maxFields limits the fields of a frame", () => {
   assert.ok(errors({ maxFields: 1000 }).every((reason) => reason === undefined));
 });
 
+test("an undefined protocol is an absent one", () => {
+  const line = { type: "HEARTBEAT_REQ", message: {} };
+  assert.deepEqual(codecs.bmq.encode({ ...line, protocol: undefined }), codecs.bmq.encode(line));
+});
+
 test("errors name the invalid member", () => {
   assert.throws(() => codecs.bmq.encode({ type: "PUT", message: { messages: [{ queueId: "x" }] } }), /messages\[0\]/);
   assert.throws(() => codecs.fila.encode({ protocol: "mx" }), /the line is of mx, the encoder of fila/);
