@@ -73,6 +73,10 @@ fn a_float_is_a_number_and_no_object() {
     for (json, number) in [("1.5", 1.5), ("-0.0", -0.0), ("2.50", 2.5), ("1E3", 1000.0), ("7", 7.0_f64)] {
         assert_eq!(read(Shape::Float, json).unwrap(), number.to_be_bytes(), "{json}");
     }
+    // JavaScript writes these without a fraction or an exponent.
+    for number in [2_147_483_648.0, -3e9, 1e19_f64] {
+        assert_eq!(read(Shape::Float, &number.to_string()).unwrap(), number.to_be_bytes());
+    }
     for (shape, json, problem) in [
         (Shape::Float, "1e999", "number out of range"),
         (Shape::Float, "{}", "invalid type: map, expected a number"),
