@@ -217,6 +217,14 @@ fn unknown_members_may_precede_the_selection_except_in_a_negotiation() {
 }
 
 #[test]
+fn a_member_with_the_name_of_the_choice_is_unknown() {
+    let text = r#"{"disconnect":{},"choice":{"closeQueueResponse":{}}}"#;
+    assert_eq!(read(text).unwrap(), read(r#"{"disconnect":{}}"#).unwrap());
+    let text = r#"{"clientIdentity":{},"":{"brokerResponse":{}}}"#;
+    assert_eq!(selected(text, &mut Vec::new(), NegotiationMessage::name), "clientIdentity");
+}
+
+#[test]
 fn reports_what_no_official_writer_writes() {
     let text = br#"{"rId":"4","later":1,"status":{"category":-50}}"#;
     assert_eq!(findings(&event(0x20, text)), [("wrong_type", 15), ("bad_value", 19), ("bad_value", 50)]);
