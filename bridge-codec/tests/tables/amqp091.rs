@@ -298,3 +298,16 @@ fn trace_context_is_kept_first_in_a_full_frame() {
     let half = text(&"v".repeat(70_000));
     assert_eq!(lost(&send(&[("a", half.clone()), ("b", text("v")), ("tracestate", half)])), ["a: no_room"]);
 }
+
+#[test]
+fn widened_numbers_are_sent_signed_and_the_others_keep_their_width() {
+    use AmqpValue::{Int, Long, Ubyte, Uint, Ushort};
+    for (arrived, sent) in [(Ubyte(7), Long(7)), (Ushort(7), Long(7)), (Uint(7), Long(7)), (Int(7), Int(7))] {
+        let mut envelope = receive(message(&[("n", arrived)])).value;
+        envelope.headers.widen_numbers();
+        assert_eq!(
+            envelope_to_amqp091(&envelope, &sender(), NOW).unwrap().value.headers,
+            [("n".into(), sent)]
+        );
+    }
+}
