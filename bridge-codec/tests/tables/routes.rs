@@ -187,6 +187,17 @@ fn binding_headers_replace_all_but_reserved_headers() {
 }
 
 #[test]
+fn a_binding_header_is_reported_only_if_the_message_has_another_value() {
+    for name in ["region", "x-bridge.tenant-id"] {
+        let binding_headers = [(name, "eu")].into_iter().collect();
+        let route = Route { trust_bridge_headers: true, binding_headers, ..Route::default() };
+        let report = |value| carry(&route, envelope(&[(name, text(value))])).report.to_string();
+        assert_eq!(report("eu"), "");
+        assert_eq!(report("us"), format!("{name:?}: superseded"));
+    }
+}
+
+#[test]
 fn tracing_replaces_both_trace_headers() {
     let made = envelope(&[("traceparent", text("00-up")), ("tracestate", text("up=1"))]);
     assert_eq!(carry(&Route::default(), made.clone()).envelope.headers.text("tracestate"), Some("up=1"));
