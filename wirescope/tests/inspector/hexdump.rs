@@ -1,6 +1,7 @@
 //! Reads the hex dumps of xxd, hexdump and od in `testdata/hexdump`. Each must give the bytes that it was
 //! made from.
 
+use crate::program::{run, run_in};
 use codec_testkit::fixtures::{read_testdata, testdata};
 use proptest::prelude::*;
 use std::fmt::Write;
@@ -297,4 +298,32 @@ fn the_text_of_a_narrow_row_is_not_read_as_bytes() {
 fn a_dump_of_swapped_words_gets_advice_about_dumps() {
     let run = crate::program::run(&["-"], "00000000: 08000000 0000024b    ....K...");
     assert!(run.status == 2 && run.err.contains("bytes in their order"), "{}", run.err);
+}
+
+#[test]
+fn a_gap_does_not_hide_the_damage_before_it() {
+    for (second, status) in [("00 00 00 00 00 00 00 00", 1), ("00 00 00 08 4b 02 00 00", 0)] {
+        let done =
+            run(&["--json", "-"], format!("<Buffer 00 00 00 08 4b 02 00 00 {second} ... 10 more bytes>\n"));
+        assert_eq!((done.status, done.text().contains("length_too_small")), (status, status == 1));
+    }
+}
+
+#[test]
+fn two_directions_stop_alternating_if_one_row_adds_too_many_frames() {
+    let folder = tempfile::tempdir().unwrap();
+    let frame = [&[0, 0, 2, 0, 0x4B, 2][..], &[0; 506]].concat();
+    let row: Vec<_> = frame.iter().map(|byte| format!("{byte:02x}")).collect();
+    std::fs::write(folder.path().join("server"), frame.repeat(3)).unwrap();
+    for (count, alternates) in [(500, true), (600, false)] {
+        let dump = format!("00000000  {}  |{}|\n*\n{:08x}\n", row.join(" "), ".".repeat(512), 512 * count);
+        std::fs::write(folder.path().join("client"), dump).unwrap();
+        let lines =
+            run_in(folder.path(), &["--json", "-p", "bmq", "--c2s", "client", "--s2c", "server"], b"")
+                .lines();
+        assert_eq!(lines[5]["dir"] == "s2c", alternates);
+        let offsets =
+            lines.iter().filter(|line| line["dir"] == "c2s").map(|line| line["offset"].as_u64().unwrap());
+        assert!(offsets.eq((0..count).map(|index| 512 * index)));
+    }
 }
