@@ -478,3 +478,28 @@ fn accepts_every_number_that_a_line_has() {
     filters.retain(|filter| Filter::parse(filter).unwrap().mistake().is_some());
     assert_eq!(filters, [""; 0]);
 }
+
+#[test]
+fn text_that_looks_like_a_guid_contains_itself() {
+    let trace = "4bf92f3577b34da6a3ce929d0e0e4736";
+    let json = json!({ "trace": trace });
+    for how in ["contains", "starts with", "ends with", "="] {
+        holds(&json, &[&format!("trace {how} {trace:?}")]);
+    }
+    fails(&json, &[&format!("trace != {trace:?}"), &format!("trace < {trace:?}")]);
+}
+
+#[test]
+fn a_uuid_may_begin_like_a_number_that_is_too_large() {
+    let id = "550e8400-e29b-41d4-a716-446655440000";
+    holds(&json!({ "id": id }), &[&format!("id = {id}")]);
+    assert!(Filter::parse("id = 550e8400").unwrap_err().to_string().contains("64 bits"));
+}
+
+#[test]
+fn the_caret_marks_an_error_in_any_column() {
+    for spaces in [String::new(), " ".repeat(70_000)] {
+        let error = Filter::parse(&format!("{spaces}a >")).unwrap_err().to_string();
+        assert!(error.ends_with(&format!("\n  {spaces}a >\n  {spaces}   ^")));
+    }
+}
