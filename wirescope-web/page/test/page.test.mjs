@@ -4,7 +4,7 @@ import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import { createServer } from "node:http";
 import { after, before, describe, test } from "node:test";
-import { parse, stringify } from "broker-codecs";
+import { load, parse, stringify } from "broker-codecs";
 import { SAMPLES } from "../samples.mjs";
 import { DUMPS } from "./dumps.mjs";
 import { linesOf, openPage, pick, read, textOf } from "./harness.mjs";
@@ -324,6 +324,23 @@ test("frames can be filtered by a value and by their connection", async () => {
   assert.equal(await page.inputValue("#filter"), `conn = ${lines[frame].conn} and type = PUT`);
   await count(({ conn, type }) => conn === lines[frame].conn && type === "PUT");
   await browser.shot("follow");
+});
+
+test("a long text becomes a filter, and a condition is added to both sides of ||", async () => {
+  const { bmq } = await load();
+  const message = { queueId: 1, correlationId: 1, payload: "61".repeat(300_000) };
+  await pick(page, "long.bin", Buffer.from(bmq.encode({ type: "PUT", message: { messages: [message] } })));
+  await choose(0);
+  await field("/message/messages/0/payload");
+  await page.keyboard.press("f");
+  assert.equal(await page.inputValue("#filter"), `payload starts with ${"a".repeat(80)}`);
+  await page.fill("#filter", "offset = 0 || offset = 8");
+  await page.keyboard.press("Enter");
+  await field("/type");
+  await page.keyboard.press("Shift+F");
+  assert.equal(await page.inputValue("#filter"), "(offset = 0 || offset = 8) and type = PUT");
+  await page.fill("#filter", "");
+  await page.keyboard.press("Enter");
 });
 
 test("every field can be used as a filter", async () => {
