@@ -41,6 +41,28 @@ fn hides_passwords_in_admin_answers() {
 }
 
 #[test]
+fn escapes_do_not_reveal_the_password_of_an_admin() {
+    // The third text also has a real tab, which JSON does not allow.
+    for (name, is_hidden) in
+        [(r"password\t", true), (r"p\u0061ssword", true), ("\tpassword\\t", true), (r"port\t", false)]
+    {
+        let json = format!(r#"{{"adminCommandResponse":{{"text":"{name}= ZZZZZZ"}}}}"#);
+        let mut event = Vec::new();
+        bmq_codec::build::schema_event(
+            &mut event,
+            bmq_codec::EventType::CONTROL,
+            bmq_codec::EncodingType::JSON,
+            json.as_bytes(),
+        )
+        .unwrap();
+        for form in ["--json", "--hex", "explain"] {
+            let shown = run(&[form, "-"], &event);
+            assert_eq!((shown.status, !shown.text().contains("ZZ")), (0, is_hidden), "{}", shown.text());
+        }
+    }
+}
+
+#[test]
 fn a_summary_counts_each_status() {
     let acks = ["SUCCESS", "LIMIT_MESSAGES", "SUCCESS"]
         .map(|status| json!({ "status": status, "guid": "0".repeat(32), "queueId": 1 }));

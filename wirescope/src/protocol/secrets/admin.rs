@@ -3,6 +3,8 @@
 //! `BROKERCONFIG DUMP` prints the settings of authenticators. The text is JSON, which may be a string inside other JSON,
 //! or lines of `name = value`.
 
+use bmq_codec::schema::{ControlChoice, ControlMessage, Schema};
+
 /// Members that contain a setting of a plugin, or the credential for anonymous clients.
 const NAMES: [&str; 5] = ["stringval", "intval", "longval", "doubleval", "identity"];
 
@@ -24,6 +26,15 @@ pub(super) fn mask(text: &[u8]) -> Option<Vec<u8>> {
         }
     }
     masked
+}
+
+/// Returns the text of a JSON string as its line shows it. It uses the codec's reader, which also accepts invalid UTF-8.
+pub(super) fn unescape(text: &[u8]) -> Option<Vec<u8>> {
+    let json = [br#"{"adminCommand":{"command":""#, text, br#""}}"#].concat();
+    match ControlMessage::from_json(&json, &mut Vec::new()).ok()?.choice {
+        ControlChoice::AdminCommand(admin) => Some(admin.command.as_bytes().to_vec()),
+        _ => None,
+    }
 }
 
 fn is_sensitive(word: &[u8]) -> bool {
