@@ -10,13 +10,20 @@ use wirescope::{Encoder, Given, Line, Options, Session};
 
 const HEARTBEAT: [u8; 8] = [0, 0, 0, 8, 0x4B, 2, 0, 0];
 
+/// The flag for properties, in the first byte of a message.
+const HAS_PROPERTIES: u8 = 0x20;
+
 /// The maximum size of all decompressed messages of an event.
 const LIMIT: usize = 1 << 20;
 
 /// Returns a PUT event whose messages have a compressed payload of `len` zeros each.
 fn compressed(messages: usize, len: usize) -> Vec<u8> {
+    event(&compressed_message(&vec![0; len]).repeat(messages))
+}
+
+fn compressed_message(inflated: &[u8]) -> Vec<u8> {
     let mut data = Vec::new();
-    Deflater::default().deflate(&vec![0; len], &mut data);
+    Deflater::default().deflate(inflated, &mut data);
     let padding = 4 - data.len() % 4;
     data.resize(data.len() + padding, u8::try_from(padding).unwrap());
     let words = u32::try_from(9 + data.len() / 4).unwrap();
@@ -25,7 +32,7 @@ fn compressed(messages: usize, len: usize) -> Vec<u8> {
     message.extend((1u32 << 5 | 9).to_be_bytes());
     message.extend([0; 28]);
     message.extend(data);
-    event(&message.repeat(messages))
+    message
 }
 
 fn event(messages: &[u8]) -> Vec<u8> {
@@ -170,4 +177,36 @@ fn compressed_properties_count_as_fields() {
     let messages = line.json["message"]["messages"].as_array().unwrap();
     let errors = messages.iter().filter(|message| message["error"]["field"] == "properties");
     assert_eq!((messages.len(), errors.count()), (10, 5), "{line:?}");
+}
+
+#[test]
+fn the_fields_after_a_broken_message_count() {
+    let good = compressed_message(b"x");
+    // Without the flag for zlib, its compressed bytes are taken for properties.
+    let mut broken = good.clone();
+    broken[0] |= HAS_PROPERTIES;
+    broken[7] = 9;
+    let mut options = options();
+    options.resync = false;
+    options.max_fields = 1000;
+    let line = |count| lines_with(&event(&[broken.clone(), good.repeat(count)].concat()), &options).remove(0);
+    assert_eq!(line(50).json["message"]["messages"].as_array().unwrap().len(), 51);
+    assert_eq!(line(100).json["error"]["reason"], "too_long");
+}
+
+#[test]
+fn the_findings_of_compressed_properties_end_at_the_limit() {
+    // 50 properties of the type BOOL with the value 2, their padding, and a payload.
+    let mut data = [vec![0x1B, 0, 0, 102, 0, 50], [4, 0, 0, 1, 0, 1].repeat(50)].concat();
+    data.extend((b'A'..).take(50).flat_map(|name| [name, 2]));
+    data.extend(b"\x02\x02x");
+    let mut message = compressed_message(&data);
+    message[0] |= HAS_PROPERTIES;
+    let findings = |max_fields| {
+        let mut options = options();
+        options.max_fields = max_fields;
+        lines_with(&event(&message.repeat(20)), &options)[0].findings
+    };
+    // The eleventh message exceeds the lower limit.
+    assert_eq!(findings(1000) - findings(500), 9 * 50);
 }
