@@ -10,6 +10,7 @@ use crate::messages::select::Wanted;
 use crate::messages::table::{PREVIEW, message_table};
 use crate::messages::{Ledger, Message, STOPPED};
 use crate::sink::{JsonText, Values};
+use crate::text::plain::Plain;
 use crate::text::table::Table;
 use crate::{NoteKind, Options};
 use clap::Args;
@@ -84,16 +85,16 @@ pub(super) fn messages(args: &MessagesArgs) -> Result<Outcome, Failure> {
     let mut watches_queues = !read.quiet && (!args.rows.queues.is_empty() || tests("queue"));
     let mut has_messages = false;
     let outcome = record(&args.rows.input, &mut ledger, &mut |ledger, messages| {
-        has_messages |= !messages.is_empty();
-        for message in &messages {
+        for message in messages {
+            has_messages = true;
             if read.limit.is_some_and(|limit| rows.count >= limit) {
                 break;
             }
-            if ledger.is_wanted(message, &args.rows.wanted())
-                && filters.iter().all(|one| ledger.matches(message, one))
+            if ledger.is_wanted(&message, &args.rows.wanted())
+                && filters.iter().all(|one| ledger.matches(&message, one))
             {
-                rows.write(ledger, message)?;
-            } else if ledger.lacks_queue_name(message) && std::mem::take(&mut watches_queues) {
+                rows.write(ledger, &message)?;
+            } else if ledger.lacks_queue_name(&message) && std::mem::take(&mut watches_queues) {
                 say!(
                     "the input does not name the queue of some messages; select them with `not queue exists`"
                 );
@@ -134,7 +135,7 @@ pub(super) fn clients(args: &ClientsArgs) -> Result<Outcome, Failure> {
     outcome
 }
 
-type Show<'s> = &'s mut dyn FnMut(&Ledger, Vec<Message>) -> io::Result<()>;
+type Show<'s> = &'s mut dyn FnMut(&Ledger, &mut dyn Iterator<Item = Message>) -> io::Result<()>;
 
 /// Reads the inputs until their end or Ctrl-C, and passes on the messages as they are complete.
 fn record(args: &InputArgs, ledger: &mut Ledger, show: Show<'_>) -> Result<Outcome, Failure> {
@@ -152,12 +153,14 @@ fn record(args: &InputArgs, ledger: &mut Ledger, show: Show<'_>) -> Result<Outco
             let result = input.read_on(&mut |_, event| {
                 // A limit changes the result, so it is reported even with --quiet.
                 if let Some(note) = ledger.event(&event).filter(|_| !ledger.is_stopped) {
-                    say!("{note}");
+                    say!("{}", Plain(note));
                 }
                 // One chunk of compressed messages can be far above the limit.
-                let messages = ledger.take_messages();
-                if !messages.is_empty() && failed.is_ok() {
-                    failed = show(ledger, messages);
+                if ledger.has_messages() {
+                    let mut messages = ledger.take_each();
+                    if failed.is_ok() {
+                        failed = show(ledger, &mut messages);
+                    }
                 }
                 let note = frames.check_only(event)?;
                 frames.is_damaged |= note.kind == NoteKind::Limit;
@@ -172,10 +175,10 @@ fn record(args: &InputArgs, ledger: &mut Ledger, show: Show<'_>) -> Result<Outco
         say!("interrupted; the rows cover the input so far");
     }
     let notes = ledger.finish();
-    let messages = ledger.take_messages();
-    show(ledger, messages)?;
+    let mut messages = ledger.take_each();
+    show(ledger, &mut messages)?;
     if !args.read.quiet {
-        notes.iter().for_each(|note| say!("{note}"));
+        notes.iter().for_each(|note| say!("{}", Plain(note)));
     }
     unread?;
     if ledger.is_stopped {

@@ -3,10 +3,30 @@
 use super::blind::Blind;
 use super::consumer::Hold;
 use super::doubt::Doubt;
+use super::ids::QueueId;
 use super::record::{Delivery, Fate, Message, NEAR};
 use super::{Ledger, routing};
 use crate::Direction::ServerToClient;
 use crate::model::Protocol;
+
+/// A complete message. A MessageX PUBLISH becomes a row for each queue without a delivery. All these copies at once would
+/// take many times the limit on memory, so only their differences are stored.
+pub(super) struct Done {
+    message: Message,
+    /// The queues and fates of the copies that precede it.
+    copies: Vec<(QueueId, Result<Fate, Doubt>)>,
+}
+
+impl Done {
+    pub(super) fn into_messages(self) -> impl Iterator<Item = Message> {
+        let mut message = Some(self.message);
+        let mut copies = self.copies.into_iter();
+        std::iter::from_fn(move || match copies.next() {
+            Some((queue, fate)) => Some(Message { queue: Some(queue), fate, ..message.clone()? }),
+            None => message.take(),
+        })
+    }
+}
 
 impl Ledger {
     /// Removes all messages, and returns them with their fates so far, in the order of their times. Also returns what
@@ -45,20 +65,21 @@ impl Ledger {
         if self.measures_consumers {
             self.measure(&mut message);
         }
-        let Some(queues) = routing::other_queues(&message) else { return self.hand_out(message) };
+        let queues = routing::other_queues(&message).unwrap_or_default();
+        let mut copies = Vec::with_capacity(queues.len().saturating_sub(1));
         for queue in queues {
-            let mut copy = Message { queue: Some(queue), ..message.clone() };
+            if let Some(previous) = message.queue {
+                self.count_for_notes(&message);
+                copies.push((previous, message.fate));
+            }
+            message.queue = Some(queue);
             // A loss concerns only the copies in some queues.
             if !is_early {
-                copy.fate = self.fate(&copy, blind);
+                message.fate = self.fate(&message, blind);
             }
-            self.hand_out(copy);
         }
-    }
-
-    fn hand_out(&mut self, message: Message) {
         self.count_for_notes(&message);
-        self.done.push(message);
+        self.done.push(Done { message, copies });
     }
 
     /// Counts the deliveries of a message for their consumers.

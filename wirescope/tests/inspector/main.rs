@@ -14,6 +14,7 @@ mod filter;
 mod generate;
 mod hexdump;
 mod inputs;
+mod ledger_limits;
 mod links;
 mod map;
 mod memory;
