@@ -188,10 +188,11 @@ fn binding_headers_replace_all_but_reserved_headers() {
 
 #[test]
 fn a_binding_header_is_reported_only_if_the_message_has_another_value() {
-    for name in ["region", "x-bridge.tenant-id"] {
+    let tenant = "x-bridge.tenant-id";
+    for (name, sent) in [("region", "region"), (tenant, tenant), (tenant, "X-Bridge.Tenant-Id")] {
         let binding_headers = [(name, "eu")].into_iter().collect();
         let route = Route { trust_bridge_headers: true, binding_headers, ..Route::default() };
-        let report = |value| carry(&route, envelope(&[(name, text(value))])).report.to_string();
+        let report = |value| carry(&route, envelope(&[(sent, text(value))])).report.to_string();
         assert_eq!(report("eu"), "");
         assert_eq!(report("us"), format!("{name:?}: superseded"));
     }
@@ -205,6 +206,16 @@ fn tracing_replaces_both_trace_headers() {
     let carried = carry(&Route { tracing: Some(tracing), ..Route::default() }, made);
     assert_eq!(carried.envelope.headers.text("traceparent"), Some("00-own"));
     assert_eq!(carried.envelope.headers.text("tracestate"), None);
+}
+
+#[test]
+fn a_trace_header_is_reported_only_if_tracing_changes_it() {
+    let lost = r#""tracestate": superseded"#;
+    for (own, report) in [(Some("up=1"), ""), (Some("own=1"), lost), (None, lost)] {
+        let tracing = Some(TraceContext { traceparent: None, tracestate: own.map(Into::into) });
+        let made = envelope(&[("tracestate", text("up=1"))]);
+        assert_eq!(carry(&Route { tracing, ..Route::default() }, made).report.to_string(), report);
+    }
 }
 
 #[test]
