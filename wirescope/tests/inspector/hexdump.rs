@@ -327,3 +327,17 @@ fn two_directions_stop_alternating_if_one_row_adds_too_many_frames() {
         assert!(offsets.eq((0..count).map(|index| 512 * index)));
     }
 }
+
+#[test]
+fn two_long_dumps_in_the_format_of_wireshark_alternate() {
+    let folder = tempfile::tempdir().unwrap();
+    let mut dump = String::new();
+    for row in 0..20_000 {
+        let start = if row % 32 == 0 { "00 00 02 00 4b 02 00 00" } else { "00 00 00 00 00 00 00 00" };
+        writeln!(dump, "{:08X}  {start}  00 00 00 00 00 00 00 00   ........ ........", 16 * row).unwrap();
+    }
+    std::fs::write(folder.path().join("dump"), dump).unwrap();
+    let lines =
+        run_in(folder.path(), &["--json", "-p", "bmq", "--c2s", "dump", "--s2c", "dump"], b"").lines();
+    assert_eq!(lines.iter().map(|line| &line["dir"]).collect::<Vec<_>>(), ["c2s", "s2c"].repeat(625));
+}

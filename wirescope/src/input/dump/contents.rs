@@ -12,6 +12,9 @@ use crate::{Direction, Note, NoteKind};
 /// The maximum size of the rows that wait for one of the other direction.
 const MAX_HELD: usize = 16 << 20;
 
+/// The same if the user has named the direction. The frames of more rows could not alternate with those of the other file.
+const MAX_HELD_IF_NAMED: usize = 64 << 10;
+
 /// The number of bytes that show whether a table is a packet, and the maximum length of a packet.
 const PACKET_HEAD: usize = 64;
 const LONGEST_PACKET: usize = 1 << 20;
@@ -141,7 +144,8 @@ impl Contents {
     fn decide(&mut self, end: bool, cx: &mut Context<'_>) {
         let (Some(first), Some(last)) = (self.held.first(), self.held.last()) else { return };
         let has_both = last.indent.is_some() && last.indent != first.indent || self.size > MAX_HELD;
-        if first.indent.is_some() && !has_both && !end {
+        let has_one = end || self.direction.is_some() && self.conn == 0 && self.size > MAX_HELD_IF_NAMED;
+        if first.indent.is_some() && !has_both && !has_one {
             return;
         }
         let reader = self.reader.insert(match (begins_input(&first.bytes), ip_packet(&first.bytes)) {
