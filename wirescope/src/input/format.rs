@@ -14,7 +14,7 @@ const PCAPNG: [u8; 4] = [0x0A, 0x0D, 0x0D, 0x0A];
 const PCAP: [u32; 3] = [0xA1B2_C3D4, 0xA1B2_3C4D, 0xA1B2_CD34];
 
 /// Files that must be unpacked first: the offset of their magic bytes, these bytes, and their name.
-const PACKED: [(usize, &[u8], &str); 8] = [
+const PACKED: [(usize, &[u8], &str); 9] = [
     (0, b"PK\x03\x04", "a zip archive"),
     (0, b"7z\xBC\xAF", "a 7z archive"),
     (257, b"ustar", "a tar archive"),
@@ -23,6 +23,7 @@ const PACKED: [(usize, &[u8], &str); 8] = [
     (0, b"\x04\x22\x4D\x18", "compressed with lz4"),
     (0, b"\x1F\x8B\x08", "compressed with gzip"),
     (0, b"\x28\xB5\x2F\xFD", "compressed with zstd"),
+    (0, b"\x50\x2A\x4D\x18", "compressed with pzstd"),
 ];
 
 /// Captures that Wireshark can convert: their magic bytes, and the program that writes them.
