@@ -114,8 +114,10 @@ fn connect_queue(
         copy.time = publish.time;
         copy.producer = publish.producer;
         copy.answer.clone_from(&publish.answer);
-        copy.content.route.clone_from(&publish.content.route);
-        if let Some(route) = &mut publish.content.route {
+        if let (Some(own), Some(route)) = (&mut copy.content.route, &mut publish.content.route) {
+            // The whole route lists all queues, so a clone for each of them would take quadratic memory.
+            own.exchange.clone_from(&route.exchange);
+            own.seen.extend(route.seen.first());
             route.seen.push(queue);
         }
         rest = &rest[1..];

@@ -117,3 +117,14 @@ fn a_surrogate_pair_needs_no_tree_of_the_payload() {
     let (text, made) = count(|| message.readable_payload().unwrap());
     assert!(text.starts_with("[\n") && made.peak < 15 * payload.len() as u64, "{made:?}");
 }
+
+#[test]
+fn deliveries_copy_neither_the_exchange_nor_the_queues_of_their_publish() {
+    let exchange = "😀".repeat(1000);
+    let mut frames = [fan_out(&exchange, 200), publish(&exchange, "x", 200)].concat();
+    frames.extend((0..200).map(|queue| delivery(&queue.to_string(), &queue.to_string(), "x")));
+    let bytes = capture(&frames);
+    let size = owned_by(ledger_of(&bytes).take_messages());
+    assert!(size < 200 * 1000, "{size}");
+    assert!(rows(&["-"], &bytes).iter().all(|row| row["exchange"] == *exchange));
+}
