@@ -6,11 +6,12 @@ use super::input::Input;
 use super::output::{self, plain};
 use super::{Failure, Outcome, interrupt, size};
 use crate::filter::MessageFilter;
+use crate::messages::payload::Payload;
 use crate::messages::select::Wanted;
 use crate::messages::table::{PREVIEW, message_table};
 use crate::messages::{Ledger, Message, STOPPED};
 use crate::sink::{JsonText, Values};
-use crate::text::plain::Plain;
+use crate::text::plain::{Lines, Plain};
 use crate::text::table::Table;
 use crate::{NoteKind, Options};
 use clap::Args;
@@ -228,9 +229,14 @@ impl Rows {
                 ledger.add_row(message, table);
                 if self.count.is_multiple_of(ALIGNED) { self.flush() } else { Ok(()) }
             }
-            Form::Details(out) => write!(out, "{between}{}", ledger.details(message)),
+            Form::Details(out) => {
+                out.write_all(between.as_bytes())?;
+                ledger.write_details(message, out)
+            }
             Form::Json(text) => text.line(|text| ledger.write(message, true, text)),
-            Form::Readable(out) => writeln!(out, "{}", message.readable_payload().unwrap_or_default()),
+            Form::Readable(out) => {
+                writeln!(out, "{}", Lines(Payload::of(message.payload().unwrap_or_default()).readable()))
+            }
             Form::Raw(out) => {
                 out.write_all(between.as_bytes())?;
                 out.write_all(message.payload().unwrap_or_default())

@@ -102,8 +102,7 @@ impl Sink for Entries {
         self.list = List::Other;
         if let (Some(entry), false) = (self.all.last_mut(), self.properties.is_empty()) {
             self.properties.push('}');
-            entry.content.properties = self.properties.as_str().into();
-            self.properties.clear();
+            entry.content.properties = std::mem::take(&mut self.properties).into();
         }
     }
 

@@ -8,7 +8,7 @@ use crate::model::control::short_queue;
 use crate::text::plain::{Plain, count};
 use crate::text::table::Table;
 use crate::time::span;
-use std::fmt::Write as _;
+use std::io::{self, Write};
 
 /// The maximum number of deliveries in a row.
 const DELIVERIES: usize = 3;
@@ -47,40 +47,39 @@ impl Ledger {
     }
 
     /// Describes a message on several lines, with its whole payload.
-    pub(crate) fn details(&self, message: &Message) -> String {
-        let mut text = format!("{}  {}\n", Plain(id(message)), message.fate().name());
-        let mut line = |name: &str, value: &str| _ = writeln!(text, "  {name:10}  {}", Plain(value));
+    pub(crate) fn write_details(&self, message: &Message, out: &mut impl Write) -> io::Result<()> {
+        writeln!(out, "{}  {}", Plain(id(message)), message.fate().name())?;
+        let mut line = |name: &str, value: &str| writeln!(out, "  {name:10}  {}", Plain(value));
         let at = |at: Place| {
             let client = &self.clients.all[at.client];
             let time = at.time.map(|time| time.to_string());
             let parts = [client.process.as_deref(), client.address.as_deref(), time.as_deref()];
             parts.into_iter().flatten().fold(String::new(), |all, part| all + ", " + part)
         };
-        line("queue", self.queue_name(message.queue).unwrap_or(&self.queue_label(message)));
+        line("queue", self.queue_name(message.queue).unwrap_or(&self.queue_label(message)))?;
         if let Some(route) = &message.content.route {
             if let Some(exchange) = &route.exchange {
-                line("exchange", exchange);
+                line("exchange", exchange)?;
             }
-            line("key", &route.key);
+            line("key", &route.key)?;
         }
         if let Some(place) = &message.producer {
-            line("producer", &(self.party(*place) + &at(*place)));
+            line("producer", &(self.party(*place) + &at(*place)))?;
         }
         if let Some(answer) = &message.answer {
-            line("status", &answer.status);
+            line("status", &answer.status)?;
         }
-        message.deliveries.iter().for_each(|one| line("delivery", &(self.delivery(one) + &at(one.at))));
+        for one in &message.deliveries {
+            line("delivery", &(self.delivery(one) + &at(one.at)))?;
+        }
         if !message.content.properties.is_empty() {
-            line("properties", &message.content.properties);
+            line("properties", &message.content.properties)?;
         }
-        if let Some((bytes, payload)) = message.payload().zip(message.readable_payload()) {
-            line(
-                "payload",
-                &format!("{}, {}", count(bytes.len() as u64, "byte", "bytes"), Payload::of(bytes).format()),
-            );
-            payload.lines().for_each(|line| _ = writeln!(text, "    {line}"));
-        }
-        text
+        let Some(bytes) = message.payload() else { return Ok(()) };
+        let payload = Payload::of(bytes);
+        line("payload", &format!("{}, {}", count(bytes.len() as u64, "byte", "bytes"), payload.format()))?;
+        // Escapes can make the text six times as long, so they are added only while it is written.
+        payload.readable().split_terminator('\n').try_for_each(|row| writeln!(out, "    {}", Plain(row)))
     }
 
     fn queue_label(&self, message: &Message) -> String {
@@ -139,5 +138,27 @@ fn id(message: &Message) -> String {
         Some(Id::Guid(guid)) => crate::hex::encode(&guid.0).to_ascii_uppercase(),
         Some(Id::Text(id)) => id.to_string(),
         None => "-".into(),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::model::Protocol;
+
+    codec_testkit::count_allocations!();
+
+    #[test]
+    fn details_keep_no_escaped_copy_of_the_payload() {
+        const LEN: usize = 10_000;
+        for (byte, end) in [(0x7F, "\\u{7f}\n"), (0, "0000\n")] {
+            let mut message = Message::new(Protocol::Bmq, None, None);
+            message.content.payload = vec![byte; LEN].into();
+            message.content.size = Some(LEN);
+            let mut out = Vec::with_capacity(7 * LEN);
+            let write = || Ledger::new().write_details(&message, &mut out).unwrap();
+            let ((), made) = codec_testkit::alloc_count::count(write);
+            assert!(out.ends_with(end.as_bytes()) && made.peak < 4 * LEN as u64, "{made:?}");
+        }
     }
 }
