@@ -80,6 +80,21 @@ impl Drop for Proxy {
     }
 }
 
+/// Returns the output and the notes for the stream of a client. `args` must contain a `--limit` that it reaches.
+pub fn shown(args: &[&str], stream: &[u8]) -> String {
+    let (address, _server) = server(Vec::new());
+    let mut proxy = Proxy::start(&address, args);
+    let mut output = proxy.child.stdout.take().unwrap();
+    let mut text = String::new();
+    thread::scope(|scope| {
+        // A full pipe would stop the forwarding.
+        scope.spawn(|| proxy.exchange(stream));
+        output.read_to_string(&mut text).unwrap();
+    });
+    proxy.notes.read_to_string(&mut text).unwrap();
+    text
+}
+
 #[test]
 fn forwards_all_bytes_and_shows_and_records_the_frames() {
     let (request, response) = session();
