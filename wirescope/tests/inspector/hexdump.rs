@@ -336,8 +336,11 @@ fn two_long_dumps_in_the_format_of_wireshark_alternate() {
         let start = if row % 32 == 0 { "00 00 02 00 4b 02 00 00" } else { "00 00 00 00 00 00 00 00" };
         writeln!(dump, "{:08X}  {start}  00 00 00 00 00 00 00 00   ........ ........", 16 * row).unwrap();
     }
-    std::fs::write(folder.path().join("dump"), dump).unwrap();
-    let lines =
-        run_in(folder.path(), &["--json", "-p", "bmq", "--c2s", "dump", "--s2c", "dump"], b"").lines();
-    assert_eq!(lines.iter().map(|line| &line["dir"]).collect::<Vec<_>>(), ["c2s", "s2c"].repeat(625));
+    let answer = "    00000000  00 00 00 08 4c 02 00 00                            ....L... \n";
+    std::fs::write(folder.path().join("one"), &dump).unwrap();
+    std::fs::write(folder.path().join("both"), dump + answer).unwrap();
+    let read = |file| run_in(folder.path(), &["--json", "-p", "bmq", "--c2s", file, "--s2c", "one"], b"");
+    let [one, both] = ["one", "both"].map(read);
+    assert_eq!(Vec::from_iter(one.lines().iter().map(|line| &line["dir"])), ["c2s", "s2c"].repeat(625));
+    assert_eq!([one, both].map(|done| done.err.contains("has both directions")), [false, true]);
 }

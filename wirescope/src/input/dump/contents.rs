@@ -25,6 +25,9 @@ const LINK_HEADERS: [usize; 6] = [0, 14, 16, 20, 18, 4];
 const AMBIGUOUS: &str = "several connections of socat have the same offset and cannot be told apart, so frames \
     may be in the wrong connection; record with tcpdump or `wirescope proxy` instead";
 
+const BOTH_DIRECTIONS: &str =
+    "the dump has both directions, but is read as one; read it without --c2s and --s2c";
+
 /// Passes the bytes of a dump to their reader.
 pub(super) struct Contents {
     direction: Option<Direction>,
@@ -39,6 +42,8 @@ pub(super) struct Contents {
     /// The number of the current connection of `tshark -z follow`.
     conn: u64,
     is_ambiguous: bool,
+    /// The indentation of all rows so far, if they were passed on as the named direction.
+    only_indent: Option<usize>,
 }
 
 /// Consecutive bytes of a table with the same indentation.
@@ -71,6 +76,7 @@ impl Contents {
             time: None,
             conn: 0,
             is_ambiguous: false,
+            only_indent: None,
         }
     }
 
@@ -90,6 +96,7 @@ impl Contents {
             }
             Piece::Connection => {
                 self.finish(cx);
+                self.only_indent = None;
                 self.conn += u64::from(self.reader.take().is_some());
                 return;
             }
@@ -101,6 +108,10 @@ impl Contents {
                     self.finish(cx);
                     self.reader = Some(Reader::Transfers(Vec::new(), (conn, direction, time)));
                 }
+            }
+            Piece::Bytes(_, Some(indent)) if self.only_indent.is_some_and(|only| only != indent) => {
+                self.only_indent = None;
+                cx.note(Note::new(NoteKind::Ambiguous, BOTH_DIRECTIONS));
             }
             Piece::Bytes(..) | Piece::Missing(_) => {}
         }
@@ -148,6 +159,7 @@ impl Contents {
         if first.indent.is_some() && !has_both && !has_one {
             return;
         }
+        self.only_indent = if has_one && !has_both { first.indent } else { None };
         let reader = self.reader.insert(match (begins_input(&first.bytes), ip_packet(&first.bytes)) {
             _ if first.indent.is_some() && (has_both || self.conn > 0) => {
                 let connection = Connection::followed(self.conn, cx.options);
