@@ -11,7 +11,7 @@ use crate::tools;
 use crate::workspace::Workspace;
 
 /// The commit of the last release.
-const RELEASE: &str = "eb4e98fa08a3438a907c866808c86fb8582019ef";
+const RELEASE: &str = "2f1d7c9cb21df05c3004ae994ec2408743590eb7";
 
 /// The crates that the release published.
 const PUBLISHED: [&str; 9] = [
