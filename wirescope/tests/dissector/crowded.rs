@@ -60,3 +60,19 @@ fn each_tls_record_counts_as_a_layer() {
     let records = [vec![command("AUTH"); 50], vec![command("PING").repeat(100); 5]].concat();
     assert_eq!(values(&tls(&records), "mx.version", &["-d", "tls.port==30114,mx"]).len(), 550);
 }
+
+#[test]
+#[ignore = "needs tshark: cargo xtask test --only programs"]
+fn the_tls_record_after_a_continued_fila_operation_shows_its_own_message() {
+    let enqueue = |id: u8, is_continued: bool, body: &[u8]| {
+        [&[0, 0, 0, 6 + body.len() as u8, 0x10, is_continued.into(), 0, 0, 0, id], body].concat()
+    };
+    let first = b"\0\0\0\x01\0\x05first\0\0\0\0\0\x01x";
+    let second = b"\0\0\0\x01\0\x06second\0\0\0\0\0\x01x";
+    let capture =
+        tls(&[enqueue(1, true, &first[..5]), enqueue(1, false, &first[5..]), enqueue(2, false, second)]);
+    for passes in [&[][..], &["-2"]] {
+        let args = [passes, &["-d", "tls.port==30114,fila"]].concat();
+        assert_eq!(values(&capture, "fila.EnqueueMessage.queue", &args), ["first", "second"]);
+    }
+}
