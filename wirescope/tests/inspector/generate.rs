@@ -157,6 +157,23 @@ fn generates_the_requested_sizes_and_counts() {
 }
 
 #[test]
+fn compresses_realistic_payloads_of_a_given_size_from_1_kib() {
+    let mut wanted = Wanted::default();
+    wanted.realistic = true;
+    for (is_compressed, size, compression) in
+        [(true, 1024, "ZLIB"), (true, 1023, "NONE"), (false, 1024, "NONE")]
+    {
+        wanted.compressed = Some(is_compressed);
+        wanted.payload = Some(size);
+        for line in lines(Protocol::Bmq, &stream(Protocol::Bmq, "PUT", 3, 5, &wanted), "zlib") {
+            let message = &line.json["message"]["messages"][0];
+            assert_eq!(message["compression"], compression, "{size}");
+            assert_eq!(message["payload"].as_str().unwrap().len(), 2 * size);
+        }
+    }
+}
+
+#[test]
 fn generates_the_requested_dialect_encoding_and_continuation() {
     let mut wanted = Wanted::default();
     wanted.dialect = bmq_codec::Dialect::NodeSdk;
