@@ -174,6 +174,22 @@ fn compresses_realistic_payloads_of_a_given_size_from_1_kib() {
 }
 
 #[test]
+fn sizes_and_counts_apply_to_the_dialect_of_the_node_sdk() {
+    let mut wanted = Wanted::default();
+    wanted.dialect = bmq_codec::Dialect::NodeSdk;
+    (wanted.payload, wanted.items, wanted.properties) = (Some(100), Some(2), Some(3));
+    for line in lines(Protocol::Bmq, &stream(Protocol::Bmq, "PUT", 1, 20, &wanted), "node") {
+        let messages = line.json["message"]["messages"].as_array().unwrap();
+        assert_eq!(messages.len(), 2);
+        for message in messages {
+            assert_eq!(message["dialect"], "node-sdk");
+            assert_eq!(message["payload"].as_str().unwrap().len(), 200);
+            assert_eq!(message["properties"].as_array().unwrap().len(), 3);
+        }
+    }
+}
+
+#[test]
 fn generates_the_requested_dialect_encoding_and_continuation() {
     let mut wanted = Wanted::default();
     wanted.dialect = bmq_codec::Dialect::NodeSdk;
