@@ -6,8 +6,12 @@ use serde_json::Value;
 use std::io::{BufRead, BufReader, Read, Write};
 use std::net::{Shutdown, TcpListener, TcpStream};
 use std::process::{Child, Stdio};
+use std::sync::mpsc;
 use std::thread::{self, JoinHandle};
 use std::time::{Duration, Instant};
+
+/// The time after which [`shown`] fails. It needs less than a second, so this leaves room for a slow machine.
+const DEADLINE: Duration = Duration::from_secs(120);
 
 /// Returns the bytes that a client and a broker sent.
 fn session() -> (Vec<u8>, Vec<u8>) {
@@ -28,6 +32,17 @@ fn server(answer: Vec<u8>) -> (String, JoinHandle<Vec<u8>>) {
         received
     };
     (address, thread::spawn(serve))
+}
+
+/// Sends `bytes`, finishes, and returns all bytes of the response.
+fn exchange(address: &str, bytes: &[u8]) -> Vec<u8> {
+    let mut stream = TcpStream::connect(address).unwrap();
+    // The proxy may have closed the connection.
+    let _ = stream.write_all(bytes);
+    let _ = stream.shutdown(Shutdown::Write);
+    let mut received = Vec::new();
+    let _ = stream.read_to_end(&mut received);
+    received
 }
 
 struct Proxy {
@@ -52,15 +67,8 @@ impl Proxy {
         Self { address: address.expect(&line).to_owned(), child, notes }
     }
 
-    /// Sends `bytes`, finishes, and returns all bytes of the response.
     fn exchange(&self, bytes: &[u8]) -> Vec<u8> {
-        let mut stream = TcpStream::connect(&self.address).unwrap();
-        // The proxy may have closed the connection.
-        let _ = stream.write_all(bytes);
-        let _ = stream.shutdown(Shutdown::Write);
-        let mut received = Vec::new();
-        let _ = stream.read_to_end(&mut received);
-        received
+        exchange(&self.address, bytes)
     }
 
     /// Returns the output after the program has ended.
@@ -84,13 +92,16 @@ impl Drop for Proxy {
 pub fn shown(args: &[&str], stream: &[u8]) -> String {
     let (address, _server) = server(Vec::new());
     let mut proxy = Proxy::start(&address, args);
-    let mut output = proxy.child.stdout.take().unwrap();
-    let mut text = String::new();
-    thread::scope(|scope| {
-        // A full pipe would stop the forwarding.
-        scope.spawn(|| proxy.exchange(stream));
-        output.read_to_string(&mut text).unwrap();
-    });
+    let output = proxy.child.stdout.take().unwrap();
+    let (sender, finished) = mpsc::channel();
+    thread::spawn(move || sender.send(std::io::read_to_string(output).unwrap()));
+
+    // The client has its own thread too, because a proxy that hangs would block it.
+    let address = proxy.address.clone();
+    let stream = stream.to_vec();
+    thread::spawn(move || exchange(&address, &stream));
+
+    let mut text = finished.recv_timeout(DEADLINE).expect("the proxy did not reach its --limit");
     proxy.notes.read_to_string(&mut text).unwrap();
     text
 }
