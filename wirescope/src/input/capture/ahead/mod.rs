@@ -34,6 +34,7 @@ pub(super) struct Ahead {
     /// The number of packets of each file so far.
     sizes: Vec<u64>,
     cost: usize,
+    /// True after the note that the clocks differ.
     has_told: bool,
 }
 
@@ -76,7 +77,8 @@ impl Ahead {
                 let own = all.iter().find(|one| one.file == file).copied();
                 for one in all {
                     let other = self.pass(one.packet, tracker, cx);
-                    if own.is_some_and(|own| one.length > 0 && one.after(&own) == [Some(0); 2]) {
+                    let is_copy = own.is_some_and(|own| one.length > 0 && one.after(&own) == [Some(0); 2]);
+                    if is_copy {
                         self.compare_clocks(time.zip(other), cx);
                     }
                 }

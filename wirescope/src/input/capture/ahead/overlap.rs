@@ -2,7 +2,8 @@
 //!
 //! A client can use its port again, and the sequence numbers of the new connection say nothing about the old one. So
 //! the segments of each file form *runs*, which probably belong to one connection. A new SYN or a jump of the numbers
-//! starts the next run. A run waits for its time, unless it or a later run contains a segment that is due.
+//! starts the next run. A run waits until its first packet is due, unless it or a later run contains the due segment of
+//! another file. [`Overlap::find_in_other_files`] and [`passes_early`] each have one exception.
 //!
 //! ```text
 //! time     ------------------------------------------------------->
@@ -17,7 +18,7 @@
 use super::position::Position;
 use std::collections::VecDeque;
 
-/// The number of queues of a connection from which rotated files share one. Each packet costs a search of all queues.
+/// With this many queues, a file that continues another one shares its queue. Each packet costs a search of all queues.
 const CROWDED_QUEUES: usize = 8;
 
 /// The number of runs at the front of a queue that are searched for a due segment. Without a limit, a port that is
@@ -78,13 +79,16 @@ impl Overlap {
         }
 
         let mut all = vec![due];
-        if self.leader.is_some() {
+        let files_share_bytes = self.leader.is_some();
+        if files_share_bytes {
             for queue in self.queues.iter_mut().filter(|queue| is_of_other_file(queue, &due)) {
                 let count = queue.iter().take_while(|one| passes_early(one, &due, self.reached_run)).count();
                 all.extend(queue.drain(..count));
             }
         }
         self.queues.retain(|queue| !queue.is_empty());
+        // The opening SYN has no acknowledgement, and comes first. Both numbers only grow, so their sum orders the two
+        // directions. Among the copies of a segment, the leader's comes first.
         all.sort_by_key(|one| {
             let progress: i64 = one.after(&due).into_iter().flatten().map(i64::from).sum();
             (one.ack.is_some(), progress, Some(one.file) != self.leader)
@@ -132,10 +136,14 @@ fn end_of_run_with(due: &Position, queue: &Queue) -> Option<Position> {
 }
 
 /// Returns true if a segment of another file is passed on with the due one, instead of at its own time.
+///
+/// A lower sequence number is not enough, because a later connection can have one too.
 fn passes_early(one: &Position, due: &Position, reached_run: u64) -> bool {
-    // Lower numbers count only with a sign that the segment is not of a later connection. Each of these is one.
+    // A run that started before the due packet is not a later connection.
     let run_has_begun = one.run <= due.packet;
+    // This run only seems later, because the clocks differ.
     let run_is_reached = one.run <= reached_run;
+    // Another connection almost never has exactly the same number.
     let has_same_number = one.after(due)[0] == Some(0);
     (run_has_begun || run_is_reached || has_same_number) && one.precedes(due)
 }

@@ -6,7 +6,8 @@ use crate::input::capture::packet::Segment;
 /// connection are rarely this close to the old ones.
 const MAX_GAP_BYTES: u32 = 1 << 24;
 
-/// The same if a segment has no acknowledgement. A single number is close by chance more often, so it must be closer.
+/// The largest distance in bytes if one of the neighbours has no acknowledgement. A single number is close by chance
+/// more often, so it must be closer.
 const MAX_GAP_BYTES_WITHOUT_ACK: u32 = 1 << 16;
 
 /// The place of a segment in its connection.
@@ -17,6 +18,7 @@ pub(super) struct Position {
     /// The number of the first packet of its [run](super::overlap).
     pub(super) run: u64,
     pub(super) file: usize,
+    /// The direction: true if the sender has the lower address and port.
     pub(super) is_from_lower: bool,
     is_syn: bool,
     seq: u32,
@@ -77,7 +79,9 @@ impl Position {
     /// Returns true if it was sent before another segment, or is the same one.
     pub(super) fn precedes(&self, other: &Self) -> bool {
         match self.after(other) {
+            // Bytes at the same number are either a copy of the other segment, or were sent after it.
             [Some(0), _] if self.length > 0 => other.length > 0 && self.is_from_lower == other.is_from_lower,
+            // Mere acknowledgements keep their sequence number, so only the other number orders them.
             [Some(0), ack] => ack <= Some(0),
             [seq, _] => seq.is_some_and(|seq| seq < 0),
         }
