@@ -89,7 +89,7 @@ pub enum NoteKind {
     Order,
     /// A connection that repeats the packets of another one.
     Duplicate,
-    /// A dump of several connections that cannot be told apart.
+    /// A dump of several connections that cannot be told apart, or one with both directions that is read as one direction.
     Ambiguous,
     /// The reasons why the fates of some messages are unknown.
     UnknownFates,

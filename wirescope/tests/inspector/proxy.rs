@@ -10,7 +10,7 @@ use std::sync::mpsc;
 use std::thread::{self, JoinHandle};
 use std::time::{Duration, Instant};
 
-/// The time after which [`shown`] fails. It needs less than a second, so this leaves room for a slow machine.
+/// The time after which [`shown`] fails. A slow machine must not reach it.
 const DEADLINE: Duration = Duration::from_secs(120);
 
 /// Returns the bytes that a client and a broker sent.
