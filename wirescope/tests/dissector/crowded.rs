@@ -15,15 +15,15 @@ fn plain(packets: &[Vec<u8>]) -> Capture {
     capture
 }
 
-/// Returns a capture whose last packet has a TLS record for each frame. Wireshark reads its null cipher without keys.
-fn tls(frames: &[Vec<u8>]) -> Capture {
+/// Returns a capture whose last packet has TLS records with these contents. Wireshark reads their null cipher without keys.
+fn tls(contents: &[Vec<u8>]) -> Capture {
     let record =
         |kind: u8, body: &[u8]| [&[kind, 3, 3][..], &(body.len() as u16).to_be_bytes(), body].concat();
     // A ServerHello of TLS 1.2 that chooses TLS_RSA_WITH_NULL_MD5.
     let hello = [&[2, 0, 0, 38, 3, 3][..], &[7; 32], &[0, 0, 1, 0]].concat();
     let change_cipher = record(20, &[1]);
     let mac = [0; 16];
-    let data: Vec<u8> = frames.iter().flat_map(|frame| record(23, &[frame, &mac[..]].concat())).collect();
+    let data: Vec<u8> = contents.iter().flat_map(|body| record(23, &[body, &mac[..]].concat())).collect();
 
     let mut capture = Capture::new();
     capture.push(&Peer::server(0, 1), 0, 0, &record(22, &hello));
