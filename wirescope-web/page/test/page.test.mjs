@@ -450,7 +450,8 @@ test("edits are discarded only after confirmation", async () => {
   await page.waitForSelector("#discard-dialog[open]");
   await browser.shot("discard");
   await page.keyboard.press("Escape");
-  assert.equal(await page.isChecked("#strict"), false);
+  // The browser reports later that the dialog has closed. Only then does the page reset the option.
+  await eventually(async () => assert.equal(await page.isChecked("#strict"), false));
   assert.ok(await page.isVisible("#edited"));
   await read(page, async () => {
     await option("strict", true);
