@@ -796,10 +796,11 @@ test("reads 100 MiB with progress while the page stays responsive", { timeout: 2
   await page.waitForFunction(() => document.querySelector("#status").textContent.includes("frames ·"), null, { timeout: 200_000 });
   const { longest, steps } = await page.evaluate(() => {
     cancelAnimationFrame(window.measured.frame);
-    return { longest: window.measured.longest, steps: window.measured.steps.size };
+    return { longest: window.measured.longest, steps: Array.from(window.measured.steps, Number) };
   });
   console.log(`100 MiB in ${((Date.now() - started) / 1000).toFixed(1)} s; longest gap between two pictures ${longest.toFixed(0)} ms`);
-  assert.ok(steps > 10, `${steps} steps of progress`);
+  // The worker reports at fixed intervals, so a faster machine shows fewer steps.
+  assert.ok(steps.some((percent) => percent > 10 && percent < 90), `steps of progress: ${steps}`);
   assert.ok(longest < 1000, `a gap of ${longest} ms`);
   await page.keyboard.press("End");
   const count = Number(await page.getAttribute("#list", "aria-rowcount"));
@@ -850,16 +851,16 @@ test("scrolls through a million frames", { timeout: 240_000 }, async () => {
   await shows(999_999);
   assert.ok(await page.isVisible("#frame-999999"));
   await page.evaluate(() => (document.querySelector("#list").scrollTop /= 2));
-  await page.waitForTimeout(100);
-  const rows = await page.$$eval("#list .row:not([hidden])", (rows) => rows.map((row) => Number(row.dataset.row)));
-  assert.ok(Math.min(...rows) > 400_000 && Math.max(...rows) < 600_000, `${rows}`);
-  assert.ok(rows.length < 100);
+  const drawnRows = () => page.$$eval("#list .row:not([hidden])", (rows) => rows.map((row) => Number(row.dataset.row)));
+  await eventually(async () => {
+    const rows = await drawnRows();
+    assert.ok(Math.min(...rows) > 400_000 && Math.max(...rows) < 600_000, `${rows}`);
+    assert.ok(rows.length < 100);
+  });
   await page.hover("#list");
-  const first = Math.min(...rows);
+  const first = Math.min(...(await drawnRows()));
   await page.mouse.wheel(0, 240);
-  await page.waitForTimeout(150);
-  const after = Math.min(...(await page.$$eval("#list .row:not([hidden])", (rows) => rows.map((row) => Number(row.dataset.row)))));
-  assert.equal(after - first, 10);
+  await eventually(async () => assert.equal(Math.min(...(await drawnRows())) - first, 10));
   await browser.shot("million");
 });
 
