@@ -31,9 +31,10 @@ type Queue = VecDeque<Position>;
 #[derive(Default)]
 pub(super) struct Overlap {
     /// Once two files have the same bytes, the one whose copy counts. Equal addresses alone may be another connection.
+    /// A run that ends directly before a segment of another file counts as having the same bytes.
     leader: Option<usize>,
-    /// The latest run in which a due segment of another file was found. The traffic has reached that run, whatever its
-    /// clock says. So it and all earlier runs need not wait for their time.
+    /// The latest run in which a due segment of another file was found. The traffic has reached that run, even if its
+    /// file shows later times. So it and all earlier runs need not wait for their time.
     reached_run: u64,
     /// A queue for each file and direction, or for files that continue each other. None is empty.
     queues: Vec<Queue>,
