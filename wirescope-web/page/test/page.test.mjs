@@ -343,6 +343,18 @@ test("a long text becomes a filter, and a condition is added to both sides of ||
   await page.keyboard.press("Enter");
 });
 
+test("text in a MessageX message becomes a filter for text, even if it looks like bytes", async () => {
+  const { mx } = await load();
+  const message = { version: 1, event: "MESSAGE_DELIVERED", payload: { raw: "cafe" } };
+  await pick(page, "text.bin", Buffer.from(mx.encode({ type: "EVENT", message })));
+  await eventually(async () => assert.equal(await page.textContent("#tree-title"), "Frame 1"));
+  await page.press("#tree", "*");
+  await field("/message/payload/raw");
+  await page.keyboard.press("f");
+  assert.equal(await page.inputValue("#filter"), "payload.raw = cafe");
+  await eventually(async () => assert.equal(await page.textContent("#shown"), "1 of 1 shown"));
+});
+
 test("every field can be used as a filter", async () => {
   for (const file of ["blazingmq-properties.bin", "fila-messages.bin", "messagex.bin", "fila-errors.bin"]) {
     await open(file);
@@ -352,13 +364,17 @@ test("every field can be used as a filter", async () => {
       await page.keyboard.press("Home");
       const filters = new Set();
       for (let row = 0; row < count; row++, await page.focus("#tree"), await page.keyboard.press("ArrowDown")) {
+        // Otherwise the result of the previous filter would end the wait below.
+        await page.$eval("#shown", (shown) => shown.replaceChildren());
         // A click waits for the browser to draw, which takes much longer than the key.
         if (row === 0) await page.click("#tree .selected:not([hidden]) .funnel");
         else await page.keyboard.press("f");
         const filter = await page.inputValue("#filter");
+        // An empty list or object sets no new filter.
+        if (filters.has(filter)) continue;
         await page.waitForFunction(() => / of |column/.test(document.querySelector("#shown").textContent + document.querySelector("#filter-error").textContent));
         assert.equal(await page.textContent("#filter-error"), "", filter);
-        assert.ok(await page.locator(`#list .selected`).count(), `${file}: ${filter}`);
+        assert.ok(await page.locator(`#list .selected:not([hidden])`).count(), `${file}: ${filter}`);
         filters.add(filter);
       }
       assert.ok(filters.size > count / 2, `${file}: ${count} rows set only ${filters.size} filters`);
