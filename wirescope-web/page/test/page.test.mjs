@@ -1,4 +1,5 @@
 // Tests the page in a browser, and compares it with the command line.
+// Lists keep hidden spare rows with old contents, so selectors of rows need `:not([hidden])`.
 
 import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
@@ -160,7 +161,7 @@ test("selecting a field selects its bytes, and the reverse", async () => {
   await choose(2);
   await page.focus("#tree");
   await page.keyboard.press("End");
-  while (!(await page.locator('#tree .selected[data-pointer$="/payload"]').count())) await page.keyboard.press("ArrowUp");
+  while (!(await page.locator('#tree .selected:not([hidden])[data-pointer$="/payload"]').count())) await page.keyboard.press("ArrowUp");
   // Rows are used again, so their order in the document is not that on the screen.
   const selected = () =>
     page.$$eval("#hex .row:not([hidden]) .byte.in", (cells) =>
@@ -168,13 +169,13 @@ test("selecting a field selects its bytes, and the reverse", async () => {
     );
   await eventually(async () => assert.equal(Buffer.from(await selected(), "hex").toString(), "payload-1"));
   await eventually(async () => assert.match(await page.textContent("#place"), /^168–176 · payload/));
-  await page.click("#byte-17");
-  await page.waitForSelector('#tree .selected[data-pointer="/message/messages/0/queueId"]');
+  await page.click("#hex .row:not([hidden]) #byte-17");
+  await page.waitForSelector('#tree .selected:not([hidden])[data-pointer="/message/messages/0/queueId"]');
   await eventually(async () => assert.equal(await selected(), "00000000"));
   await eventually(async () => assert.match(await page.textContent("#place"), /^17 · queueId 0/));
   await page.focus("#hex");
   for (let step = 0; step < 4; step++) await page.keyboard.press("ArrowRight");
-  await page.waitForSelector('#tree .selected[data-pointer="/message/messages/0/guid"]');
+  await page.waitForSelector('#tree .selected:not([hidden])[data-pointer="/message/messages/0/guid"]');
   await browser.shot("selection");
 });
 
@@ -183,14 +184,14 @@ test("an edited field changes the bytes, and can be undone", async () => {
   await choose(2);
   const summary = () => page.textContent("#frame-2 .info");
   const original = await summary();
-  const field = '#tree [data-pointer="/message/messages/0/queueId"]';
+  const field = '#tree .row:not([hidden])[data-pointer="/message/messages/0/queueId"]';
   await page.click(field);
   await page.keyboard.press("Enter");
   await page.fill("#tree input", "77");
   await page.keyboard.press("Enter");
   await page.waitForSelector("#edited:not([hidden])");
   await eventually(async () => assert.equal(await page.textContent(`${field} .value`), "77"));
-  await eventually(async () => assert.deepEqual(await page.$$eval("#hex .byte.changed", (cells) => cells.map((cell) => [cell.id, cell.textContent])), [["byte-19", "4d"]]));
+  await eventually(async () => assert.deepEqual(await page.$$eval("#hex .row:not([hidden]) .byte.changed", (cells) => cells.map((cell) => [cell.id, cell.textContent])), [["byte-19", "4d"]]));
   await eventually(async () => assert.ok(await page.locator("#frame-2.edited").count()));
   await eventually(async () => assert.equal(await summary(), original.replace(/^[^,]*/, "queue 77")));
   await browser.shot("edited");
@@ -212,7 +213,7 @@ test("an edited field changes the bytes, and can be undone", async () => {
 
   await page.click("#revert");
   await page.waitForSelector("#edited", { state: "hidden" });
-  await eventually(async () => assert.equal(await page.locator("#hex .byte.changed").count(), 0));
+  await eventually(async () => assert.equal(await page.locator("#hex .row:not([hidden]) .byte.changed").count(), 0));
   await eventually(async () => assert.equal(await summary(), original));
 });
 
@@ -286,7 +287,7 @@ test("a filter keeps the selected frame and its place", async () => {
   await page.waitForFunction(() => document.querySelector("#shown").textContent.includes(" of "));
   // The frame is hidden, but its details remain visible, and the list stays at its position.
   assert.equal(await page.textContent("#tree-title"), `Frame ${frame + 1}`);
-  assert.equal(await page.locator("#list .selected").count(), 0);
+  assert.equal(await page.locator("#list .selected:not([hidden])").count(), 0);
   const near = lines.findLastIndex(({ type }, at) => at < frame && type === "PUT");
   await eventually(async () => assert.ok((await numbers()).includes(near + 1)));
   await page.fill("#filter", "");
@@ -415,7 +416,7 @@ test("finds text and bytes in frames", async () => {
   assert.ok(places.length > 1);
   const selected = async ([frame, at]) => {
     await shows(frame);
-    await eventually(async () => assert.ok(await page.locator(`#byte-${at}.in`).count()));
+    await eventually(async () => assert.ok(await page.locator(`#hex .row:not([hidden]) #byte-${at}.in`).count()));
   };
   for (const place of [...places, places[0]]) {
     await page.keyboard.press("Enter");
@@ -473,7 +474,7 @@ test("edits are discarded only after confirmation", async () => {
     await option("strict", true);
     await page.click('#discard-dialog [value="discard"]');
   });
-  await eventually(async () => assert.equal(await page.locator("#list .edited").count(), 0));
+  await eventually(async () => assert.equal(await page.locator("#list .edited:not([hidden])").count(), 0));
   assert.equal(await page.isChecked("#strict"), true);
   await read(page, () => option("strict", false));
   await page.keyboard.press("Escape");
@@ -518,7 +519,7 @@ test("finds frames after damage, unless the option is off", async () => {
   await eventually(async () => assert.match(await page.textContent("#status"), /^17 frames.*1 error/));
   await choose(2);
   // The error and its bytes are selected.
-  await page.waitForSelector('#tree .selected[data-pointer="/error"]');
+  await page.waitForSelector('#tree .selected:not([hidden])[data-pointer="/error"]');
   await eventually(async () => assert.deepEqual(await page.$$eval("#hex .row:not([hidden]) .byte.in", (cells) => cells.map(({ id }) => id)), ["byte-0", "byte-1", "byte-2", "byte-3"]));
   await read(page, () => option("resync", false));
   await eventually(async () => assert.match(await page.textContent("#status"), /^3 frames.*1 error/));
@@ -534,7 +535,7 @@ test("selecting an error or its members selects its bytes", async () => {
   for (const pointer of ["/error", "/error/text"]) {
     await field("/type");
     await field(pointer);
-    await eventually(async () => assert.ok(await page.locator(`#byte-${lines[frame].error.offset}.in`).count(), pointer));
+    await eventually(async () => assert.ok(await page.locator(`#hex .row:not([hidden]) #byte-${lines[frame].error.offset}.in`).count(), pointer));
   }
 });
 
@@ -581,11 +582,11 @@ test("reads the dumps of Wireshark", async () => {
 test("a double click edits a value, and other clicks do not", async () => {
   await open("blazingmq-properties.bin");
   await choose(2);
-  const row = '#tree [data-pointer="/message/messages/0/queueId"]';
+  const row = '#tree .row:not([hidden])[data-pointer="/message/messages/0/queueId"]';
   const value = await page.textContent(`${row} .value`);
   await page.click(`${row} .value`);
   await page.dblclick(`${row} .name`);
-  await page.dblclick('#tree [data-pointer="/length"] .value');
+  await page.dblclick('#tree .row:not([hidden])[data-pointer="/length"] .value');
   assert.equal(await page.locator("#tree input").count(), 0);
   await page.dblclick(`${row} .value`);
   await page.waitForSelector(`${row} input:focus`);
@@ -596,13 +597,13 @@ test("a double click edits a value, and other clicks do not", async () => {
 test("an edit is applied when the field loses the focus", async () => {
   await open("blazingmq-properties.bin");
   await choose(2);
-  await page.click('#tree [data-pointer="/message/messages/0/queueId"]');
+  await page.click('#tree .row:not([hidden])[data-pointer="/message/messages/0/queueId"]');
   await page.keyboard.press("Enter");
   await page.fill("#tree input", "78");
   await page.click("#filter");
   await page.waitForSelector("#edited:not([hidden])");
   assert.equal(await page.evaluate(() => document.activeElement.id), "filter");
-  await eventually(async () => assert.equal(await page.textContent('#tree [data-pointer="/message/messages/0/queueId"] .value'), "78"));
+  await eventually(async () => assert.equal(await page.textContent('#tree .row:not([hidden])[data-pointer="/message/messages/0/queueId"] .value'), "78"));
   await page.click("#revert");
   await page.waitForSelector("#edited", { state: "hidden" });
 });
