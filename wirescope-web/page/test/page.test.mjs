@@ -72,6 +72,13 @@ async function field(pointer) {
 
 const selectedField = () => page.getAttribute("#tree .row.selected:not([hidden])", "data-pointer");
 
+/** Erases the text and the count of the current filter, so that a test cannot take them for those of the next one. */
+const eraseFilterTexts = () =>
+  page.evaluate(() => {
+    document.querySelector("#filter").value = "";
+    document.querySelector("#shown").textContent = "";
+  });
+
 /** Returns the numbers of the visible frames. */
 const numbers = () =>
   page.$$eval("#list .row:not([hidden])", (rows) => rows.map((row) => Number(row.querySelector(".number").textContent)).sort((a, b) => a - b));
@@ -269,8 +276,8 @@ test("clearing a filter stops it, and the error button shows frames with errors"
   await page.keyboard.press("Enter");
   await page.fill("#filter", "");
   await page.waitForTimeout(600);
+  await eventually(async () => assert.equal(await page.textContent("#shown"), ""));
   assert.equal(await page.getAttribute("#list", "aria-rowcount"), String(lines.length));
-  assert.equal(await page.textContent("#shown"), "");
 });
 
 test("a filter keeps the selected frame and its place", async () => {
@@ -346,14 +353,17 @@ test("a long text becomes a filter, and a condition is added to both sides of ||
 
 test("text in a MessageX message becomes a filter for text, even if it looks like bytes", async () => {
   const { mx } = await load();
-  const message = { version: 1, event: "MESSAGE_DELIVERED", payload: { raw: "cafe" } };
+  const message = { version: 1, event: "MESSAGE_DELIVERED", payload: { raw: "cafe", hex: "cafe", type: "CHAR", value: "cafe" } };
   await pick(page, "text.bin", Buffer.from(mx.encode({ type: "EVENT", message })));
   await eventually(async () => assert.equal(await page.textContent("#tree-title"), "Frame 1"));
   await page.press("#tree", "*");
-  await field("/message/payload/raw");
-  await page.keyboard.press("f");
-  assert.equal(await page.inputValue("#filter"), "payload.raw = cafe");
-  await eventually(async () => assert.equal(await page.textContent("#shown"), "1 of 1 shown"));
+  for (const name of ["raw", "hex", "value"]) {
+    await field(`/message/payload/${name}`);
+    await eraseFilterTexts();
+    await page.keyboard.press("f");
+    assert.equal(await page.inputValue("#filter"), `payload.${name} = cafe`);
+    await eventually(async () => assert.equal(await page.textContent("#shown"), "1 of 1 shown"));
+  }
 });
 
 test("every field can be used as a filter", async () => {
@@ -365,14 +375,13 @@ test("every field can be used as a filter", async () => {
       await page.keyboard.press("Home");
       const filters = new Set();
       for (let row = 0; row < count; row++, await page.focus("#tree"), await page.keyboard.press("ArrowDown")) {
-        // Otherwise the result of the previous filter would end the wait below.
-        await page.$eval("#shown", (shown) => shown.replaceChildren());
+        await eraseFilterTexts();
         // A click waits for the browser to draw, which takes much longer than the key.
         if (row === 0) await page.click("#tree .selected:not([hidden]) .funnel");
         else await page.keyboard.press("f");
         const filter = await page.inputValue("#filter");
-        // An empty list or object sets no new filter.
-        if (filters.has(filter)) continue;
+        // An empty list or object sets no filter.
+        if (filter === "") continue;
         await page.waitForFunction(() => / of |column/.test(document.querySelector("#shown").textContent + document.querySelector("#filter-error").textContent));
         assert.equal(await page.textContent("#filter-error"), "", filter);
         assert.ok(await page.locator(`#list .selected:not([hidden])`).count(), `${file}: ${filter}`);
@@ -393,6 +402,7 @@ test("the filter examples work", async () => {
   const examples = await page.locator("#filters .example").allTextContents();
   assert.ok(examples.length > 5);
   for (const [at, example] of examples.entries()) {
+    await eraseFilterTexts();
     if (at > 0) await page.click("#filter-help");
     await page.locator("#filters .example").nth(at).click();
     assert.equal(await page.inputValue("#filter"), example);
