@@ -11,7 +11,7 @@ use crate::tools;
 use crate::workspace::Workspace;
 
 /// The commit of the last release.
-const RELEASE: &str = "2f1d7c9cb21df05c3004ae994ec2408743590eb7";
+const RELEASE: &str = "0cc074023324194290619dcfd1a06e799b97f567";
 
 /// The crates that the release published.
 const PUBLISHED: [&str; 9] = [
