@@ -1,5 +1,6 @@
 //! The examples of the codecs, with the embedded broker.
 
+mod bmq_consumers;
 mod fila_cluster;
 mod mx_failed_ack;
 
