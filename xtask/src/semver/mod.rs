@@ -11,7 +11,7 @@ use crate::tools;
 use crate::workspace::Workspace;
 
 /// The commit of the last release.
-const RELEASE: &str = "0cc074023324194290619dcfd1a06e799b97f567";
+const RELEASE: &str = "5246c78713ae398e60e61b41a93a514629ff496d";
 
 /// The crates that the release published.
 const PUBLISHED: [&str; 9] = [
