@@ -5,6 +5,7 @@ mod confirmations;
 mod cost;
 mod driver;
 mod ending;
+mod failed_writes;
 mod isolation;
 mod leaving;
 mod lingering;
