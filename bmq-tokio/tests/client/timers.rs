@@ -76,6 +76,33 @@ async fn waits_double_up_to_their_limit_and_vary() {
     assert!(waits.len() == 12 && waits[6..].iter().any(|wait| *wait != waits[5]));
 }
 
+/// Returns the waits between the attempts of a client that finds no broker.
+async fn waits_in_an_outage(first: Duration, max: Duration) -> Vec<Duration> {
+    let broker = Scripted::default();
+    broker.change(|state| state.is_down = true);
+    let options = Options::new().backoff(first, max).retry_first_connection(true).max_reconnects(20);
+    broker.connect_unchanged(options).await.unwrap_err();
+    let waits: Vec<_> = broker.state().attempts.windows(2).map(|pair| pair[1] - pair[0]).collect();
+    assert_eq!(waits.len(), 20);
+    waits
+}
+
+#[tokio::test(start_paused = true)]
+async fn waits_that_start_at_zero_grow_to_their_limit() {
+    for first in [Duration::ZERO, Duration::from_nanos(1)] {
+        let waits = waits_in_an_outage(first, SECOND * 10).await;
+        assert!(waits[0] < SECOND / 100, "{waits:?}");
+        assert!(waits[14..].iter().all(|wait| (5..=10).contains(&wait.as_secs())), "{waits:?}");
+    }
+}
+
+#[tokio::test(start_paused = true)]
+async fn waits_stay_zero_if_that_is_their_limit() {
+    for first in [Duration::ZERO, SECOND] {
+        assert_eq!(waits_in_an_outage(first, Duration::ZERO).await, [Duration::ZERO; 20]);
+    }
+}
+
 #[tokio::test(start_paused = true)]
 async fn a_send_survives_a_silent_broker_and_refused_logins() {
     let (broker, client, producer, _) = with_messages(with_login(), 0).await;
