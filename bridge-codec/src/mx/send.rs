@@ -43,7 +43,7 @@ pub struct MxSender {
 /// | [`MxSender::exchange`] | `exchangeName` |
 /// | address, else the sender's routing key | `routingKey` |
 /// | payload | `message`: text, or base64 text if it is not UTF-8 or too long with its escapes, with the header `gobridge.payload-encoding` |
-/// | payload, if the header `mx.body-type` is `json` | `message`: that JSON value |
+/// | payload, if the header `mx.body-type` is `json` | `message`: that JSON value. A JSON string, invalid JSON, and JSON with space around it, such as a final line feed, are sent like any other payload, and the report names `mx.body-type` |
 /// | identity | header `gobridge.message-id` |
 /// | subject | header `gobridge.subject` |
 /// | other headers | `headers` of the same name: text, true/false, null, numbers, lists, maps. Times, NaN, infinities and whole numbers over 53 bits become text, as the broker would round the latter. Left out: bytes, texts with U+0000, `mx.*` and private headers |
