@@ -14,6 +14,7 @@ use tokio::task::JoinSet;
 use tokio::time::{Instant, sleep, sleep_until, timeout};
 
 use super::plan::{Ending, Load, Neighbour, Plan, Trouble};
+use crate::log::Log;
 use crate::scripted::{Fault, NODES, SECOND, Scripted};
 
 pub const URIS: [&str; 4] = ["bmq://d/0", "bmq://d/1", "bmq://d/2", "bmq://d/3"];
@@ -23,7 +24,8 @@ pub const DIALLING: Duration = Duration::from_millis(100);
 
 /// The number of messages after which a crowd stops.
 pub const CROWD_MESSAGES: usize = 500;
-const CROWD_TASKS: usize = 40;
+/// The number of tasks that send to each queue of a crowd.
+pub const CROWD_TASKS: usize = 40;
 
 /// All times are from the start of the run.
 #[derive(Default)]
@@ -39,7 +41,13 @@ pub struct Record {
     pub has_given_up: bool,
     /// True if the client was ready when the ending began.
     pub was_ready: bool,
+    /// True if the client has left a stalled node after that.
+    pub has_left_in_the_ending: bool,
+    /// The number of confirmations that `close` has reported as given up.
+    pub reported_confirmations: u64,
     pub closed_at: Duration,
+    /// The time at which a lone leader has passed a proof whose earlier attempt had timed out.
+    pub passed_old_proof_at: Option<Duration>,
     /// The messages of the cluster at the end, and the confirmations that a node has read.
     pub stored: BTreeSet<MessageGuid>,
     pub read_confirmations: BTreeSet<MessageGuid>,
@@ -134,7 +142,11 @@ pub async fn play(plan: &Plan) -> Record {
         world.record().has_given_up = matches!(*client.state().borrow(), State::Closed(_));
         world.record().was_ready = client.is_ready();
         tasks.shutdown().await;
-        end(plan, client, producers).await;
+        let log = Log::new();
+        if let Err(Error::Unfinished { confirmations, .. }) = end(plan, client, producers).await {
+            world.record().reported_confirmations = confirmations;
+        }
+        world.record().has_left_in_the_ending = log.count("leaving a node") > 0;
     };
     let all = async { tokio::join!(world.cause_troubles(plan), application, closing) };
     timeout(SECOND * 3600, all).await.expect("the client hangs");
@@ -144,17 +156,19 @@ pub async fn play(plan: &Plan) -> Record {
     let state = world.broker.state();
     record.stored = state.queues.values().flat_map(|queue| &queue.stored).map(|(guid, _)| *guid).collect();
     record.read_confirmations = state.read_confirmations.clone();
+    record.passed_old_proof_at = state.passed_old_proof_at.map(|time| time - world.start);
     assert_eq!(Arc::strong_count(&world.record), 1, "a receipt has no result");
     record
 }
 
-/// Ends the client. The results of its messages and confirmations show whether that went well.
-async fn end(plan: &Plan, client: Client, producers: Vec<Producer>) {
+/// Ends the client. The results of its messages and confirmations show whether that went well. Returns the result of `close`,
+/// if the ending calls it.
+async fn end(plan: &Plan, client: Client, producers: Vec<Producer>) -> Result<(), Error> {
     match plan.ending {
         Ending::Close => {}
         Ending::Drain => drop(client.drain().await),
         Ending::FlushAndClose => drop(client.flush().await),
-        Ending::DropEverything => return,
+        Ending::DropEverything => return Ok(()),
         Ending::CloseQueues => {
             let closes = producers.iter().cloned().map(|producer| async move { producer.close().await });
             closes.collect::<JoinSet<()>>().join_all().await;
@@ -164,7 +178,7 @@ async fn end(plan: &Plan, client: Client, producers: Vec<Producer>) {
             sleep(SECOND * 500).await;
         }
     }
-    let _ = client.close().await;
+    client.close().await
 }
 
 impl World {
