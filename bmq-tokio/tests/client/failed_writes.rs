@@ -132,6 +132,27 @@ async fn an_acknowledgement_that_arrives_before_a_write_fails_is_the_result() {
 }
 
 #[tokio::test(start_paused = true)]
+async fn bytes_that_are_read_after_a_failed_write_do_not_prove_a_confirmation() {
+    let (broker, faults, client) = connect(Options::new()).await;
+    let (producer, mut consumer) = client.open(A).await.unwrap();
+    producer.send("job").await.unwrap();
+    let job = consumer.receive().await.unwrap();
+    faults.lock().unwrap().reads = Reads::FollowTheFailure;
+    let receipt = producer.post(&[], "result").await.unwrap();
+    sleep(SECOND / 10).await;
+    broker.change(|state| state.is_frozen = true);
+    job.confirm();
+    sleep(SECOND / 10).await;
+    faults.lock().unwrap().writes = Writes::Wait(None);
+    broker.go_down().await;
+
+    let (result, ()) = tokio::join!(client.drain(), fail_the_write(&faults));
+    assert!(matches!(result, Err(Error::Unfinished { confirmations: 1, .. })), "{result:?}");
+    assert!(broker.state().read_confirmations.is_empty());
+    receipt.await.unwrap();
+}
+
+#[tokio::test(start_paused = true)]
 async fn the_client_reconnects_and_repeats_unwritten_confirmations_whatever_it_reads() {
     for reads in [Reads::FollowTheFailure, Reads::StaySilent, Reads::NeverEnd(0)] {
         let (broker, faults, client) = connect(Options::new()).await;
