@@ -82,9 +82,10 @@ fn may_give_up_work(plan: &Plan, record: &Record, now: Duration) -> bool {
     // A drain and a flush also wait through an outage.
     let ends_in_an_outage = !matches!(plan.ending, Ending::Drain | Ending::FlushAndClose);
     // A queue that closes waits only for one answer to its reopen. Dropping all handles closes the queues before the client.
-    let closes_queues =
-        matches!(plan.ending, Ending::CloseQueues | Ending::DropQueues | Ending::DropEverything)
-            && now >= plan.ends_at;
+    let drops_unrestored_queues = plan.ending == Ending::DropEverything && !record.was_ready;
+    let closes_queues = (matches!(plan.ending, Ending::CloseQueues | Ending::DropQueues)
+        || drops_unrestored_queues)
+        && now >= plan.ends_at;
     record.has_given_up
         || (closes_queues && has_passed(options.request_timeout, last_login, now))
         || (may_have_closed && (has_had_outage || options.prove_quorum == Some(true)))
