@@ -58,7 +58,8 @@ pub enum Error {
         /// The number of messages that were never sent, or never acknowledged.
         sends: u64,
         /// The number of confirmations that were never written, or that were written to a connection that was lost
-        /// during the drain. The broker may deliver their messages again.
+        /// during the drain. The broker may deliver their messages again. The page of [`drain`](crate::Client::drain) says
+        /// which earlier confirmations may not be counted.
         confirmations: u64,
         /// The number of received messages for which [`drain`](crate::Client::drain) could not wait.
         in_work: u64,

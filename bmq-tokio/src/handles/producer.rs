@@ -140,7 +140,8 @@ impl Producer {
     /// Closes the queue for all its handles, after its messages have their results.
     ///
     /// Messages that get no acknowledgement within [`close_timeout`](crate::Options::close_timeout) fail. If you still hold their
-    /// receipts, only these tell you.
+    /// receipts, only these tell you. If the broker has not restored the queue yet, they can already fail after one
+    /// [`request_timeout`](crate::Options::request_timeout).
     pub async fn close(&self) {
         self.0.close().await;
     }
