@@ -11,7 +11,7 @@ use crate::tools;
 use crate::workspace::Workspace;
 
 /// The commit of the last release.
-const RELEASE: &str = "5246c78713ae398e60e61b41a93a514629ff496d";
+const RELEASE: &str = "0a2b02cd48d190782972855f7ca621cff34d93bc";
 
 /// The crates that the release published.
 const PUBLISHED: [&str; 9] = [
