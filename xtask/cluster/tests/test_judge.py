@@ -134,12 +134,12 @@ class Repetition(unittest.TestCase):
         self.assertEqual(self.judge(Trouble("no leader"), Trouble("no leader")), ["leader-killed: no result in two runs"])
 
     def test_a_double_failure_has_a_result_only_if_a_client_met_the_lone_leader(self):
-        name = "leader-cut-off-and-refused-once"
         met = run_with({OURS: record(stored=[])})
-        self.assertEqual(self.judge(run_with({}), met, name=name), [])
-        self.assertEqual(self.judge(run_with({}), run_with({}), name=name), [f"{name}: no result in two runs"])
-        (fault,) = self.judge(run_with({PROVER: record(stored=[])}), met, name=name)
-        self.assertIn("lost 100 messages", fault)
+        for name in ("leader-cut-off-and-refused-once", "leader-cut-off-twice"):
+            self.assertEqual(self.judge(run_with({}), met, name=name), [])
+            self.assertEqual(self.judge(run_with({}), run_with({}), name=name), [f"{name}: no result in two runs"])
+            (fault,) = self.judge(run_with({PROVER: record(stored=[])}), met, name=name)
+            self.assertIn("lost 100 messages", fault)
 
     def test_only_a_client_on_the_lone_leader_may_wait_longer_in_a_double_failure(self):
         on_lone_leader = waiting(70)
