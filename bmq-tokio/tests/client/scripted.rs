@@ -62,8 +62,6 @@ pub struct Queue {
     pub unmatched: Option<&'static str>,
     pub opens: usize,
     pub closes: usize,
-    /// True once a client has dropped a connection without closing this queue. It does so if a proof times out.
-    pub was_abandoned: bool,
 }
 
 impl Queue {
@@ -105,8 +103,6 @@ pub struct State {
     pub cut_off: BTreeSet<usize>,
     /// A leader whose outgoing links have failed. It still gets the messages of the nodes in `cut_off`.
     pub lone_leader: Option<usize>,
-    /// The first time at which that leader has passed a proof because its queue was left from an attempt that timed out.
-    pub passed_old_proof_at: Option<Instant>,
     /// True if a leader acknowledges a message before another node has it.
     pub is_eventual: bool,
     /// The number of confirmations that have come before any subscription. A replica discards those.
@@ -313,10 +309,7 @@ impl Scripted {
                 biased;
                 _ = changed.changed() => {}
                 len = reader.read(connection.input.space()), if !is_frozen => match len? {
-                    0 => {
-                        connection.handles.values().for_each(|open| self.state().queue(&open.uri).was_abandoned = true);
-                        return Ok(());
-                    }
+                    0 => return Ok(()),
                     len => received = len,
                 },
                 len = writer.write(&unsent), if may_write && !unsent.is_empty() => {
@@ -548,10 +541,6 @@ impl Connection {
                 _ => {
                     queue.exists = true;
                     self.output.accept_with(request, &options);
-                    if is_lone_leader && uri.contains("/quorum-") && queue.was_abandoned && queue.closes == 0
-                    {
-                        state.passed_old_proof_at.get_or_insert(Instant::now());
-                    }
                 }
             }
         }

@@ -38,16 +38,11 @@ fn in_a_row(attempts: &[Attempt], has_failed: impl Fn(&Attempt) -> bool) -> u32 
 }
 
 fn an_acknowledged_message_is_stored(plan: &Plan, record: &Record) {
-    let lone_leader = plan.troubles.iter().find(|(trouble, _)| *trouble == Trouble::LoneLeader);
-    if lone_leader.is_some() && !plan.options.proves_quorum() {
+    let has_lone_leader = plan.troubles.iter().any(|(trouble, _)| *trouble == Trouble::LoneLeader);
+    if has_lone_leader && !plan.options.proves_quorum() {
         return;
     }
-    // After a timeout, the next proof has the same name. If the cluster has created that queue meanwhile, a lone leader passes.
-    let unproven = record.passed_old_proof_at.zip(lone_leader).map(|(start, (_, time))| start..=time.end);
     for message in &record.messages {
-        if unproven.as_ref().is_some_and(|time| time.contains(&message.end)) {
-            continue;
-        }
         assert!(message.result.iter().all(|guid| record.stored.contains(guid)), "lost with Ok: {message:?}");
     }
 }

@@ -46,8 +46,6 @@ pub struct Record {
     /// The number of confirmations that `close` has reported as given up.
     pub reported_confirmations: u64,
     pub closed_at: Duration,
-    /// The time at which a lone leader has passed a proof whose earlier attempt had timed out.
-    pub passed_old_proof_at: Option<Duration>,
     /// The messages of the cluster at the end, and the confirmations that a node has read.
     pub stored: BTreeSet<MessageGuid>,
     pub read_confirmations: BTreeSet<MessageGuid>,
@@ -156,7 +154,6 @@ pub async fn play(plan: &Plan) -> Record {
     let state = world.broker.state();
     record.stored = state.queues.values().flat_map(|queue| &queue.stored).map(|(guid, _)| *guid).collect();
     record.read_confirmations = state.read_confirmations.clone();
-    record.passed_old_proof_at = state.passed_old_proof_at.map(|time| time - world.start);
     assert_eq!(Arc::strong_count(&world.record), 1, "a receipt has no result");
     record
 }
