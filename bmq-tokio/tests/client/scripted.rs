@@ -60,6 +60,8 @@ pub struct Queue {
     pub exists: bool,
     /// The payload that no subscription of the domain matches. A leader acknowledges it at once, and drops it.
     pub unmatched: Option<&'static str>,
+    /// The number of deliveries to any client.
+    pub deliveries: usize,
     pub opens: usize,
     pub closes: usize,
 }
@@ -550,7 +552,7 @@ impl Connection {
 
 impl Open {
     /// Stops at the limit, and resumes at 80 % of it, as the real broker does. A broadcast knows no limit.
-    fn deliver(&mut self, handle: Handle, queue: &Queue, output: &mut Output) {
+    fn deliver(&mut self, handle: Handle, queue: &mut Queue, output: &mut Output) {
         let Some(subscription) = &self.subscription else { return };
         let limit = usize::try_from(subscription.max_unconfirmed_messages).unwrap();
         self.is_full = limit == 0 || (self.is_full && self.unconfirmed.len() > limit * 4 / 5);
@@ -566,6 +568,7 @@ impl Open {
                     bytes[7] |= 0x20;
                 }
                 output.deliver(&to, &PutMessage::decode(&bytes).unwrap()).unwrap();
+                queue.deliveries += 1;
                 self.unconfirmed.insert(*guid);
                 self.is_full = self.unconfirmed.len() >= limit;
             }
