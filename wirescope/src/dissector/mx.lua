@@ -102,24 +102,16 @@ protocol("mx", "MessageX", function(proto)
         end
     end
 
-    -- Returns a name or value in lower case, if it contains only ASCII characters and no escapes.
-    local function plain(text)
-        local unescaped = text:gsub("\\u00([0-7]%x)", function(digits)
-            return string.char(tonumber(digits, 16))
-        end)
-        return unescaped:lower()
-    end
-
     -- Returns true if a message contains a password: AUTH, and any other with a member `password`.
     local function has_password(text)
         local found = false
         members(text, 1, function(name, from, to)
-            name = plain(name)
+            name = unescape(name):lower()
             local is_name = name == "command" or name == "event"
-            found = found or name == "password" or is_name and plain(text:sub(from, to - 1)) == '"auth"'
+            found = found or name == "password" or is_name and unescape(text:sub(from, to - 1)):lower() == '"auth"'
             if text:sub(from, from) == "{" then
                 members(text, from, function(inner)
-                    found = found or plain(inner) == "password"
+                    found = found or unescape(inner):lower() == "password"
                 end)
             end
         end)

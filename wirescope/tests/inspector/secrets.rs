@@ -339,6 +339,77 @@ fn slow_hides_credentials_at_the_start_or_end_of_a_stream() {
     }
 }
 
+/// Returns the events in JSON and in BER that answer an admin command with this text.
+fn admin_answers(text: &str) -> [Vec<u8>; 2] {
+    ["JSON", "BER"].map(|encoding| {
+        let line = json!({ "protocol": "bmq", "type": "CONTROL", "message": { "encoding": encoding,
+            "control": { "rId": 1, "adminCommandResponse": { "text": text } } } });
+        Encoder::new().encode(line.as_object().unwrap()).unwrap()
+    })
+}
+
+#[test]
+fn escapes_in_an_admin_text_hide_a_credential_and_nothing_else() {
+    for (text, is_secret) in [
+        (r#"{"pass\u0077ord":"VALUE"}"#, true),
+        (r#"{"t\u006Fken":"VALUE"}"#, true),
+        (r#"{"secret":"x","pass\u005cu0077ord":"VALUE"}"#, true),
+        (r"{\u0022secret\u0022:\u0022VALUE\u0022}", true),
+        (r#"{\"secret\":\n\"VALUE\"}"#, true),
+        (r"password\t\u003d\rVALUE", true),
+        (r"x\nidentity = VALUE", true),
+        (r"C:\\tok\u0065n = VALUE", true),
+        (r#"{"fr\u0075it":"K\u00f6ln\tVALUE"}"#, false),
+        (r"C:\users\u12 VALUE \", false),
+        (r#"{\"intVal\": 7\r\n, \"secret\": \"x\", \"key\": \"VALUE\"}"#, false),
+    ] {
+        let mut text = text.replace("VALUE", MARKER);
+        for depth in 0..if is_secret { 11 } else { 4 } {
+            for event in admin_answers(&text) {
+                let shown = output(&event, &Options::default());
+                if is_secret {
+                    check(&shown, &format!("depth {depth}"));
+                } else {
+                    assert!(shown.contains(MARKER), "{shown}");
+                }
+            }
+            text = json!({ "response": text }).to_string();
+        }
+    }
+}
+
+#[test]
+fn an_admin_text_with_endless_levels_of_escapes_is_hidden() {
+    // Each level resolves only the first escape, so a search of all levels would take quadratic time.
+    let text = format!(r"pass\{}u0077ord = {MARKER}", "u005c".repeat(20_000));
+    let [_, event] = admin_answers(&text);
+    check(&output(&event, &Options::default()), "admin text");
+}
+
+#[test]
+fn escapes_in_the_names_of_members_reveal_no_credential() {
+    let data = base64(MARKER.as_bytes());
+    let request = format!(r#"{{"\u0061uthenticationRequest":{{"mechanism":"BASIC","d\u0061ta":"{data}"}}}}"#);
+    let admin = format!(r#"{{"rId":1,"\u0061dminCommand":{{"c\u006Fmmand":"token = {MARKER}"}}}}"#);
+    let command = |members: &str| {
+        mx(&format!(r#"{{"version":1,"type":"COMMAND","requestId":"r",{members}:"{MARKER}"}}}}"#))
+    };
+    for (protocol, frame) in [
+        (Protocol::Bmq, bmq([0x4F, 2, 0x20, 0], request.as_bytes())),
+        (Protocol::Bmq, bmq([0x41, 2, 0x20, 0], request.as_bytes())),
+        (Protocol::Bmq, bmq([0x41, 2, 0x20, 0], admin.as_bytes())),
+        (Protocol::Mx, command(r#""c\u006Fmmand":"\u0041UTH","p\u0061yload":{"key""#)),
+        (Protocol::Mx, command(r#""command":"CONNECT","payload":{"passw\u006Frd""#)),
+    ] {
+        let mut damaged = frame.clone();
+        damaged[frame.iter().rposition(|byte| *byte == b'}').unwrap()] = b'!';
+        for options in ways(protocol) {
+            check(&output(&frame, &options), &frame.escape_ascii().to_string());
+            check(&output(&damaged, &options), &damaged.escape_ascii().to_string());
+        }
+    }
+}
+
 /// Returns a capture with the stream in both directions, in segments. The segments in `lost` are left out.
 fn capture(bytes: &[u8], size: usize, lost: &[usize]) -> Vec<u8> {
     let mut capture = Capture::new();

@@ -3,7 +3,7 @@
 //! `BROKERCONFIG DUMP` prints the settings of authenticators. The text is JSON, which may be a string inside other JSON,
 //! or lines of `name = value`.
 
-use bmq_codec::schema::{ControlChoice, ControlMessage, Schema};
+use super::HIDDEN;
 
 /// Members that contain a setting of a plugin, or the credential for anonymous clients.
 const NAMES: [&str; 5] = ["stringval", "intval", "longval", "doubleval", "identity"];
@@ -11,8 +11,32 @@ const NAMES: [&str; 5] = ["stringval", "intval", "longval", "doubleval", "identi
 /// The ends of other names that announce a credential.
 const ENDINGS: [&str; 3] = ["password", "secret", "token"];
 
+/// The number of levels of escapes that are searched. Without a limit, `\u005cu005c…` would take quadratic time.
+const MAX_LEVELS: usize = 8;
+
 /// Returns the text with `*` for each byte of a credential, or `None` if it contains none.
+///
+/// The whole text is masked if a credential appears only after escapes are resolved, or if they have too many levels.
 pub(super) fn mask(text: &[u8]) -> Option<Vec<u8>> {
+    let masked = mask_values(text);
+    let mut level = masked.as_deref().unwrap_or(text).to_vec();
+    for _ in 0..MAX_LEVELS {
+        let inner = unescape(&level);
+        if inner == level {
+            return masked;
+        }
+        // A value that is masked already can only gain white space, such as the `\r` at the end of its line.
+        let is_new = |(masked, byte): (u8, &u8)| masked != *byte && !byte.is_ascii_whitespace();
+        if mask_values(&inner).is_some_and(|masked| masked.into_iter().zip(&inner).any(is_new)) {
+            break;
+        }
+        level = inner;
+    }
+    Some(vec![HIDDEN; text.len()])
+}
+
+/// Masks the values whose names are written without escapes.
+fn mask_values(text: &[u8]) -> Option<Vec<u8>> {
     let (mut masked, mut at) = (None, 0);
     while at < text.len() {
         let len = text[at..].iter().take_while(|byte| byte.is_ascii_alphabetic()).count();
@@ -22,19 +46,33 @@ pub(super) fn mask(text: &[u8]) -> Option<Vec<u8>> {
             && let Some((rest, len @ 1..)) = value(&text[at..])
         {
             at = text.len() - rest.len() + len;
-            masked.get_or_insert_with(|| text.to_vec())[at - len..at].fill(super::HIDDEN);
+            masked.get_or_insert_with(|| text.to_vec())[at - len..at].fill(HIDDEN);
         }
     }
     masked
 }
 
-/// Returns the text of a JSON string as its line shows it. It uses the codec's reader, which also accepts invalid UTF-8.
-pub(super) fn unescape(text: &[u8]) -> Option<Vec<u8>> {
-    let json = [br#"{"adminCommand":{"command":""#, text, br#""}}"#].concat();
-    match ControlMessage::from_json(&json, &mut Vec::new()).ok()?.choice {
-        ControlChoice::AdminCommand(admin) => Some(admin.command.as_bytes().to_vec()),
-        _ => None,
+/// Resolves one level of JSON's escapes, as far as the search needs it. Characters outside ASCII become `?`.
+fn unescape(mut text: &[u8]) -> Vec<u8> {
+    let mut resolved = Vec::with_capacity(text.len());
+    loop {
+        let (byte, rest) = match text {
+            [] => return resolved,
+            [b'\\', byte @ (b'\\' | b'"' | b'/'), rest @ ..] => (*byte, rest),
+            [b'\\', b'n', rest @ ..] => (b'\n', rest),
+            [b'\\', b'b' | b'f' | b'r' | b't', rest @ ..] => (b' ', rest),
+            [byte, rest @ ..] => unicode_escape(text).unwrap_or((*byte, rest)),
+        };
+        resolved.push(byte);
+        text = rest;
     }
+}
+
+/// Returns the character of a leading `\uXXXX`, and the text after it.
+fn unicode_escape(text: &[u8]) -> Option<(u8, &[u8])> {
+    let (digits, rest) = text.strip_prefix(br"\u")?.split_at_checked(4)?;
+    let code = digits.iter().try_fold(0, |code, digit| Some(code << 4 | char::from(*digit).to_digit(16)?))?;
+    Some((u8::try_from(code).ok().filter(u8::is_ascii).unwrap_or(b'?'), rest))
 }
 
 fn is_sensitive(word: &[u8]) -> bool {

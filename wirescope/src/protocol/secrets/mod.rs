@@ -72,8 +72,7 @@ impl<'a> Secrets<'a> {
 
     /// Returns true if the bytes of a text contain credentials. In a JSON event, they still have their escapes.
     pub(super) fn hides_text(&self, at: FieldRef, text: &[u8]) -> bool {
-        at.message.starts_with("AdminCommand")
-            && (self.masks(text) || admin::unescape(text).is_some_and(|text| self.masks(&text)))
+        at.message.starts_with("AdminCommand") && self.masks(text)
     }
 
     /// Returns true if [`mask`](Self::mask) changes the text of an admin command or its answer.
