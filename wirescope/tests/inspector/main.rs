@@ -22,6 +22,7 @@ mod messages;
 mod mx;
 mod pairing;
 mod partial;
+mod payloads;
 mod pcap;
 mod program;
 mod proxy;
