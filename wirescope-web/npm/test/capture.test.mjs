@@ -1,4 +1,5 @@
 import assert from "node:assert/strict";
+import { readFileSync } from "node:fs";
 import { before, describe, test } from "node:test";
 import { Capture, Mark, load, parse } from "broker-codecs";
 import { captures, streams, wirescope } from "./fixtures.mjs";
@@ -122,6 +123,13 @@ test("filters find frames, and errors contain the position", () => {
   assert.deepEqual([...made.matches(filter, 3, 5)], [3, 4]);
   filter.free();
   assert.throws(() => made.filter("type ="), /column/);
+});
+
+test("a filter searches the payloads of MessageX", () => {
+  const made = capture(readFileSync(new URL("../../../testdata/mx/live/example.pcap", import.meta.url)));
+  const filter = made.filter('payload contains "coffee"');
+  assert.equal(made.matches(filter).length, 2);
+  filter.free();
 });
 
 test("notes contain the detected format, and hex dumps are read", () => {

@@ -105,8 +105,8 @@ async function read(files: Blob[], name: string, view: View, focus: boolean): Pr
   clearOverview("Reading… The frames are listed as they are read.");
   messages.close("The messages are known when the whole capture is read.");
   byId("file").textContent = plain(name);
-  byId("file").title = name;
-  document.title = `${name} · wirescope`;
+  byId("file").title = plain(name);
+  document.title = `${plain(name)} · wirescope`;
   notes.clear();
   filter.clear();
   byId<HTMLInputElement>("find").value = "";
@@ -381,7 +381,7 @@ function changed(frame: number, detail: Detail, marks: number): void {
 
 function showEditError(text: string): void {
   byId("edit-error").hidden = text === "";
-  byId("edit-error").textContent = text;
+  byId("edit-error").textContent = plain(text);
 }
 
 async function save(): Promise<void> {

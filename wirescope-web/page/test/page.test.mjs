@@ -366,6 +366,82 @@ test("text in a MessageX message becomes a filter for text, even if it looks lik
   }
 });
 
+/** Opens a MessageX event with this payload, and an empty one. */
+async function openPayload(payload, name = "text.bin") {
+  const { mx } = await load();
+  const frames = [payload, {}].map((payload) => mx.encode({ type: "EVENT", message: { version: 1, event: "E", payload } }));
+  await pick(page, name, Buffer.concat(frames));
+  await eventually(async () => assert.equal(await page.textContent("#tree-title"), "Frame 1"));
+  await page.press("#tree", "*");
+}
+
+/** Texts, and how the page shows them. */
+const TEXTS = [
+  ["one\r\ntwo", "one\\u{d}\\u{a}two"],
+  ["a\u202eb", "a\\u{202e}b"],
+  ["Köln 日本語 🎉", "Köln 日本語 🎉"],
+  ["C:\\users\\new", "C:\\users\\new"],
+];
+
+test("names and values are escaped only where they could mislead, and still become filters", async () => {
+  for (const [text, shown] of TEXTS) {
+    await openPayload({ [text]: text });
+    await field(`/message/payload/${text}`);
+    const row = page.locator("#tree .row.selected:not([hidden])");
+    assert.deepEqual(await row.locator(".name, .value").allTextContents(), [shown, shown]);
+    await eraseFilterTexts();
+    await row.locator(".funnel").click();
+    await eventually(async () => assert.equal(await page.textContent("#shown"), "1 of 2 shown"));
+  }
+});
+
+test("the name of a file is escaped, also in the title", async () => {
+  await openPayload({}, "Köln\u202e.bin");
+  assert.equal(await page.title(), "Köln\\u{202e}.bin · wirescope");
+  assert.equal(await page.getAttribute("#file", "title"), "Köln\\u{202e}.bin");
+});
+
+test("the error of an edit escapes the name of a member", async () => {
+  await openPayload({ "a\u202eb": 1, password: "x" });
+  await field("/message/event");
+  await page.keyboard.press("Enter");
+  await page.fill("#tree input", "F");
+  await page.keyboard.press("Enter");
+  await eventually(async () => assert.match(await page.textContent("#edit-error"), /a\\u\{202e\}b/));
+});
+
+test("the editor keeps every character that the user does not change", async () => {
+  for (const [text, shown] of [...TEXTS, ["\\u{41}", "\\u{5c}u{41}"]]) {
+    await openPayload({ text });
+    await field("/message/payload/text");
+    await page.keyboard.press("Enter");
+    await page.waitForSelector("#tree input:focus");
+    await page.click("#filter");
+    await page.press("#tree", "Enter");
+    await page.waitForSelector("#tree input:focus");
+    const offered = await page.inputValue("#tree input");
+    await page.keyboard.press("Enter");
+    await eventually(async () => assert.equal(await page.textContent("#edit-error"), "This does not change the bytes."));
+    assert.ok(await page.isHidden("#edited"), shown);
+    assert.equal(offered, shown);
+
+    await page.keyboard.press("Enter");
+    await page.fill("#tree input", `${offered}!`);
+    await page.keyboard.press("Enter");
+    const download = page.waitForEvent("download");
+    await page.click("#save");
+    assert.equal(linesOf(readFileSync(await (await download).path()))[0].message.payload.text, `${text}!`);
+    await page.click("#revert");
+    await page.waitForSelector("#edited", { state: "hidden" });
+  }
+});
+
+test("a filter searches the payloads of MessageX", async () => {
+  await pick(page, "example.pcap", readFileSync(new URL("../../../testdata/mx/live/example.pcap", import.meta.url)));
+  await page.fill("#filter", 'payload contains "coffee"');
+  await eventually(async () => assert.match(await page.textContent("#shown"), /^2 of \d+ shown$/));
+});
+
 test("every field can be used as a filter", async () => {
   for (const file of ["blazingmq-properties.bin", "fila-messages.bin", "messagex.bin", "fila-errors.bin"]) {
     await open(file);
