@@ -343,6 +343,9 @@ impl<S: Session> Connection<S> {
         }
         if news.read_len > 0 && self.is_open() {
             self.session_time = self.session_time.max(news.read_at);
+            // The application may have sent requests since it reported this read. With `received`, their
+            // timeouts would start at the time of the read, and their bytes could end the session for
+            // `max_unsent`.
             self.session.received_earlier(&mut self.input, news.read_len, self.session_time);
             self.has_events = true;
             self.timers = self.timers_after_read(news.read_len);
