@@ -24,6 +24,9 @@ pub trait Buffer {
     ///
     /// # Errors
     /// If the buffer cannot grow that far: the number of bytes that still fit.
+    ///
+    /// # Panics
+    /// A `Vec` or `BytesMut` returns no error. If it cannot grow, it panics or aborts, as its own `reserve` does.
     fn reserve(&mut self, additional: usize) -> Result<(), usize>;
 
     /// Removes all bytes after the first `len`.
