@@ -11,7 +11,7 @@ use crate::tools;
 use crate::workspace::Workspace;
 
 /// The commit of the last release.
-const RELEASE: &str = "0a2b02cd48d190782972855f7ca621cff34d93bc";
+const RELEASE: &str = "39980a823f1b39b2fdd5250a4a46311a3cc983bf";
 
 /// The crates that the release published.
 const PUBLISHED: [&str; 9] = [
