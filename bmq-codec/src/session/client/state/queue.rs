@@ -149,6 +149,9 @@ pub(crate) enum Request {
     Change,
     /// A configuration that nobody wants any more. Its answer only says that the broker is responsive again.
     Obsolete,
+    /// A `Change` without subscriptions that was pending at the close. `Stop` follows only if it fails, because a replica
+    /// answers a second such request at once, and the queue would close while the leader still delivers.
+    EarlyStop,
     /// Removes all subscriptions before the queue is closed.
     Stop,
     Close,
@@ -193,7 +196,9 @@ impl Queue {
 
     /// Marks a pending configuration as no longer wanted.
     pub(crate) const fn give_up_configuration(&mut self) {
-        if let Some((_, request @ (Request::Subscribe | Request::Change))) = &mut self.remote.request {
+        if let Some((_, request @ (Request::Subscribe | Request::Change | Request::EarlyStop))) =
+            &mut self.remote.request
+        {
             *request = Request::Obsolete;
             self.remote.stream = Stream::Stale;
         }
@@ -204,9 +209,15 @@ impl Queue {
         matches!(self.remote, Remote { stage: Stage::Ready, request: Some((_, Request::Change)), .. })
     }
 
+    /// Returns the id of the pending request if that removes all subscriptions of the open queue.
+    pub(crate) fn early_stop(&self) -> Option<i32> {
+        let (id, _) = self.remote.request?;
+        (self.is_changing() && self.change.as_ref().is_some_and(Vec::is_empty)).then_some(id)
+    }
+
     /// Returns true while the broker owes an answer to a step of closing.
     pub(crate) const fn is_closing(&self) -> bool {
-        matches!(self.remote.request, Some((_, Request::Stop | Request::Close)))
+        matches!(self.remote.request, Some((_, Request::EarlyStop | Request::Stop | Request::Close)))
     }
 
     /// Returns true if the application has had the queue, and waits until it is open again.

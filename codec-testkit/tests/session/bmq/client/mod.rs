@@ -1,5 +1,6 @@
 //! The client's side of a session, tested with recorded brokers and with a scripted one.
 
+mod closing;
 mod contract;
 mod laws;
 mod long;
