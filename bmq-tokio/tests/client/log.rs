@@ -12,7 +12,8 @@ use tracing::span::{Attributes, Id, Record};
 use tracing::{Event, Metadata, Subscriber};
 
 use crate::nodes::{cut_off, leaving};
-use crate::scripted::{A, B, Fault, SECOND, with_jobs, with_messages};
+use crate::scripted::{A, B, Fault, SECOND, Scripted, with_jobs, with_messages};
+use crate::soon;
 
 pub const UNHEARD: &str = "a send failed, and its receipt was dropped";
 
@@ -216,4 +217,25 @@ async fn a_drop_that_fills_the_limit_is_logged_and_wakes_the_consumer() {
     sleep(SECOND).await;
     assert!(waiting.is_finished() && matches!(waiting.await, Ok(Err(Error::Stalled(1)))));
     assert_eq!(log.count("fill the limit"), 1);
+}
+
+#[tokio::test]
+async fn several_addresses_without_a_choice_about_the_proof_give_one_warning() {
+    let cases = [
+        (Options::new(), 2, 1),
+        (Options::new(), 1, 0),
+        (leaving(), 2, 0),
+        (Options::new().prove_quorum(true), 2, 0),
+        (Options::new().prove_quorum(false), 2, 0),
+    ];
+    for (options, count, warnings) in cases {
+        let log = Log::new();
+        let broker = Scripted::default();
+        let addresses = [broker.listen(0).await, broker.listen(1).await];
+        let client = options.connect_any(&addresses[..count]).await.unwrap();
+        assert_eq!(log.count("set prove_quorum"), warnings);
+        broker.change(|state| state.cuts += 1);
+        soon(client.state().wait_for(|_| client.counters().reconnects > 0)).await.unwrap();
+        assert_eq!(log.count("set prove_quorum"), warnings);
+    }
 }
