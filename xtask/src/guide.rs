@@ -82,8 +82,9 @@ impl Drop for Program {
 
 /// Checks that all code of the guide compiles without a warning, and that its programs print the shown output.
 pub(crate) fn check(ws: &Workspace) -> Result<()> {
-    // The guide's port may be in use.
-    let address = TcpListener::bind("127.0.0.1:0")?.local_addr()?.to_string();
+    // The guide's port may be in use. The system assigns none of these, so the port stays free while the server is down.
+    let mut addresses = (19_000..20_000).map(|port| format!("127.0.0.1:{port}"));
+    let address = addresses.find(|address| TcpListener::bind(address).is_ok()).context("no port is free")?;
     let blocks = blocks(&fs::read_to_string(ws.root.join("docs/embedding.md"))?.replace(ADDRESS, &address));
     let folder = tempfile::tempdir()?;
     write_crate(ws, &blocks, folder.path())?;

@@ -3,8 +3,10 @@
 use serde_json::Value;
 use std::io::{BufRead, BufReader, Write};
 use std::net::{TcpListener, TcpStream};
+use std::ops::Range;
 use std::path::Path;
 use std::process::{Child, ChildStdout, Command, Stdio};
+use std::sync::Mutex;
 use std::time::{Duration, Instant};
 use std::{env, thread};
 
@@ -45,9 +47,12 @@ impl Running {
     }
 }
 
-/// Returns a port that is not in use.
+/// Returns a port that is not in use, and that this process has not returned before.
+///
+/// It is below the range from which the system assigns ports, so no other socket gets it before a program listens on it.
 pub fn free_port() -> u16 {
-    TcpListener::bind(("127.0.0.1", 0)).unwrap().local_addr().unwrap().port()
+    static PORTS: Mutex<Range<u16>> = Mutex::new(18_000..19_000);
+    PORTS.lock().unwrap().find(|port| TcpListener::bind(("127.0.0.1", *port)).is_ok()).unwrap()
 }
 
 /// Returns a command for the Python that has the packages.

@@ -3,8 +3,9 @@
 use assert_cmd::Command;
 use codec_testkit::fixtures::read_testdata;
 use serde_json::Value;
+use socket2::{Domain, Socket, Type};
 use std::io::{BufRead, BufReader, Read, Write};
-use std::net::{Shutdown, TcpListener, TcpStream};
+use std::net::{Shutdown, SocketAddr, TcpListener, TcpStream};
 use std::process::{Child, Stdio};
 use std::sync::mpsc;
 use std::thread::{self, JoinHandle};
@@ -166,16 +167,27 @@ fn delays_both_directions() {
 }
 
 #[test]
-fn continues_after_a_failure_of_server_or_client() {
-    // The listener is dropped, so connections to this address fail.
-    let address = TcpListener::bind("127.0.0.1:0").unwrap().local_addr().unwrap().to_string();
-    let mut proxy = Proxy::start(&address, &["--limit", "1"]);
-    assert!(proxy.exchange(b"x").is_empty());
-    let mut note = String::new();
-    proxy.notes.read_line(&mut note).unwrap();
-    assert!(note.contains(&format!("cannot connect to {address}: ")), "{note}");
+fn continues_after_a_failure_of_the_server() {
+    // A connected socket refuses other connections, and no other test can take its port.
+    let listener = TcpListener::bind("127.0.0.1:0").unwrap();
+    let socket = Socket::new(Domain::IPV4, Type::STREAM, None).unwrap();
+    socket.bind(&SocketAddr::from(([127, 0, 0, 1], 0)).into()).unwrap();
+    socket.connect(&listener.local_addr().unwrap().into()).unwrap();
+    let address = socket.local_addr().unwrap().as_socket().unwrap().to_string();
 
-    let listener = TcpListener::bind(&address).unwrap();
+    let mut proxy = Proxy::start(&address, &["--limit", "1"]);
+    for _ in 0..2 {
+        assert!(proxy.exchange(b"x").is_empty());
+        let mut note = String::new();
+        proxy.notes.read_line(&mut note).unwrap();
+        assert!(note.contains(&format!("cannot connect to {address}: ")), "{note}");
+    }
+}
+
+#[test]
+fn continues_after_a_failure_of_a_client() {
+    let listener = TcpListener::bind("127.0.0.1:0").unwrap();
+    let proxy = Proxy::start(&listener.local_addr().unwrap().to_string(), &["--limit", "1"]);
     let client = TcpStream::connect(&proxy.address).unwrap();
     let (mut server, _) = listener.accept().unwrap();
     drop(client);
