@@ -7,6 +7,7 @@
 
 use std::error::Error;
 use std::net::TcpStream;
+use std::process::ExitCode;
 use std::time::{Instant, UNIX_EPOCH};
 
 use bmq_codec::compression::Inflater;
@@ -22,7 +23,16 @@ const QUEUE: &str = "bmq://bmq.test.mem.priority/example";
 /// The limit for a payload after inflating it.
 const MAX_PAYLOAD_BYTES: usize = 64 << 20;
 
-fn main() -> Result<(), Box<dyn Error>> {
+fn main() -> ExitCode {
+    // If `main` returned the error, Rust would print its `Debug` form, which lacks the explanation.
+    if let Err(error) = try_main() {
+        eprintln!("error: {error}");
+        return ExitCode::FAILURE;
+    }
+    ExitCode::SUCCESS
+}
+
+fn try_main() -> Result<(), Box<dyn Error>> {
     let address = std::env::args().nth(1).unwrap_or_else(|| ADDRESS.into());
     let socket = TcpStream::connect(address)?;
     socket.set_nodelay(true)?;

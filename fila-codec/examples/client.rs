@@ -11,6 +11,7 @@
 
 use std::error::Error;
 use std::net::TcpStream;
+use std::process::ExitCode;
 use std::time::Instant;
 
 use codec_io::blocking::transfer;
@@ -19,7 +20,16 @@ use fila_codec::session::Connection;
 use fila_codec::session::client::{ClientEvent, Settings, connect};
 use fila_codec::{ErrorCode, Message};
 
-fn main() -> Result<(), Box<dyn Error>> {
+fn main() -> ExitCode {
+    // If `main` returned the error, Rust would print its `Debug` form, which lacks the explanation.
+    if let Err(error) = try_main() {
+        eprintln!("error: {error}");
+        return ExitCode::FAILURE;
+    }
+    ExitCode::SUCCESS
+}
+
+fn try_main() -> Result<(), Box<dyn Error>> {
     let mut arguments = std::env::args().skip(1);
     let usage = "usage: client ADDRESS QUEUE [COUNT [TEXT]]";
     let address = arguments.next().ok_or(usage)?;

@@ -8,6 +8,7 @@
 use std::collections::VecDeque;
 use std::error::Error;
 use std::net::TcpStream;
+use std::process::ExitCode;
 use std::time::Instant;
 
 use codec_io::blocking::transfer;
@@ -16,7 +17,16 @@ use mx_codec::payload::{Bind, Consume, ExchangeDeclare, Publish, PublishOk, Queu
 use mx_codec::session::client::{ClientEvent, CommandId, Output, Settings, Unsettled, connect};
 use mx_codec::session::{self, Connection};
 
-fn main() -> Result<(), Box<dyn Error>> {
+fn main() -> ExitCode {
+    // If `main` returned the error, Rust would print its `Debug` form, which lacks the explanation.
+    if let Err(error) = try_main() {
+        eprintln!("error: {error}");
+        return ExitCode::FAILURE;
+    }
+    ExitCode::SUCCESS
+}
+
+fn try_main() -> Result<(), Box<dyn Error>> {
     let arguments: Vec<String> = std::env::args().skip(1).collect();
     let Ok([address, username, password]) = <[String; 3]>::try_from(arguments) else {
         return Err("usage: mx_client ADDRESS USER PASSWORD".into());
@@ -124,20 +134,24 @@ impl Client {
     /// Handles all events. Returns the payload of the response to `command` if that is among them.
     fn take_events(&mut self, command: Option<CommandId>) -> Result<Option<RawBuf>, Box<dyn Error>> {
         let mut payload = None;
+        let mut is_unanswered = false;
         while let Some((event, _)) = self.connection.next_event() {
             match event? {
                 ClientEvent::Response(id, result) if Some(id) == command => {
                     payload = Some(result.map_err(session::Error::from)?.into());
                 }
-                ClientEvent::Unanswered(id) if Some(id) == command => {
-                    return Err("the broker did not respond to a command".into());
-                }
+                ClientEvent::Unanswered(id) if Some(id) == command => is_unanswered = true,
                 ClientEvent::Refused(failure) => return Err(session::Error::from(failure).into()),
                 ClientEvent::Delivered(unsettled, message) => {
                     self.messages.push_back((unsettled, message.body.into()));
                 }
                 ClientEvent::Connected | ClientEvent::Response(..) | ClientEvent::Unanswered(_) => {}
             }
+        }
+        // If the connection has failed, `wait` will return the cause.
+        let has_failed = self.connection.session().has_ended() || self.connection.is_closing();
+        if is_unanswered && !has_failed {
+            return Err("the broker did not respond to a command".into());
         }
         Ok(payload)
     }

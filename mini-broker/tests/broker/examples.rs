@@ -118,6 +118,28 @@ fn the_small_blazingmq_and_messagex_clients_end_cleanly() {
     assert_eq!(output, "stored in 1 queues\nreceived \"one coffee\"\n");
 }
 
+#[test]
+#[ignore = "needs the built examples: cargo xtask test --only programs"]
+fn the_blocking_clients_say_if_their_server_speaks_http() {
+    let examples = [("blocking_client", &[][..]), ("client", &["orders"]), ("mx_client", &["ada", "x"])];
+    for (example, arguments) in examples {
+        for answer in ["HTTP/1.1 400 Bad Request\r\n\r\n", ""] {
+            let listener = std::net::TcpListener::bind("127.0.0.1:0").unwrap();
+            let mut command = command(example, &[&listener.local_addr().unwrap().to_string()]);
+            let client =
+                command.args(arguments).stderr(Stdio::piped()).spawn().expect("the example is not built");
+            let (mut socket, _) = listener.accept().unwrap();
+            socket.write_all(answer.as_bytes()).unwrap();
+            socket.shutdown(std::net::Shutdown::Write).unwrap();
+
+            let output = client.wait_with_output().unwrap();
+            let error = String::from_utf8(output.stderr).unwrap();
+            assert_eq!(output.status.code(), Some(1), "{example}: {error}");
+            assert_eq!(error.contains("HTTP"), !answer.is_empty(), "{example}: {error}");
+        }
+    }
+}
+
 #[tokio::test]
 #[ignore = "needs the built examples: cargo xtask test --only programs"]
 async fn the_blazingmq_example_survives_a_lost_connection() {
@@ -155,8 +177,9 @@ fn a_second_signal_ends_the_messagex_example_while_the_broker_is_silent() {
 #[ignore = "needs the built examples: cargo xtask test --only programs"]
 fn the_messagex_example_retries_without_a_broker_until_a_signal() {
     let listener = std::net::TcpListener::bind("127.0.0.1:0").unwrap();
-    let address = listener.local_addr().unwrap().to_string();
-    drop(listener);
+    // A connected socket refuses other connections, and no other test can listen on its port.
+    let socket = std::net::TcpStream::connect(listener.local_addr().unwrap()).unwrap();
+    let address = socket.local_addr().unwrap().to_string();
     let mut command = command("mx_tokio", &[&address, "ada", "x"]);
     let mut worker = Running(command.stderr(Stdio::piped()).spawn().expect("the example is not built"));
     let mut log = BufReader::new(worker.0.stderr.take().unwrap()).lines().map(Result::unwrap);
