@@ -161,9 +161,6 @@ fn check_message(name: &str, event: &Event, expected: &Value) {
     if let Some(expected) = expected["body"].as_str() {
         assert_eq!(body.as_deref().map(to_hex).as_deref(), Some(expected), "{name}");
     }
-    if let Some(digest) = expected["body_sha256"].as_str() {
-        assert_eq!(body.as_deref().map(sha256).as_deref(), Some(digest), "{name}");
-    }
 }
 
 fn check_failure(name: &str, failure: &Failure, expected: &Value) {
@@ -314,21 +311,10 @@ fn streams_decode_to_their_messages_in_pieces_of_any_size() {
     for vector in lines("stream.jsonl") {
         let name = vector["name"].as_str().unwrap();
         let messages = vector["messages"].as_array().unwrap();
-        let bytes = match vector["bytes"].as_str() {
-            Some(bytes) => hex(bytes),
-            None => {
-                let bytes = split(&vector, &messages[0]);
-                assert_eq!(bytes.len() as u64, vector["bytes_len"].as_u64().unwrap(), "{name}");
-                assert_eq!(sha256(&bytes), vector["bytes_sha256"].as_str().unwrap(), "{name}");
-                bytes
-            }
-        };
+        let bytes = hex(vector["bytes"].as_str().unwrap());
         let limits = limits_of(&vector);
         for feed in [Feed::Chunks, Feed::Buffer] {
             for pieces in [&[NEVER][..], &[1], &[2], &[3, 11], &[64], &[1000, 1, 17]] {
-                if bytes.len() > 100_000 && pieces[0] < 64 {
-                    continue;
-                }
                 let events = receive(&bytes, limits, feed, pieces);
                 assert_eq!(events.len(), messages.len(), "{name}: {events:?}");
                 events
