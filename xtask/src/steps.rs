@@ -255,7 +255,9 @@ fn sessions(ws: &Workspace) -> Result<()> {
     client().arg("--proxy").arg(wirescope).arg(broker).run()?;
     ws.cmd("cargo build --all-features --example tokio_server").run()?;
     let server = ws.target.join("debug/examples/tokio_server");
-    Cmd::program(&python).dir(&ws.root).arg("bmq-codec/tests/stalled_storage.py").arg(server).run()
+    ["bmq-codec/tests/stalled_storage.py", "bmq-codec/tests/backlog.py"]
+        .iter()
+        .try_for_each(|script| Cmd::program(&python).dir(&ws.root).arg(script).arg(&server).run())
 }
 
 /// Lints and tests the example with TLS.
