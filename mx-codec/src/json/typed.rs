@@ -14,6 +14,9 @@ pub use serde_json::Error;
 impl<'a> Raw<'a> {
     /// Reads the value as a Rust type, which can borrow from the text.
     ///
+    /// Turn on serde_json's feature `float_roundtrip` to keep floats exact. Without it, about a tenth of random floats
+    /// change their last digit.
+    ///
     /// ```
     /// use mx_codec::json::Raw;
     /// let (name, durable): (&str, bool) = Raw::new(r#"["orders", true]"#)?.deserialize()?;
