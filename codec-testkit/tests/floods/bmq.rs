@@ -135,6 +135,7 @@ fn puts(event_len: usize, payload_len: usize) -> Vec<u8> {
     let mut event = PutBuilder::new(Vec::new());
     while let room @ 1.. = event_len.saturating_sub(event.bytes().len() + OVERHEAD_BYTES) {
         let payload = &payload[..room.min(payload_len)];
+        // This client assigns no GUIDs, so these bytes are a correlation id, which asks for the ACK.
         event.push(&NewPut { guid: MessageGuid([7; 16]), payload, ..NewPut::default() }).unwrap();
     }
     event.into_buffer()

@@ -96,7 +96,7 @@ impl<S: Session> Server<S> {
     }
 
     /// Runs rounds of requests, between which the client reads only one write. Two rounds fill the write buffer and the session's
-    /// send buffer, and the requests of a third one add to those.
+    /// send buffer, and the peak comes while the requests of a third one wait next to both buffers.
     pub fn fill_send_buffers(&mut self, round: impl Fn(&mut Self)) {
         for writes in [0, 1, 1] {
             self.writes_to_read = writes;
