@@ -4,7 +4,7 @@ use std::fs;
 use std::io::{BufRead, BufReader, Lines};
 use std::net::TcpListener;
 use std::path::Path;
-use std::process::{Child, ChildStdout, Command, Stdio};
+use std::process::{self, Child, ChildStdout, Command, Stdio};
 
 use anyhow::{Context, Result, ensure};
 
@@ -83,7 +83,9 @@ impl Drop for Program {
 /// Checks that all code of the guide compiles without a warning, and that its programs print the shown output.
 pub(crate) fn check(ws: &Workspace) -> Result<()> {
     // The guide's port may be in use. The system assigns none of these, so the port stays free while the server is down.
-    let mut addresses = (19_000..20_000).map(|port| format!("127.0.0.1:{port}"));
+    // The process id makes it unlikely that two runs at once choose the same port.
+    let first = 19_000 + process::id() % 900;
+    let mut addresses = (first..20_000).map(|port| format!("127.0.0.1:{port}"));
     let address = addresses.find(|address| TcpListener::bind(address).is_ok()).context("no port is free")?;
     let blocks = blocks(&fs::read_to_string(ws.root.join("docs/embedding.md"))?.replace(ADDRESS, &address));
     let folder = tempfile::tempdir()?;

@@ -3,12 +3,11 @@
 use serde_json::Value;
 use std::io::{BufRead, BufReader, Write};
 use std::net::{TcpListener, TcpStream};
-use std::ops::Range;
 use std::path::Path;
 use std::process::{Child, ChildStdout, Command, Stdio};
-use std::sync::Mutex;
+use std::sync::atomic::{AtomicU32, Ordering};
 use std::time::{Duration, Instant};
-use std::{env, thread};
+use std::{env, iter, process, thread};
 
 /// The maximum time for a program to start or finish. It is long because the machine may be busy with builds.
 const PATIENCE: Duration = Duration::from_secs(120);
@@ -51,8 +50,11 @@ impl Running {
 ///
 /// It is below the range from which the system assigns ports, so no other socket gets it before a program listens on it.
 pub fn free_port() -> u16 {
-    static PORTS: Mutex<Range<u16>> = Mutex::new(18_000..19_000);
-    PORTS.lock().unwrap().find(|port| TcpListener::bind(("127.0.0.1", *port)).is_ok()).unwrap()
+    static TRIED: AtomicU32 = AtomicU32::new(0);
+    // Two test programs that run at once would choose the same port if both started at the same one.
+    let first = 10_000 + process::id() % 400 * 20;
+    let mut ports = iter::from_fn(|| u16::try_from(first + TRIED.fetch_add(1, Ordering::Relaxed)).ok());
+    ports.find(|port| TcpListener::bind(("127.0.0.1", *port)).is_ok()).unwrap()
 }
 
 /// Returns a command for the Python that has the packages.
