@@ -20,7 +20,7 @@ fn application(event: BrokerEvent<'_>, session: &mut Output) -> Option<Answer<Ou
             session.accept(command, &AuthOk::default());
         }
         BrokerEvent::Consume(command, consume) => {
-            // The official broker's tags are UUIDs, which have 36 bytes.
+            // The official broker's tags are UUIDs, which have 36 characters.
             let tag = format!("{:36.6}", consume.queue_name.to_cow());
             let consumer = ConsumeOk {
                 consumer_tag: (&tag).into(),
@@ -65,7 +65,7 @@ fn after_login(limits: SessionLimits) -> usize {
         let publish = |text: &str| command(names::PUBLISH, json!({"exchangeName": "e", "message": text}));
         assert!(server.send_long_frames(MAX_TEXT, |len| padded(len, publish)) > 0);
         server.fill_send_buffers(|server| {
-            // The session stores no longer tag.
+            // This is the longest tag that the session stores.
             let cancel = |_| command(names::CANCEL, json!({"consumerTag": "t".repeat(1024)}));
             assert_eq!(server.fill(cancel), limits.max_requests() + 10_000);
         });
