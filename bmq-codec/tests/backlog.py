@@ -1,6 +1,6 @@
 """The official BlazingMQ client (PyPI `blazingmq`) against the example `tokio_server`, which restarts.
 
-After a reconnect, that client repeats its whole backlog in one event, which `SessionLimits::untrusted()` must allow.
+After a reconnect, that client repeats its backlog in one event, which `SessionLimits::untrusted()` must allow.
 
 Usage: backlog.py PATH_OF_TOKIO_SERVER
 

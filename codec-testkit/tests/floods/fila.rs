@@ -77,7 +77,7 @@ fn after_login(limits: SessionLimits) -> usize {
         let ack = layout.opcodes().iter().find(|info| info.name == "Ack").unwrap().opcode;
         server.fill_send_buffers(|server| {
             assert_eq!(server.send(|| empty_messages(layout, 100)), 1);
-            // With more, the session would refuse the batch, which costs far more than they do.
+            // With one more `Ack`, the session would refuse the next batch, which takes far more memory than the `Ack`s.
             let acks = limits.max_requests() - 1;
             assert_eq!(server.send(|| request(layout, ack, ID, &[], 0).repeat(acks)), acks);
             assert_eq!(server.send(|| empty_messages(layout, limits.max_message())), 1);
