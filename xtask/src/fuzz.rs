@@ -258,7 +258,9 @@ fn statistic(log: &str, name: &str) -> Option<u64> {
 
 /// Returns the path of the input that failed, from the log of libFuzzer.
 fn artifact(log: &str) -> Option<&str> {
-    log.lines().find_map(|line| line.split_once("Test unit written to ")).map(|(_, path)| path.trim())
+    let saved = log.lines().filter_map(|line| line.split_once("Test unit written to "));
+    // libFuzzer also saves an input that was only slow, and then continues.
+    saved.map(|(_, path)| path.trim()).find(|path| !path.contains("slow-unit-"))
 }
 
 /// Returns the lines of a log that explain the failure.
@@ -307,6 +309,14 @@ stat::new_units_added:          3
         assert_eq!(statistic(LOG, "peak_rss_mb"), None);
         assert_eq!(artifact(LOG), Some("fuzz/artifacts/t/crash-0a1b"));
         assert_eq!(artifact("Done 7 runs in 1 second(s)"), None);
+    }
+
+    #[test]
+    fn a_slow_input_is_not_the_one_that_failed() {
+        let slow =
+            "artifact_prefix='fuzz/artifacts/t/'; Test unit written to fuzz/artifacts/t/slow-unit-2c3d\n";
+        assert_eq!(artifact(&format!("{slow}{LOG}")), Some("fuzz/artifacts/t/crash-0a1b"));
+        assert_eq!(artifact(slow), None);
     }
 
     #[test]
