@@ -11,7 +11,7 @@ use crate::tools;
 use crate::workspace::Workspace;
 
 /// The commit of the last release.
-const RELEASE: &str = "39980a823f1b39b2fdd5250a4a46311a3cc983bf";
+const RELEASE: &str = "513154e5ae41ddc75c9e819abf581547ead1fd53";
 
 /// The crates that the release published.
 const PUBLISHED: [&str; 9] = [
