@@ -1,6 +1,7 @@
 //! Tests of servers with recorded and constructed requests.
 
 mod laws;
+mod lengths;
 mod limits;
 
 use crate::{deployed, operations, specified};
