@@ -13,13 +13,13 @@ use codec_testkit::alloc_count::{at_most, is_counting, owned_by};
 const MIB: usize = 1 << 20;
 const SECOND: Duration = Duration::from_secs(1);
 const HANDLE: Handle = Handle { queue_id: 1, sub_queue_id: 0 };
-const TO: Delivery =
+pub(super) const TO: Delivery =
     Delivery { handle: HANDLE, subscription: 5, guid: MessageGuid([7; 16]), is_redelivery: false };
 const LIMITS: SessionLimits = SessionLimits::new();
 
 impl Broker {
     /// A broker whose client has opened `HANDLE` with these flags.
-    fn opened(identity: ClientIdentity<'_>, flags: u64) -> Self {
+    pub(super) fn opened(identity: ClientIdentity<'_>, flags: u64) -> Self {
         let mut broker = Self::connected(identity);
         broker.request(1, OpenQueue { handle_parameters: parameters("bmq://d/q", 1, 0, flags) });
         broker
@@ -43,7 +43,7 @@ impl Broker {
         Ok(())
     }
 
-    fn answers(&mut self, bytes: &[u8]) -> Vec<String> {
+    pub(super) fn answers(&mut self, bytes: &[u8]) -> Vec<String> {
         self.stream(bytes).unwrap();
         summary(&self.sent())
     }
@@ -313,4 +313,23 @@ fn a_refused_queue_does_not_count_towards_the_limit() {
         assert_eq!(summary(&broker.sent()), ["BER E_REFUSED no"]);
     }
     assert_eq!(broker.request(1, open(5)), ["BER OpenQueueResponse"]);
+}
+
+#[test]
+fn fill_counts_each_copy_of_a_waiting_expression() {
+    let mut broker = Broker::opened(official(), 2);
+    let request = broker.unanswered(&subscribe(&"x".repeat(2000), 100));
+    let stored = broker.output.fill().stored_bytes;
+    broker.output.accept(request);
+    assert_eq!(stored, 100 * 2000 + broker.sent().len());
+    assert_eq!(broker.output.fill().stored_bytes, 0);
+}
+
+#[test]
+fn copies_of_expressions_do_not_count_towards_max_unsent() {
+    let mut broker = Broker::opened(official(), 2);
+    broker.output.set_limits(LIMITS.with_max_unsent(64 << 10));
+    let _waiting = broker.unanswered(&subscribe(&"x".repeat(2000), 100));
+    let open = OpenQueue { handle_parameters: parameters("bmq://d/q", 2, 0, 2) };
+    assert_eq!(broker.request(1, open), ["BER OpenQueueResponse"]);
 }
