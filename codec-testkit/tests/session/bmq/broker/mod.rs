@@ -1,6 +1,7 @@
 //! The broker's side of a session, tested with recorded clients and with clients that break the rules.
 
 mod laws;
+mod lengths;
 mod limits_and_cost;
 
 use bmq_codec::build::{HEARTBEAT_REQ, authentication_event, control_event, negotiation_event};
