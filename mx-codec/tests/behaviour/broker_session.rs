@@ -290,6 +290,29 @@ fn a_consumer_counts_from_its_command_and_ends_only_with_its_last_tag() {
 }
 
 #[test]
+fn only_a_cancel_with_the_exact_tag_makes_room() {
+    let tags = ["t", " t", "t ", "\tt", "\u{feff}t"];
+    for (tag, cancelled) in tags.into_iter().flat_map(|tag| tags.map(|cancelled| (tag, cancelled))) {
+        let mut broker = Broker::logged_in(SessionLimits::new().with_max_subscriptions(1));
+        broker.send(CONSUME, r#"{"queueName":"a"}"#);
+        let Ok(Some(BrokerEvent::Consume(command, _))) = broker.input.next(&mut broker.output) else {
+            panic!()
+        };
+        let (queue_name, message) = Default::default();
+        let response = ConsumeOk { consumer_tag: tag.into(), queue_name, prefetch_count: 1, message };
+        broker.output.accept(command, &response);
+
+        broker.send(CANCEL, &serde_json::json!({"consumerTag": cancelled}).to_string());
+        let cancel = broker.input.next(&mut broker.output).unwrap().unwrap();
+        cancel.refuse(&mut broker.output, ERR_CONSUMER_NOT_FOUND, "");
+
+        broker.send(CONSUME, r#"{"queueName":"b"}"#);
+        let expected = if cancelled == tag { "Consume(" } else { "too many consumers" };
+        assert!(broker.outcome().contains(expected), "{cancelled:?} for {tag:?}");
+    }
+}
+
+#[test]
 fn failed_logins_can_be_limited() {
     for (max, code, expected) in [
         (None, ERR_AUTH_FAILED, 50),
