@@ -1,4 +1,4 @@
-//! The BlazingMQ server example with a consumer that stops reading.
+//! The BlazingMQ server example with a consumer that stops reading, or cannot get a message.
 
 use std::io::{BufRead, BufReader, Lines};
 use std::process::{ChildStderr, Stdio};
@@ -7,6 +7,7 @@ use std::time::{Duration, Instant};
 use bmq_codec::schema::QueueFlags;
 use bmq_codec::session::client::{ClientEvent, Output, Settings, connect};
 use bmq_codec::session::{Connection, Handle, Subscription};
+use bmq_codec::{NewProperty, PropertyValue};
 use tokio::net::TcpStream;
 use tokio::time::{sleep, timeout};
 
@@ -33,11 +34,16 @@ struct Client {
 }
 
 impl Client {
-    async fn open(address: &str, id: u8, flags: QueueFlags, subscriptions: &[Subscription]) -> Self {
+    async fn open(
+        address: &str,
+        settings: Settings,
+        flags: QueueFlags,
+        subscriptions: &[Subscription],
+    ) -> Self {
         let socket = TcpStream::connect(address).await.unwrap();
         socket.set_nodelay(true).unwrap();
         let start = Instant::now();
-        let mut connection = Connection::new(connect(Settings::new([id; 6]), start.elapsed()));
+        let mut connection = Connection::new(connect(settings, start.elapsed()));
         let queue = connection.session_mut().open("bmq://d/q", flags, subscriptions).unwrap();
         let mut client =
             Self { socket, start, connection, queue, is_open: false, sent: 0, acknowledged: 0, received: 0 };
@@ -83,18 +89,24 @@ impl Client {
     }
 }
 
-/// Returns the server, its log, a producer and a consumer. The consumer sends heartbeats, but does not read.
-async fn start() -> (Running, Lines<BufReader<ChildStderr>>, Client, Client) {
+/// Returns the server, its log and its address.
+fn start_server() -> (Running, Lines<BufReader<ChildStderr>>, String) {
     let mut command = command("tokio_server", &["127.0.0.1:0"]);
     command.stdout(Stdio::null()).stderr(Stdio::piped());
     let mut server = Running(command.spawn().expect("the example is not built"));
     let mut log = BufReader::new(server.0.stderr.take().unwrap()).lines();
     let first_line = log.next().unwrap().unwrap();
     let address = first_line.strip_prefix("listening on ").unwrap();
+    (server, log, address.to_owned())
+}
 
-    let mut consumer = Client::open(address, 1, QueueFlags::READ, &[Subscription::default()]).await;
+/// Returns the server, its log, a producer and a consumer. The consumer sends heartbeats, but does not read.
+async fn start() -> (Running, Lines<BufReader<ChildStderr>>, Client, Client) {
+    let (server, log, address) = start_server();
+    let mut consumer =
+        Client::open(&address, Settings::new([1; 6]), QueueFlags::READ, &[Subscription::default()]).await;
     consumer.connection.session_mut().pause_reading();
-    let producer = Client::open(address, 2, QueueFlags::WRITE, &[]).await;
+    let producer = Client::open(&address, Settings::new([2; 6]), QueueFlags::WRITE, &[]).await;
     (server, log, producer, consumer)
 }
 
@@ -141,4 +153,37 @@ async fn the_server_disconnects_a_consumer_that_never_reads_and_continues() {
     timeout(PATIENCE, run).await.unwrap();
     drop(server);
     assert_eq!(log.next().unwrap().unwrap(), "connection 0: the consumer is too slow");
+}
+
+#[tokio::test]
+#[ignore = "needs the built examples: cargo xtask test --only programs"]
+async fn the_server_keeps_a_consumer_for_which_it_cannot_convert_a_message() {
+    // Only for the Node.js SDK does the server inflate a message, and only up to 1 MiB.
+    let node = "blazingmq-nodejs/1.0.0";
+    for (user_agent, len, skipped) in [(node, 1 << 20, 0), ("other", 2 << 20, 0), (node, 2 << 20, 1)] {
+        let (server, log, address) = start_server();
+        let mut settings = Settings::new([1; 6]);
+        settings.identity.user_agent = user_agent.into();
+        let mut consumer =
+            Client::open(&address, settings, QueueFlags::READ, &[Subscription::default()]).await;
+        let settings = Settings { compresses: true, ..Settings::new([2; 6]) };
+        let mut producer = Client::open(&address, settings, QueueFlags::WRITE, &[]).await;
+        let properties = [NewProperty::new("n", PropertyValue::Int32(5))];
+        let session = producer.connection.session_mut();
+        session.put(producer.queue, &properties, &vec![0; len]).unwrap();
+        session.put(producer.queue, &properties, PAYLOAD).unwrap();
+        let run = async {
+            while consumer.received + skipped < 2 {
+                tokio::select! {
+                    () = producer.run() => panic!("the producer is disconnected"),
+                    is_connected = consumer.turn() => assert!(is_connected, "the consumer is disconnected"),
+                }
+            }
+        };
+        timeout(PATIENCE, run).await.unwrap();
+        drop(server);
+        let lines: Vec<_> = log.map(Result::unwrap).collect();
+        assert_eq!(lines.len(), skipped, "{lines:?}");
+        assert!(lines.iter().all(|line| line.starts_with("connection 0: cannot deliver")), "{lines:?}");
+    }
 }
