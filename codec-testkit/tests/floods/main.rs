@@ -18,29 +18,30 @@ struct Floods {
     after_login: fn(SessionLimits) -> usize,
 }
 
-fn check(floods: &Floods, max_mib: usize) {
+/// Checks the peaks with the preset. Keep each bound within a tenth of its figure in the table.
+fn check(floods: &Floods, max_mib_before_login: usize, max_mib: usize) {
     let before = (floods.before_login)(SessionLimits::untrusted());
     let after = (floods.after_login)(SessionLimits::untrusted());
     println!("{}: {before} MiB before the login, and {after} after it", floods.protocol);
-    assert!((1..=8).contains(&before) && (before..=max_mib).contains(&after));
+    assert!((1..=max_mib_before_login).contains(&before) && (before..=max_mib).contains(&after));
 }
 
 #[test]
 #[ignore = "takes long: cargo xtask test --only long"]
 fn slow_an_untrusted_blazingmq_client_takes_at_most_270_mib() {
-    check(&bmq::FLOODS, 270);
+    check(&bmq::FLOODS, 4, 270);
 }
 
 #[test]
 #[ignore = "takes long: cargo xtask test --only long"]
-fn slow_an_untrusted_fila_client_takes_at_most_96_mib() {
-    check(&fila::FLOODS, 96);
+fn slow_an_untrusted_fila_client_takes_at_most_27_mib() {
+    check(&fila::FLOODS, 1, 27);
 }
 
 #[test]
 #[ignore = "takes long: cargo xtask test --only long"]
-fn slow_an_untrusted_messagex_client_takes_at_most_96_mib() {
-    check(&mx::FLOODS, 96);
+fn slow_an_untrusted_messagex_client_takes_at_most_50_mib() {
+    check(&mx::FLOODS, 4, 50);
 }
 
 #[test]
