@@ -35,6 +35,14 @@ async def kill(process: Process) -> None:
     await process.wait()
 
 
+def describe_exit(returncode: int) -> str:
+    """Tells an exit status from a signal. A replaced leader ends with 11, which is also SIGSEGV's number."""
+    if returncode >= 0:
+        return f"status {returncode}"
+    names = {known.value: known.name for known in signal.Signals}
+    return names.get(-returncode, f"signal {-returncode}")
+
+
 class Node:
     def __init__(self, number: int, folder: Path, broker: Path) -> None:
         self.number = number
@@ -124,10 +132,11 @@ class Cluster:
         return not all(node.is_running for node in self.nodes)
 
     def exits(self) -> str:
-        """Returns the status of each broker that has ended. A negative one is a signal."""
+        """Returns the exit status or the signal of each broker that has ended."""
         roles = {"leader": self.leader, "replica": self.replica, "third node": self.third}
         statuses = [(role, process.returncode) for role, node in roles.items() for process in node.processes]
-        return ", ".join(f"{role} {status}" for role, status in statuses if status is not None) or "none"
+        ended = [f"{role} with {describe_exit(status)}" for role, status in statuses if status is not None]
+        return ", ".join(ended) or "none"
 
     async def stop(self) -> None:
         for proxy in self.proxies:

@@ -8,7 +8,7 @@ from pathlib import Path
 from unittest import mock
 
 import main
-from cluster import Trouble
+from cluster import Trouble, describe_exit
 from verdict import KINDS, Kind, Record, faults
 
 OFFICIAL = Kind(True, "strong")
@@ -167,6 +167,10 @@ class Repetition(unittest.TestCase):
         self.assertEqual(self.judge(start(OFFICIAL, PROVER), run_with({})), [])
         (fault,) = self.judge(start(PROVER), run_with({}))
         self.assertIn("did not get its jobs", fault)
+
+    def test_an_exit_status_does_not_look_like_a_signal(self):
+        described = [describe_exit(code) for code in (0, 11, -11, -200)]
+        self.assertEqual(described, ["status 0", "status 11", "SIGSEGV", "signal 200"])
 
 
 if __name__ == "__main__":
