@@ -53,7 +53,7 @@ pub fn json_lines(name: &str) -> Vec<serde_json::Value> {
     text.lines().map(|line| serde_json::from_str(line).expect("JSON")).collect()
 }
 
-/// Returns the inputs that fuzzing found for a target and that reach additional code, the shortest ones first.
+/// Returns the inputs that fuzzing found for a target and that reach additional code, in the order of their file.
 ///
 /// # Panics
 /// Panics if the file of the target cannot be read, or a line is not Base64.

@@ -78,7 +78,7 @@ pub fn write(target: &str, corpus: &Path) -> io::Result<usize> {
     Ok(seeds.len())
 }
 
-/// Returns up to `most` inputs that fuzzing found and that reach additional code, the shortest ones first.
+/// Returns up to `most` inputs that fuzzing found and that reach additional code, in the order of their file.
 pub fn kept(target: &str, most: usize) -> Vec<Seed> {
     // A new target has none yet.
     if !testdata().join(format!("fuzz/{target}.txt")).is_file() {
