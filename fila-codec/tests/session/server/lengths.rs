@@ -131,6 +131,8 @@ fn a_full_batch_of_short_messages_passes() {
 }
 
 /// Returns true if a message reaches our client in the deployed layout, with these limits on both sides.
+///
+/// That layout has the longer deliveries. Our client never asks for it, so it gets the answers to another client's requests here.
 fn arrives(form: EnqueueMessage<'_>, payload_len: usize, limits: SessionLimits) -> bool {
     let payload = vec![1; payload_len];
     let message = EnqueueMessage { payload: payload[..].into(), ..form };
