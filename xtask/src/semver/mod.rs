@@ -11,7 +11,7 @@ use crate::tools;
 use crate::workspace::Workspace;
 
 /// The commit of the last release.
-const RELEASE: &str = "513154e5ae41ddc75c9e819abf581547ead1fd53";
+const RELEASE: &str = "0fde40406345babfe8fff99c0d0789ef9317e839";
 
 /// The crates that the release published.
 const PUBLISHED: [&str; 9] = [
