@@ -367,3 +367,46 @@ async fn a_drain_succeeds_if_two_copies_of_a_job_are_confirmed_in_an_outage() {
     };
     tokio::join!(biased; client.drain(), work).0.unwrap();
 }
+
+#[tokio::test(start_paused = true)]
+async fn closing_a_producer_in_an_outage_fails_its_messages_at_once_unless_a_flush_comes_first() {
+    for flushes in [false, true] {
+        let (broker, client, producer, _) = with_messages(Options::new(), 0).await;
+        broker.go_down().await;
+        let receipt = producer.post(&[], "a").await.unwrap();
+        let close = async {
+            if flushes {
+                client.flush().await.unwrap();
+            }
+            producer.close().await;
+            (receipt.await, broker.state().is_down)
+        };
+        let recover = async {
+            sleep(SECOND).await;
+            broker.come_up().await;
+        };
+        let ((result, was_down), ()) = tokio::join!(close, recover);
+        if flushes {
+            assert!(result.is_ok() && !was_down, "{result:?}");
+        } else {
+            assert!(matches!(result, Err(Error::Put(PutError::NeverSent))) && was_down, "{result:?}");
+        }
+        assert_eq!(broker.state().queue(A).stored.len(), usize::from(flushes));
+    }
+}
+
+#[tokio::test(start_paused = true)]
+async fn closing_a_consumer_gives_up_its_confirmations_only_in_an_outage() {
+    for is_down in [true, false] {
+        let (broker, client, _, mut consumer) = with_messages(Options::new(), 1).await;
+        let job = consumer.receive().await.unwrap();
+        if is_down {
+            broker.go_down().await;
+        }
+        job.confirm();
+        timeout(SECOND, consumer.close()).await.unwrap();
+        broker.come_up().await;
+        assert_eq!(matches!(client.close().await, Err(Error::Unfinished { confirmations: 1, .. })), is_down);
+        assert_eq!(broker.state().queue(A).confirmed.is_empty(), is_down);
+    }
+}

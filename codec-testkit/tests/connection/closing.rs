@@ -3,13 +3,14 @@
 use std::time::Duration;
 
 use bmq_codec::session::client::Timeout;
+use codec_common::IS_MICROCONTROLLER;
 use codec_common::session::{Progress, Session, SessionLimits};
 use fila_codec::FrameEncoder;
 use fila_codec::message::{CancelConsume, Consume, ConsumeOk};
 use fila_codec::session::server::ServerEvent;
 
 use crate::network::Side::{Client, Server};
-use crate::protocols::{Bmq, Fila, Outcome, Protocol};
+use crate::protocols::{Bmq, Fila, Mx, Outcome, Protocol};
 use crate::world::{ALL, End, SECOND, World};
 use crate::{MOMENT, NOTHING, owing};
 
@@ -263,4 +264,62 @@ fn bytes_after_a_disconnect_leave_the_end_clean() {
     // MessageX has no message for a disconnect.
     check::<Bmq>();
     check::<Fila>();
+}
+
+pub fn the_loop_sees_is_closing_late_if_a_client_leaves_without_reading<P: Protocol>() {
+    // Only the short delivery fits into the socket.
+    for (len, delay) in [(10, Duration::ZERO), (200_000, 30 * SECOND)] {
+        let mut world = World::<P>::ready();
+        assert!(world.deliver(len));
+        world.run_sides(&[Server], Duration::ZERO);
+        world.network.up.is_shut_down = true;
+        assert!(world.turn(Server, ALL).is_zero() && !world.server.is_closing());
+        // The next `wait` starts to close, but the loop sleeps before it can ask again.
+        assert_eq!(world.turn(Server, ALL), delay);
+        assert!(world.server.is_closing() && world.server_end.is_none());
+    }
+}
+
+#[test]
+fn a_congested_server_takes_a_client_that_leaves_without_reading_for_silent() {
+    fn seconds_until_closing<P: Protocol>() -> Option<u32> {
+        let mut world = World::<P>::ready();
+        congest(&mut world);
+        world.network.up.is_shut_down = true;
+        (0..3600).find(|_| {
+            world.run_sides(&[Server], SECOND);
+            world.server.is_closing()
+        })
+    }
+    assert_eq!(seconds_until_closing::<Bmq>(), Some(33));
+    assert_eq!(seconds_until_closing::<Fila>(), Some(60));
+    assert_eq!(seconds_until_closing::<Mx>(), None);
+}
+
+pub fn all_received_requests_come_despite_a_pause_after_close_or_a_failure<P: Protocol>() {
+    let ends: [fn(&mut World<P>); 3] = [
+        |world| assert!(world.close()),
+        |world| world.server.lost(world.now),
+        |world| world.server.wait(world.now).unwrap().unwrap().report(Progress::Failed, world.now),
+    ];
+    let pause_after_each_request = |world: &mut World<P>| {
+        for _ in 0..5 {
+            world.wait(Server, ALL);
+            while world.event(Server) {
+                world.server.session_mut().pause_reading();
+            }
+        }
+    };
+    for end in ends {
+        let mut world = World::<P>::ready();
+        world.answers_at_once = false;
+        (0..5).for_each(|_| assert!(world.produce(10)));
+        world.turn(Client, ALL);
+        pause_after_each_request(&mut world);
+        assert_eq!(world.puts.len(), 1);
+        end(&mut world);
+        pause_after_each_request(&mut world);
+        // One read of a microcontroller is too short for all requests.
+        assert!(world.puts.len() == 5 || IS_MICROCONTROLLER, "{} requests", world.puts.len());
+    }
 }

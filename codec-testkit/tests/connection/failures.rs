@@ -238,3 +238,20 @@ pub fn a_server_whose_socket_is_gone_takes_its_events_however_late<P: Protocol>(
     world.run_sides(&[Server], MOMENT);
     assert_eq!((world.stored.len(), world.server_end), (1, Some(End::Lost)));
 }
+
+pub fn the_loop_of_a_server_sees_is_closing_unless_its_socket_fails<P: Protocol>() {
+    for (is_reset, end) in [(true, End::Lost), (false, End::Clean)] {
+        let mut world = World::<P>::ready();
+        assert!(world.deliver(10));
+        world.run_sides(&[Server], Duration::ZERO);
+        world.network.is_cut = is_reset;
+        world.network.up.is_shut_down = !is_reset;
+        let mut has_seen_closing = false;
+        while world.server_end.is_none() {
+            has_seen_closing |= world.server.is_closing();
+            assert!(world.turn(Server, ALL).is_zero());
+        }
+        assert_eq!((has_seen_closing, world.server_end), (!is_reset, Some(end)));
+        assert!(world.server.is_closing());
+    }
+}

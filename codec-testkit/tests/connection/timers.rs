@@ -5,11 +5,12 @@ use std::time::Duration;
 use codec_common::session::{Session, SessionLimits};
 
 use crate::network::Side::{Client, Server};
-use crate::protocols::{Bmq, Protocol};
+use crate::protocols::{Bmq, Fila, Mx, Outcome, Protocol};
 use crate::world::{ALL, End, SECOND, World};
 use crate::{MOMENT, NOTHING, answered, owing};
 
 const MILLISECOND: Duration = Duration::from_millis(1);
+const DAY: Duration = Duration::from_secs(86_400);
 
 /// Returns a world whose server has half a frame, and waits a second for the rest.
 fn unfinished<P: Protocol>() -> World<P> {
@@ -81,6 +82,39 @@ pub fn complete_writes_do_not_keep_a_dead_peer<P: Protocol>() {
     let has_heartbeats = world.server.session().deadline().is_some();
     world.run_sides(&[Server], 400 * SECOND);
     assert_eq!(world.server_end, has_heartbeats.then_some(End::Session));
+}
+
+#[test]
+fn a_messagex_server_keeps_a_silent_consumer() {
+    fn end_after_a_day<P: Protocol>() -> Option<End> {
+        let mut world = World::<P>::ready();
+        world.server.session_mut().set_limits(SessionLimits::untrusted());
+        assert!(world.deliver(10));
+        world.run_sides(&[Server], DAY);
+        world.server_end
+    }
+    assert_eq!(end_after_a_day::<Mx>(), None);
+    assert_eq!(end_after_a_day::<Bmq>(), Some(End::Session));
+    assert_eq!(end_after_a_day::<Fila>(), Some(End::Session));
+}
+
+pub fn an_unsent_call_has_no_time_limit_without_a_connection<P: Protocol>() {
+    for (is_sent, outcome) in [(false, Outcome::Stored), (true, Outcome::Unknown)] {
+        let mut world = World::<P>::ready();
+        assert!(world.produce(10));
+        if is_sent {
+            world.turn(Client, ALL);
+        }
+        for _ in 0..3 {
+            world.client.lost(world.now);
+            while world.event(Client) {}
+            world.now += DAY;
+        }
+        assert_eq!(world.open.is_empty(), is_sent);
+        assert!(world.reconnect());
+        world.run(MOMENT);
+        assert_eq!(world.outcomes[&1], outcome);
+    }
 }
 
 pub fn calls_time_out_without_a_connection<P: Protocol>() {

@@ -12,6 +12,7 @@ mod fila_oracles;
 mod framed;
 #[cfg(feature = "inspector")]
 mod gobridge_cases;
+mod limits;
 mod mx_oracles;
 mod wirescope_oracles;
 

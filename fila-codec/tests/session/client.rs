@@ -5,6 +5,7 @@ mod laws;
 mod limits;
 mod outage;
 mod pause;
+mod unanswered;
 
 use crate::{deployed, operations, specified};
 use codec_testkit::fila::vectors;
