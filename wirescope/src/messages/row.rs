@@ -49,6 +49,7 @@ impl Ledger {
         let row = Row {
             fate: message.fate().name(),
             queue: self.queue_name(message.queue),
+            short_queue: message.queue.and_then(|queue| self.clients.queues[queue].short_name()),
             label: label.as_deref(),
             payload: message.payload(),
         };

@@ -26,6 +26,7 @@ mod payloads;
 mod pcap;
 mod program;
 mod proxy;
+mod queue_names;
 mod realistic;
 mod reassembly;
 mod released;
