@@ -277,3 +277,31 @@ fn a_broker_that_invents_tags_needs_bounded_memory() {
         assert_eq!(client.accept_cancels(), [tag]);
     });
 }
+
+#[test]
+fn a_refused_cancel_ends_only_the_consumer_with_exactly_its_tag() {
+    for (tag, live) in [(" t1", &["t1"][..]), ("t1 ", &["t1"]), ("t1", &[])] {
+        let mut client = Client::consuming("t1");
+        let cancel = client.cancel(tag);
+        client.refuse(&cancel);
+        assert_eq!(client.pause(), live, "{tag:?}");
+    }
+}
+
+#[test]
+fn a_tag_of_the_broker_keeps_its_spaces() {
+    let mut client = Client::consuming(" t1 ");
+    assert_eq!(client.pause(), [" t1 "]);
+
+    client.output.resume();
+    let restore = client.expect("CONSUME");
+    client.respond(&restore, " t2 ");
+    assert_eq!(client.deliver(" t2 "), " t1 ");
+    assert_eq!(client.pause(), [" t2 "]);
+
+    let mut client = Client::logged_in();
+    let late = client.consume();
+    client.time_out();
+    client.respond(&late, " t3 ");
+    assert_eq!(client.pause(), [" t3 "]);
+}
