@@ -68,7 +68,7 @@ impl Output {
 impl Output {
     /// Accepts a command. Accepting `AUTH` logs the client in.
     ///
-    /// If the command causes deliveries, send them first, as the official broker does.
+    /// If the command causes deliveries, send them first, as the official broker usually does.
     #[doc(alias("welcome"))]
     pub fn accept<'r, C: Request>(&mut self, command: Unanswered<C>, response: &C::Response<'r>)
     where
