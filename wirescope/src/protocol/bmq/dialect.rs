@@ -1,6 +1,6 @@
 //! Finding out by which rules a PUT or PUSH message was written.
 //!
-//! A message does not say its [`Dialect`], and most messages are the same in both. Evidence for the Node.js SDK are properties
+//! A message does not say its [`Dialect`], and some messages are the same in both. Evidence for the Node.js SDK are properties
 //! with schema id 1 that contain lengths or are compressed, and a CRC that matches the padded data only.
 
 use bmq_codec::compression::Inflater;
