@@ -11,7 +11,7 @@ use crate::tools;
 use crate::workspace::Workspace;
 
 /// The commit of the last release.
-const RELEASE: &str = "0fde40406345babfe8fff99c0d0789ef9317e839";
+const RELEASE: &str = "3e852b1cc41f102ea923dcb92257dba356191583";
 
 /// The crates that the release published.
 const PUBLISHED: [&str; 9] = [
