@@ -356,6 +356,42 @@ fn expr() -> impl Strategy<Value = Expr> {
     })
 }
 
+/// Returns any tokens, or a valid filter into which one may be inserted. Random tokens alone almost never parse.
+fn tokens() -> impl Strategy<Value = Vec<&'static str>> {
+    use proptest::collection::vec;
+    use proptest::sample::{Index, select};
+
+    let token = select(vec![
+        "a", "payload", ".", "[", "]", "1", "-", "0x", "ff", "\"", "\\", "u{", "}", "(", ")", "and", "or",
+        "not", "&&", "||", "=", "!", "<", ">", "contains", "starts", "with", "matches", "exists", " ", "é",
+        "1e9", "null", "true",
+    ]);
+    let test = [
+        select(vec!["a", "a[1]", "a[9]", "a[].payload", "payload", "not a"]),
+        select(vec![
+            "= 1",
+            "!= null",
+            "< 1e9",
+            "contains 0xff",
+            "starts with \"é\"",
+            "matches \"h.\"",
+            "exists",
+        ]),
+        select(vec!["and", "or", "&&", "||"]),
+    ];
+    let stray = proptest::option::of((any::<Index>(), token.clone()));
+    let filter = (vec(test, 1..4), stray).prop_map(|(tests, stray)| {
+        let mut words = tests.concat();
+        // No test follows the last operator.
+        words.pop();
+        if let Some((place, token)) = stray {
+            words.insert(place.index(words.len() + 1), token);
+        }
+        words
+    });
+    prop_oneof![vec(token, 0..20), filter]
+}
+
 proptest! {
     #[test]
     fn the_text_of_a_filter_parses_as_the_same_filter(expr in expr()) {
@@ -370,20 +406,14 @@ proptest! {
     }
 
     #[test]
-    fn any_sequence_of_tokens_parses_without_a_panic(
-        words in proptest::collection::vec(
-            proptest::sample::select(vec![
-                "a", "payload", ".", "[", "]", "1", "-", "0x", "ff", "\"", "\\", "u{", "}", "(", ")", "and", "or", "not", "&&", "||",
-                "=", "!", "<", ">", "contains", "starts", "with", "matches", "exists", " ", "é", "1e9", "null", "true",
-            ]),
-            0..20,
-        ),
-        spaced: bool,
-    ) {
+    fn any_sequence_of_tokens_parses_without_a_panic(words in tokens(), spaced: bool) {
         let text = words.join(if spaced { " " } else { "" });
         let sample = line(json!({"a": [1, "x", null, {"payload": "ff"}], "payload": "6869"}));
         match Filter::parse(&text) {
-            Ok(filter) => drop(filter.matches(&sample)),
+            Ok(filter) => {
+                let opposite = Filter::parse(&format!("not ({text})")).unwrap();
+                prop_assert_ne!(filter.matches(&sample), opposite.matches(&sample));
+            }
             Err(error) => {
                 prop_assert!(error.column() <= text.chars().count() + 1);
                 prop_assert!(!error.expected().is_empty());
