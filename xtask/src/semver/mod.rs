@@ -11,7 +11,7 @@ use crate::tools;
 use crate::workspace::Workspace;
 
 /// The commit of the last release.
-const RELEASE: &str = "3e852b1cc41f102ea923dcb92257dba356191583";
+const RELEASE: &str = "bdd24ba9821cdef2da0144ca6c5136b27da3fffc";
 
 /// The crates that the release published.
 const PUBLISHED: [&str; 9] = [
