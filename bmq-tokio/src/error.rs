@@ -46,6 +46,10 @@ pub enum Error {
     Lagged(u64),
     /// This many messages were dropped without a confirmation, and fill the limit of their subscription. The
     /// consumer continues, but the broker stops delivering until the limit is raised or the queue opens again.
+    ///
+    /// This is an estimate, because the broker does not say that it has stopped. The error can come while the broker
+    /// still delivers, and can be missing after a [`configure`](crate::Consumer::configure). It counts neither messages
+    /// in progress nor unreadable ones.
     #[error("{0} messages were dropped without a confirmation, and fill the limit of their subscription")]
     Stalled(u64),
     /// [`try_post`](crate::Producer::try_post) would have to wait for room. Nothing was sent.
