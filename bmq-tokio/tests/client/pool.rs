@@ -1,11 +1,23 @@
 //! The worker pool of the README, as a process that gets SIGTERM.
 
+/// Replaces the pool's `println!`, so that a job fails if its payload asks for that.
+macro_rules! println {
+    ($format:literal, $payload:expr) => {
+        match &$payload[..] {
+            b"panic" => panic!("the job asks for a panic"),
+            b"drop" => continue,
+            _ => std::println!($format, $payload),
+        }
+    };
+}
+
+mod failures;
 #[path = "../../examples/workers.rs"]
 mod workers;
 
 use std::collections::BTreeSet;
 use std::io::{BufRead, BufReader};
-use std::process::{Child, Command, Stdio};
+use std::process::{Child, Command, ExitCode, Stdio, Termination};
 use std::time::Instant;
 
 use crate::scripted::{A, Fault, SECOND, Scripted};
@@ -13,10 +25,15 @@ use crate::{Broker, PRIORITY, text, uri};
 
 const TEST: &str = "pool::no_job_is_lost_or_repeated_in_100_stops_under_load";
 
-fn start_pool(address: &str, uri: &str) -> Child {
+fn pool_command(address: &str, uri: &str) -> Command {
     let mut command = Command::new(std::env::current_exe().unwrap());
     command.args(["--exact", TEST, "--nocapture"]).stdout(Stdio::piped());
-    command.env("IS_POOL", "1").env("BMQ_BROKER", address).env("BMQ_QUEUE", uri).spawn().unwrap()
+    command.env("IS_POOL", "1").env("BMQ_BROKER", address).env("BMQ_QUEUE", uri);
+    command
+}
+
+fn start_pool(address: &str, uri: &str) -> Child {
+    pool_command(address, uri).spawn().unwrap()
 }
 
 fn terminate(pool: &Child) {
@@ -40,7 +57,8 @@ fn run_pool(address: &str, uri: &str, count: usize) -> Vec<String> {
 fn no_job_is_lost_or_repeated_in_100_stops_under_load() {
     if std::env::var_os("IS_POOL").is_some() {
         // Like a real program, this ends its runtime and all tasks when `main` returns.
-        return workers::main().unwrap();
+        let code = workers::main().report();
+        std::process::exit(i32::from(code != ExitCode::SUCCESS));
     }
     let broker = Broker::new();
     let uri = uri(PRIORITY);
