@@ -22,4 +22,6 @@ mod outcome;
 mod proxy;
 #[cfg(feature = "serde")]
 mod serialising;
+#[cfg(feature = "std")]
+mod storage;
 mod tolerance;
