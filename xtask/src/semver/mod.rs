@@ -11,7 +11,7 @@ use crate::tools;
 use crate::workspace::Workspace;
 
 /// The commit of the last release.
-const RELEASE: &str = "bdd24ba9821cdef2da0144ca6c5136b27da3fffc";
+const RELEASE: &str = "f231ab1b04dcfa556f2ae1866914c4dd69952b1b";
 
 /// The crates that the release published.
 const PUBLISHED: [&str; 9] = [
