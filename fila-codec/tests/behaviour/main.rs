@@ -20,6 +20,8 @@ mod frames;
 mod gaps;
 mod lengths;
 #[cfg(feature = "alloc")]
+mod readme;
+#[cfg(feature = "alloc")]
 #[cfg(all(feature = "serde", feature = "arbitrary"))]
 mod shapes;
 mod types;
