@@ -14,7 +14,7 @@ fn arbitrary_events_are_valid_and_have_every_type_and_encoding() {
     for _ in 0..4000 {
         let mut source = vec![0; random.usize(..600)];
         random.fill(&mut source);
-        let Ok(event) = AnyEvent::arbitrary(&mut Unstructured::new(&source)) else { continue };
+        let event = AnyEvent::arbitrary(&mut Unstructured::new(&source)).unwrap();
         let bytes = event.bytes().unwrap();
         let decoded = Event::decode(&bytes).unwrap();
         types.insert(decoded.event_type().0);

@@ -14,6 +14,7 @@ mod framed;
 mod gobridge_cases;
 mod limits;
 mod mx_oracles;
+mod short_sources;
 mod wirescope_oracles;
 
 #[test]
