@@ -27,6 +27,15 @@ fn payloads(order: &str) -> Vec<&str> {
 
 /// Sends all payloads at once. Returns the status of each; `None` if the connection has ended before it.
 fn produce(address: SocketAddr, payloads: &[&str]) -> Vec<Option<AckStatus>> {
+    produce_with(address, payloads, |_| {})
+}
+
+/// Like [`produce`], and passes the statuses to `on_ack` after each acknowledgement.
+fn produce_with(
+    address: SocketAddr,
+    payloads: &[&str],
+    mut on_ack: impl FnMut(&[Option<AckStatus>]),
+) -> Vec<Option<AckStatus>> {
     let socket = TcpStream::connect(address).unwrap();
     let start = Instant::now();
     let mut client = Connection::new(connect(Settings::new([1; 6]), start.elapsed()));
@@ -41,6 +50,7 @@ fn produce(address: SocketAddr, payloads: &[&str]) -> Vec<Option<AckStatus>> {
         while let Some((event, session)) = client.next_event() {
             if let Ok(ClientEvent::Ack(ack)) = event {
                 statuses[numbers.binary_search(&ack.number).unwrap()] = ack.status;
+                on_ack(&statuses);
                 if !statuses.contains(&None) {
                     session.disconnect();
                 }
