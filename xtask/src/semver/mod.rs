@@ -11,7 +11,7 @@ use crate::tools;
 use crate::workspace::Workspace;
 
 /// The commit of the last release.
-const RELEASE: &str = "f231ab1b04dcfa556f2ae1866914c4dd69952b1b";
+const RELEASE: &str = "cb3c25e868a70fa22913731d8b093ae0344aadec";
 
 /// The crates that the release published.
 const PUBLISHED: [&str; 9] = [
