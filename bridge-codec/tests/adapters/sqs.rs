@@ -1,8 +1,8 @@
 //! Requests and responses of the SQS API.
 
 use bridge_codec::sqs::api::{
-    SqsBackstop, SqsDestination, attributes_md5, body_md5, read_receive_message, read_send_message,
-    read_send_message_batch, receive_message, send_message, send_message_batch,
+    SqsBackstop, SqsDestination, attributes_md5, body_md5, read_error, read_receive_message,
+    read_send_message, read_send_message_batch, receive_message, send_message, send_message_batch,
 };
 use bridge_codec::{Code, Counter, Kind, PoisonClass, Settle, SqsAttribute, SqsFailure, SqsMessage};
 
@@ -213,4 +213,21 @@ fn error_replies_and_lambda_events_are_not_an_empty_queue() {
     for code in ["com.amazonaws.sqs#QueueDoesNotExist", "AWS.SimpleQueueService.NonExistentQueue;Sender"] {
         assert_eq!(SqsFailure { code, ..SqsFailure::default() }.failure().code, Code::NotFound);
     }
+}
+
+#[test]
+fn a_reply_about_an_unknown_access_key_is_temporary_for_120_seconds() {
+    let body = br#"{"__type":"com.amazon.coral.service#UnrecognizedClientException"}"#;
+    let reply = read_error(body).unwrap();
+    let after = |seconds_since_first| SqsFailure { seconds_since_first, ..reply.failure() }.failure().code;
+    assert_eq!(after(0), Code::TemporaryAuthFailure);
+    assert_eq!(after(120), Code::TemporaryAuthFailure);
+    assert_eq!(after(121), Code::NotAuthorized);
+}
+
+#[test]
+fn a_reply_about_a_missing_parameter_rejects_the_message() {
+    let body = br#"{"__type":"com.amazon.coral.service#MissingRequiredParameterException"}"#;
+    let reply = read_error(body).unwrap();
+    assert_eq!(reply.failure().failure().code, Code::InvalidPayload);
 }
