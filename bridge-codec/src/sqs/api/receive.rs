@@ -69,7 +69,7 @@ pub struct SqsReceived {
 ///
 /// # Errors
 /// The response is an [error reply](super::read_error), a Lambda event or not JSON, or `Messages` is not a list of
-/// objects. An empty response is valid and has no messages.
+/// objects. The response `{}` is valid and has no messages.
 pub fn read_receive_message(
     response: &[u8],
     backstop: &SqsBackstop,
