@@ -75,6 +75,15 @@ fn a_malformed_message_is_reported_and_the_stream_continues() {
 }
 
 #[test]
+fn a_frame_of_20_mib_needs_the_advised_limit() {
+    let frame = raw(0x03, 0, 8, &vec![0; 20 << 20]);
+    let read = |mut decoder| on_bytes(&mut decoder, &mut Reassembler::new(LIMITS), &frame);
+    assert!(read(FrameDecoder::default()).is_err());
+    read(FrameDecoder::new(LIMITS.with_max_frame(64 << 20))).unwrap();
+    assert_eq!(message_type(&PRINTED.take()[0]), "Ping");
+}
+
+#[test]
 fn an_error_of_the_reassembler_names_the_deployed_message() {
     let mut reassembler = Reassembler::new(LIMITS);
     let unfinished_ack = raw(0x16, 1, 7, &[0]);
