@@ -43,6 +43,10 @@ export interface Message<Flag> {
   /** The names of the flags, and the number of the unnamed bits. */
   flags: readonly (Flag | number)[];
   compression: Compression | number;
+  /**
+   * An id of 2 or more identifies the names of the properties on one connection. Replace it by 1 if you pass the
+   * message on to another connection, or change its properties.
+   */
   schemaId: number;
   /** The payload after inflation. It is empty with the flag `IMPLICIT_PAYLOAD`. */
   payload: OwnBytes;
@@ -71,7 +75,10 @@ export interface NewMessage<Flag> {
   flags?: readonly (Flag | number)[] | undefined;
   /** `ZLIB` compresses a message of at least 1024 bytes, if that makes it smaller. Default: `NONE`. */
   compression?: Compression | number | undefined;
-  /** 0 writes properties in the old style. Default: 1, the new style without a schema. */
+  /**
+   * 0 writes properties in the old style. Default: 1, the new style without a schema. Replace a received id of 2 or
+   * more by 1 if the message is from another connection, or if you have changed its properties.
+   */
   schemaId?: number | undefined;
   payload: Bytes;
   properties?: readonly Property<Bytes>[] | undefined;
