@@ -5,6 +5,7 @@ codec_testkit::count_allocations!();
 mod blind_spots;
 mod bombs;
 mod cluster;
+mod dialects;
 mod direct;
 mod everyday;
 mod fila_layouts;

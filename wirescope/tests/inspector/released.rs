@@ -96,6 +96,11 @@ fn streams_and_their_stored_lines_convert_to_each_other() {
 }
 
 #[test]
+fn stored_lines_with_misread_properties_encode_to_the_same_bytes() {
+    assert!(output("encode node-sdk.jsonl", 0) == stored("node-sdk.bin"));
+}
+
+#[test]
 fn written_captures_and_their_stored_lines_give_the_same_frames() {
     for (name, status) in [("encoded", 0), ("proxy", 1)] {
         let lines = format!("{name}.jsonl");
