@@ -44,8 +44,8 @@ export interface Message<Flag> {
   flags: readonly (Flag | number)[];
   compression: Compression | number;
   /**
-   * An id of 2 or more identifies the names of the properties on one connection. Replace it by 1 if you pass the
-   * message on to another connection, or change its properties.
+   * An id of 2 or more identifies the names of the properties, but only for one queue and direction of a connection.
+   * Replace such an id by 1 if you pass the message on, or change its properties.
    */
   schemaId: number;
   /** The payload after inflation. It is empty with the flag `IMPLICIT_PAYLOAD`. */
@@ -77,7 +77,7 @@ export interface NewMessage<Flag> {
   compression?: Compression | number | undefined;
   /**
    * 0 writes properties in the old style. Default: 1, the new style without a schema. Replace a received id of 2 or
-   * more by 1 if the message is from another connection, or if you have changed its properties.
+   * more by 1, because it holds only for its own queue, direction, connection and properties.
    */
   schemaId?: number | undefined;
   payload: Bytes;
