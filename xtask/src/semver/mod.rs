@@ -11,7 +11,7 @@ use crate::tools;
 use crate::workspace::Workspace;
 
 /// The commit of the last release.
-const RELEASE: &str = "cb3c25e868a70fa22913731d8b093ae0344aadec";
+const RELEASE: &str = "157311cad1a9b1f5b086f452692a2965791934ea";
 
 /// The crates that the release published.
 const PUBLISHED: [&str; 9] = [
