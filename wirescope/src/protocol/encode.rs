@@ -59,6 +59,12 @@ impl Encoder {
         }
         encode(line).map_err(EncodeLineError)
     }
+
+    /// Returns true if a line ends a Fila operation whose earlier lines are missing, as happens after a filter.
+    #[cfg(feature = "cli")]
+    pub(crate) fn lacks_parts(&self, line: &Map<String, Value>) -> bool {
+        self.fila.are_missing_for(line)
+    }
 }
 
 impl Line {

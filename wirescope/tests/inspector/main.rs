@@ -7,6 +7,7 @@ mod bombs;
 mod cluster;
 mod dialects;
 mod direct;
+mod edits;
 mod everyday;
 mod fila_layouts;
 mod fila_lines;

@@ -82,9 +82,14 @@ impl Audit {
             }
         });
         for warning in comparison.warnings {
-            if self.warned.len() < MAX_WARNINGS && self.warned.insert(warning.clone()) {
-                say!("line {number}: warning: {}", Plain(warning));
-            }
+            self.warn(number, warning);
+        }
+    }
+
+    /// Prints a warning, unless an earlier line had the same one.
+    pub(super) fn warn(&mut self, number: u64, warning: String) {
+        if self.warned.len() < MAX_WARNINGS && self.warned.insert(warning.clone()) {
+            say!("line {number}: warning: {}", Plain(warning));
         }
     }
 
@@ -206,9 +211,15 @@ impl Sink for Comparison<'_> {
     fn end(&mut self) {
         if let Some(&(_, Given::Object(members, start))) = self.open.last() {
             for (name, value) in members {
-                let is_empty = value.is_null() || value.as_array().is_some_and(Vec::is_empty);
-                if !is_empty
-                    && !self.seen[start..].contains(&&**name)
+                if value.is_null() || value.as_array().is_some_and(Vec::is_empty) {
+                    continue;
+                }
+                // If a line has only the text, jq's edit of one member creates the other form with nothing else in it.
+                if let Some(form @ ("payload" | "value")) = name.strip_suffix("Text")
+                    && members.contains_key(form)
+                {
+                    self.warn(name, &format!("`{form}` replaces all of it"));
+                } else if !self.seen[start..].contains(&&**name)
                     && (start == 0 || !DERIVED.contains(&&**name))
                 {
                     self.warn(name, "the frame has no such member");
