@@ -11,7 +11,9 @@ use bmq_codec::build::cluster_state_event;
 use bmq_codec::compression::Inflater;
 use bmq_codec::interbroker::{ClusterStateRecord, NewClusterStateRecord};
 use bmq_codec::schema::ControlChoice;
-use bmq_codec::{Body, DecodeError, EncodingType, Event, EventHeader, EventType, Messages, SchemaMessage};
+use bmq_codec::{
+    Body, DecodeError, Dialect, EncodingType, Event, EventHeader, EventType, Messages, SchemaMessage,
+};
 use codec_common::inspect::Value::Filler;
 use std::cell::{OnceCell, RefCell};
 
@@ -76,6 +78,8 @@ impl Decoded for DecodedEvent<'_> {
             // zlib libraries compress in different ways.
             Content::Binary(checked) if checked.iter().any(Checked::is_compressed) => Some(false),
             _ if !facts.findings.is_empty() || !self.event.header().is_canonical() => None,
+            // The check below builds official messages, but `encode` builds those of the dialect that the line names.
+            Content::Binary(_) if self.options.dialect == Some(Dialect::NodeSdk) => None,
             // Other messages may be canonical in another dialect.
             Content::Binary(checked) => build::is_canonical(&self.event, checked).then_some(true),
             Content::Control(..) | Content::ClusterState(..) if self.in_ber() == frame => Some(true),
