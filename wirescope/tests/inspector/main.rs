@@ -13,6 +13,7 @@ mod fila_layouts;
 mod fila_lines;
 mod files;
 mod filter;
+mod fragments;
 mod generate;
 mod hexdump;
 mod inputs;
