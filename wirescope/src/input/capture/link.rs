@@ -14,6 +14,8 @@ const ETHERNET: i32 = 1;
 /// Raw IP has several numbers.
 const RAW: [i32; 5] = [12, 14, 101, 228, 229];
 const LOOP: i32 = 108;
+/// OpenBSD writes this number for its loopback, and other systems for raw IP.
+const OPENBSD_LOOP: i32 = 12;
 const LINUX_SLL: i32 = 113;
 const LINUX_SLL2: i32 = 276;
 const NFLOG: i32 = 239;
@@ -40,6 +42,8 @@ pub(super) fn payload(mut link: i32, mut data: &[u8]) -> Option<Layer<'_>> {
         ETHERNET => ethernet(data),
         // IP follows the address family, which can have either byte order.
         NULL | LOOP => data.get(4..).map(Layer::Ip),
+        // OpenBSD's address family is big-endian, so it starts with 0, which no IP packet does.
+        OPENBSD_LOOP if data.first() == Some(&0) => data.get(4..).map(Layer::Ip),
         _ if RAW.contains(&link) => Some(Layer::Ip(data)),
         LINUX_SLL => by_type(number(data, 14)?, data.get(16..)?),
         LINUX_SLL2 => by_type(number(data, 0)?, data.get(20..)?),
