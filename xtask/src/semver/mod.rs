@@ -11,7 +11,7 @@ use crate::tools;
 use crate::workspace::Workspace;
 
 /// The commit of the last release.
-const RELEASE: &str = "157311cad1a9b1f5b086f452692a2965791934ea";
+const RELEASE: &str = "b68c25471618a509d41cc161db1ef25488d2486e";
 
 /// The crates that the release published.
 const PUBLISHED: [&str; 9] = [
