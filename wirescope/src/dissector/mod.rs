@@ -19,6 +19,7 @@ use crate::protocol::Protocol;
 const COMMON: &str = include_str!("common.lua");
 const BMQ: &str = include_str!("bmq.lua");
 const BER: &str = include_str!("ber.lua");
+const CRC: &str = include_str!("crc.lua");
 const FILA: &str = include_str!("fila.lua");
 const MX: &str = include_str!("mx.lua");
 
@@ -36,6 +37,8 @@ pub fn lua(protocols: &[Protocol]) -> String {
                 names::write(&mut script);
                 schema::write(&mut script);
                 script.push_str(BER);
+                script.push('\n');
+                script.push_str(CRC);
                 script.push('\n');
                 script.push_str(BMQ);
             }
