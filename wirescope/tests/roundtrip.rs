@@ -2,7 +2,7 @@
 
 use serde_json::Value;
 use std::path::PathBuf;
-use wirescope::{Dialect, Encoder, Given, Line, Options, Session, Stream, protocol::Protocol};
+use wirescope::{Dialect, Encoder, Line, Options, Stream, protocol::Protocol};
 
 fn testdata() -> PathBuf {
     codec_testkit::fixtures::testdata().join("bmq")
@@ -25,19 +25,6 @@ fn lines(bytes: &[u8], options: &Options, chunk: usize) -> Vec<Line> {
     let mut stream = Stream::new(Protocol::Bmq, options);
     bytes.chunks(chunk).for_each(|chunk| stream.feed(chunk, &mut |line| lines.push(line)));
     stream.finish(&mut |line| lines.push(line));
-    lines
-}
-
-fn captured_lines(capture: &[u8], options: &Options) -> Vec<Line> {
-    let mut lines = Vec::new();
-    let mut take = |given| {
-        if let Given::Line(line) = given {
-            lines.push(line);
-        }
-    };
-    let mut session = Session::new(options);
-    session.feed(capture, &mut take);
-    session.finish(&mut take);
     lines
 }
 
@@ -72,26 +59,13 @@ fn every_stream_encodes_to_the_same_bytes() {
 }
 
 #[test]
-fn every_recording_encodes_to_the_same_bytes_in_a_forced_dialect() {
-    let mut captures = Vec::new();
-    for entry in std::fs::read_dir(testdata().join("broker")).unwrap() {
-        let path = entry.unwrap().path();
-        if path.extension().is_some_and(|extension| extension == "pcap") {
-            captures.push((path.display().to_string(), std::fs::read(path).unwrap()));
-        }
-    }
-    assert!(!captures.is_empty());
+fn every_stream_encodes_to_the_same_bytes_in_a_forced_dialect() {
     for dialect in [Dialect::Official, Dialect::NodeSdk] {
         for mut options in [Options::default(), strict()] {
             options.dialect = Some(dialect);
             options.show_secrets = true;
             for (name, bytes) in ["cpp", "node", "tolerance"].into_iter().flat_map(streams) {
                 assert!(encode(&lines(&bytes, &options, bytes.len())) == bytes, "{name}, {dialect:?}");
-            }
-            for (name, bytes) in &captures {
-                let lines = captured_lines(bytes, &options);
-                let frames: Vec<u8> = lines.iter().flat_map(|line| &line.bytes).copied().collect();
-                assert!(!frames.is_empty() && encode(&lines) == frames, "{name}, {dialect:?}");
             }
         }
     }

@@ -1,12 +1,13 @@
 //! Small inputs that would take much more memory or work than their size suggests.
 
+use crate::library::lines_with;
 use bmq_codec::compression::Deflater;
 use bmq_codec::{NewProperty, NewPut, PropertyValue, PutBuilder, SchemaId};
 use codec_testkit::alloc_count::count;
 use serde_json::json;
 use wirescope::protocol::Protocol;
 use wirescope::stats::Stats;
-use wirescope::{Encoder, Given, Line, Options, Session};
+use wirescope::{Encoder, Line, Options, Session};
 
 const HEARTBEAT: [u8; 8] = [0, 0, 0, 8, 0x4B, 2, 0, 0];
 
@@ -50,19 +51,6 @@ fn options() -> Options {
 
 fn lines(bytes: &[u8]) -> Vec<Line> {
     lines_with(bytes, &options())
-}
-
-fn lines_with(bytes: &[u8], options: &Options) -> Vec<Line> {
-    let mut lines = Vec::new();
-    let mut take = |given| {
-        if let Given::Line(line) = given {
-            lines.push(line);
-        }
-    };
-    let mut session = Session::new(options);
-    session.feed(bytes, &mut take);
-    session.finish(&mut take);
-    lines
 }
 
 #[test]

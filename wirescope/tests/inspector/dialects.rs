@@ -1,9 +1,10 @@
 //! BlazingMQ properties are read in the dialect that wrote them, also where lengths can pass for offsets.
 
+use crate::library::lines_with;
 use crate::program::run;
 use bmq_codec::compression::{Deflater, Inflater};
 use bmq_codec::{Body, Event, NewProperty, NewPush, NewPut, PropertyValue, PushBuilder, PutBuilder};
-use codec_testkit::fixtures::read_testdata;
+use codec_testkit::fixtures::{read_testdata, testdata};
 use proptest::prelude::*;
 use serde_json::{Value, json};
 use wirescope::Dialect::{self, NodeSdk, Official};
@@ -174,4 +175,26 @@ fn a_push_keeps_the_official_reading_unless_the_dialect_is_given() {
         .unwrap();
     assert_shown(event.bytes(), &Options::default(), &[MISREAD]);
     assert_shown(event.bytes(), &options(Strictness::Lenient, Some(NodeSdk)), &[LENGTHS]);
+}
+
+#[test]
+fn every_capture_of_the_broker_encodes_to_the_same_bytes_in_a_forced_dialect() {
+    let files = std::fs::read_dir(testdata().join("bmq/broker")).unwrap().map(|entry| entry.unwrap().path());
+    let captures: Vec<_> = files.filter(|path| path.extension() == Some("pcap".as_ref())).collect();
+    assert!(!captures.is_empty());
+    for path in captures {
+        let capture = std::fs::read(&path).unwrap();
+        for dialect in [Official, NodeSdk] {
+            for strictness in [Options::default().strictness, Strictness::Official] {
+                let lines = lines_with(&capture, &options(strictness, Some(dialect)));
+                assert!(!lines.is_empty(), "{path:?}");
+                for line in lines {
+                    // Convert the line to text, as between two programs.
+                    let text = serde_json::to_string(&line.json).unwrap();
+                    let encoded = Encoder::new().encode(&serde_json::from_str(&text).unwrap());
+                    assert!(encoded == Ok(line.bytes), "{path:?}, {dialect:?}: {text}");
+                }
+            }
+        }
+    }
 }

@@ -2,6 +2,7 @@
 
 use crate::program::run;
 use codec_testkit::fila::vectors;
+use codec_testkit::mx::frame;
 use serde_json::{Value, json};
 
 fn decode(stream: &[u8], flags: &[&str]) -> Vec<Value> {
@@ -15,10 +16,6 @@ fn encode(lines: &[Value]) -> (Vec<u8>, String) {
     let done = run(&["encode"], text.join("\n"));
     assert_eq!(done.status, 0, "{}", done.err);
     (done.out, done.err.replace("wirescope: ", ""))
-}
-
-fn frame(contents: &[u8]) -> Vec<u8> {
-    [&u32::try_from(contents.len()).unwrap().to_be_bytes(), contents].concat()
 }
 
 /// Returns a MessageX frame that ends with these members.

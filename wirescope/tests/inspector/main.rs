@@ -18,6 +18,7 @@ mod generate;
 mod hexdump;
 mod inputs;
 mod ledger_limits;
+mod library;
 mod links;
 mod map;
 mod memory;
