@@ -11,6 +11,7 @@ mod edits;
 mod everyday;
 mod fila_layouts;
 mod fila_lines;
+mod fila_operations;
 mod files;
 mod filter;
 mod fragments;
