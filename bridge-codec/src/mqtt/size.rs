@@ -15,6 +15,8 @@ pub fn metadata_len(publish: &MqttPublish) -> usize {
 }
 
 /// Returns the length of the encoded packet, with its fixed header.
+///
+/// It does not count the properties that an `MqttPacket` adds to the publish, such as `payload_is_text`.
 #[must_use]
 pub fn packet_len(publish: &MqttPublish) -> usize {
     let rest = remaining_len(publish);

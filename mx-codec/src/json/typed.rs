@@ -17,6 +17,9 @@ impl<'a> Raw<'a> {
     /// Turn on serde_json's feature `float_roundtrip` to keep floats exact. Without it, about a tenth of random floats
     /// change their last digit.
     ///
+    /// `Raw`, [`Text`], [`Object`] and the payloads that contain them do not work under serde's `flatten`, `tag` or
+    /// `untagged`: a flattened `Option` of such a payload even becomes `None` without an error.
+    ///
     /// ```
     /// use mx_codec::json::Raw;
     /// let (name, durable): (&str, bool) = Raw::new(r#"["orders", true]"#)?.deserialize()?;
@@ -46,7 +49,7 @@ impl RawBuf {
     /// NaN and infinities become `null`.
     ///
     /// # Errors
-    /// JSON cannot express the value: for example, a map whose keys are not strings.
+    /// JSON cannot express the value: for example, a map whose keys are tuples.
     pub fn serialize<T: Serialize + ?Sized>(value: &T) -> Result<Self, Error> {
         Self::new(serde_json::to_string(value)?).map_err(|error| ser::Error::custom(error.to_string()))
     }

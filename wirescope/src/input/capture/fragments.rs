@@ -10,8 +10,8 @@ const MAX_OPEN: usize = 64;
 /// The maximum length of a packet's payload.
 const LONGEST: u64 = 65_535;
 
-/// The maximum distance between the fragments of a packet. This is half of IPv4's 65,536 ids, so a sender that counts
-/// them up does not reuse one within it.
+/// The maximum distance between the fragments of a packet, in captured packets. A sender that increments its IPv4 id
+/// reuses an id after 65,536 packets. This limit is half of that, so an old fragment expires before its id returns.
 const MAX_DISTANCE_PACKETS: u64 = 32_768;
 
 /// The maximum time between the fragments of a packet: the 60 seconds for which a receiver of IPv6 waits.
