@@ -213,6 +213,22 @@ fn rejects_edits_of_a_continued_message_outside_its_parts() {
 }
 
 #[test]
+fn an_invalid_body_before_the_last_line_does_not_end_the_operation() {
+    // An empty Ack in three frames.
+    let bytes = hex(concat!("000000081701000000070000", "0000000717010000000700", "0000000717000000000700"));
+    let lines = read(&bytes, &Options::default(), usize::MAX);
+    assert_eq!(lines[2].json["frames"], 3);
+    let mut invalid = lines[1].json.clone();
+    invalid["body"] = "no digits".into();
+    let mut encoder = Encoder::new();
+    encoder.encode(&lines[0].json).unwrap();
+    encoder.encode(&invalid).unwrap_err();
+    for line in &lines[1..] {
+        assert_eq!(encoder.encode(&line.json).unwrap(), line.bytes);
+    }
+}
+
+#[test]
 fn visits_the_frames_of_a_continued_operation_as_parts() {
     let (mut parts, mut completed) = (0, 0);
     for (name, bytes, vector) in with_bytes("stream.jsonl", "bytes") {
