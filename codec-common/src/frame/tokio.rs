@@ -28,7 +28,8 @@ const MAX_USUAL_BYTES: usize = 2 << 20;
 /// After a fatal error, all calls return the same error. After any other error, the next call returns the
 /// next frame. But `Framed` ends its stream after each error, and if you poll it again, it waits for the socket
 /// before it decodes the frames that it has. So continue with `Framed::from_parts(framed.into_parts())`, which
-/// also takes the parts of a `FramedRead` from tokio-util 0.7.17 on. Each codec's own `FrameCodec` has an example.
+/// also takes the parts of a `FramedRead` (with tokio-util 0.7.17 or later). Each codec's own `FrameCodec` has an
+/// example.
 ///
 /// The memory of a frame over 128 KiB is freed once you have dropped that frame and polled the stream again, unless
 /// frames of that length are usual on this stream and shorter than 8 MiB. Other frames from the same read share that
