@@ -11,7 +11,7 @@ use crate::tools;
 use crate::workspace::Workspace;
 
 /// The commit of the last release.
-const RELEASE: &str = "b68c25471618a509d41cc161db1ef25488d2486e";
+const RELEASE: &str = "1bbb5939e99f221c3ac7811eeca7ebe64e62b6c1";
 
 /// The crates that the release published.
 const PUBLISHED: [&str; 9] = [
