@@ -22,6 +22,9 @@ pub const MAX_PAYLOAD_TEXT: usize = 1_048_576 - 4_096;
 /// The maximum length of a name or routing key, in UTF-16 code units.
 const MAX_NAME: usize = 255;
 
+/// The broker takes a message with 1,000 levels of nesting, but not with 10,000. mx-codec counts one more, for the frame.
+const NESTING: mx_codec::Limits = mx_codec::LIMITS.with_max_depth(1_001);
+
 /// The broker rounds whole numbers above this one, as JavaScript does.
 const MAX_WHOLE: u64 = 1 << 53;
 
@@ -43,7 +46,7 @@ pub struct MxSender {
 /// | [`MxSender::exchange`] | `exchangeName` |
 /// | address, else the sender's routing key | `routingKey` |
 /// | payload | `message`: text, or base64 text if it is not UTF-8 or too long with its escapes, with the header `gobridge.payload-encoding` |
-/// | payload, if the header `mx.body-type` is `json` | `message`: that JSON value. A JSON string, invalid JSON, and JSON with space around it, such as a final line feed, are sent like any other payload, and the report names `mx.body-type` |
+/// | payload, if the header `mx.body-type` is `json` | `message`: that JSON value. A JSON string, invalid JSON, JSON with more than 1,000 levels of nesting, and JSON with space around it, such as a final line feed, are sent like any other payload, and the report names `mx.body-type` |
 /// | identity | header `gobridge.message-id` |
 /// | subject | header `gobridge.subject` |
 /// | other headers | `headers` of the same name: text, true/false, null, numbers, lists, maps. Times, NaN, infinities and whole numbers over 53 bits become text, as the broker would round the latter. Left out: bytes, texts with U+0000, `mx.*` and private headers |
@@ -103,8 +106,9 @@ impl Form {
     fn message(self, envelope: &Envelope) -> Option<String> {
         let text = || core::str::from_utf8(&envelope.payload).ok();
         // A receiver would remove the quotes of a string, and the space around any value.
-        let is_value =
-            |text: &&str| Raw::new(text).is_ok_and(|raw| raw.as_text().is_none()) && text.trim() == *text;
+        let is_value = |text: &&str| {
+            Raw::new_within(text, &NESTING).is_ok_and(|raw| raw.as_text().is_none()) && text.trim() == *text
+        };
         match self {
             _ if envelope.payload.len() > MAX_PAYLOAD_TEXT => None,
             Self::Json if envelope.headers.text(BODY_TYPE) != Some("json") => None,

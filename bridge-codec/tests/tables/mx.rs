@@ -183,6 +183,26 @@ fn a_body_keeps_its_json_type() {
 }
 
 #[test]
+fn json_of_more_than_1000_levels_is_sent_as_text_and_keeps_its_bytes() {
+    for (open, close) in [("[", "]"), (r#"{"a":"#, "}")] {
+        for (levels, is_text) in [(1_000, false), (1_001, true), (10_000, true)] {
+            let body = open.repeat(levels) + "1" + &close.repeat(levels);
+            let mut made = Envelope::new(new_id(), body.clone(), NOW);
+            made.headers.insert("mx.body-type", "json");
+            let (json, lost) = send(&made);
+            let sent = Object::new(&json).unwrap();
+            let (message, headers) = (sent.get("message").unwrap(), sent.get("headers").unwrap());
+            assert_eq!(message.as_text().is_some(), is_text, "{levels} levels");
+            assert_eq!(lost, Vec::from_iter(is_text.then_some("mx.body-type: transport_name")));
+            assert_eq!(
+                *receive(&delivery(message.as_str(), headers.as_str())).value.payload,
+                *body.as_bytes()
+            );
+        }
+    }
+}
+
+#[test]
 fn keeps_long_numbers_and_reports_half_a_surrogate_pair() {
     let got = receive(&delivery(r#""a\ud83d""#, r#"{"n":18446744073709551615,"t":"\ud83d"}"#));
     assert_eq!(got.value.headers.text("n"), Some("18446744073709551615"));
