@@ -15,6 +15,8 @@ pub(in super::super) fn read(value: &Value) -> Result<RawBuf, FieldError> {
     RawBuf::new(value.to_string()).map_err(|error| FieldError::new("", error.to_string()))
 }
 
+/// Returns the payload as a value, or as its JSON text if a value cannot hold it.
 pub(in super::super) fn show(payload: &RawBuf) -> Value {
-    serde_json::from_str(payload.as_raw().as_str()).unwrap_or_default()
+    let text = payload.as_raw().as_str();
+    serde_json::from_str(text).unwrap_or_else(|_| text.into())
 }
