@@ -4,6 +4,7 @@ use super::args::InputArgs;
 use super::frames::Frames;
 use super::input::Input;
 use super::output::{self, plain};
+use super::select::advise_quotes;
 use super::{Failure, Outcome, interrupt, size};
 use crate::filter::MessageFilter;
 use crate::messages::payload::Payload;
@@ -103,9 +104,12 @@ pub(super) fn messages(args: &MessagesArgs) -> Result<Outcome, Failure> {
         }
         rows.flush()
     });
-    if has_messages && rows.count == 0 && !read.quiet {
+    if has_messages && rows.count == 0 && read.limit != Some(0) && !read.quiet {
         for (_, hint) in HINTS.iter().filter(|(name, _)| tests(name)) {
             say!("no message matches; {hint}");
+        }
+        if outcome.is_ok() && filters.iter().any(MessageFilter::tests_contents) {
+            advise_quotes("message");
         }
     }
     outcome

@@ -74,3 +74,18 @@ impl FilterArgs {
         Ok(selection)
     }
 }
+
+/// Writes the hint for a filter on payloads, properties or headers that has selected nothing.
+///
+/// The hint for frames also leads to `messages`. In a MessageX frame, `payload` contains more than the
+/// application's payload, so quotes alone might not help.
+pub(super) fn advise_quotes(noun: &str) {
+    say!(
+        "no {noun} matches; a number takes no quotes, but text such as \"7\" or \"true\" needs them, \
+         and so does a name with a dot: --where 'payload.\"a.b\" = \"7\"'"
+    );
+    say!(
+        "to see the real values, run `wirescope messages -v` without --where; then search with \
+         `wirescope messages --where`"
+    );
+}

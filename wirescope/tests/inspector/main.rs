@@ -17,6 +17,7 @@ mod filter;
 mod fragments;
 mod generate;
 mod hexdump;
+mod hints;
 mod inputs;
 mod ledger_limits;
 mod library;
