@@ -1,6 +1,7 @@
 /** The filter box. */
 
 import { Mark } from "broker-codecs";
+import { noMatch } from "./advice";
 import type { Client } from "./client";
 import { byId } from "./dom";
 import type { Frames } from "./frames";
@@ -87,6 +88,7 @@ export class FilterBar {
     this.#found = [];
     this.#fail("");
     this.#tell("");
+    byId("frame-none").hidden = true;
   }
 
   /** Called when there are more frames. They are filtered after the capture is read. */
@@ -145,6 +147,8 @@ export class FilterBar {
   }
 
   #show(found: Uint32Array | undefined, searched: number): void {
+    byId("frame-none").hidden = found?.length !== 0 || searched !== Number.POSITIVE_INFINITY;
+    byId("frame-none").textContent = noMatch("frame", this.#active);
     this.onShow(found, searched);
     if (!this.#isJump || found?.length === 0) return;
     this.#isJump = false;
