@@ -3,12 +3,12 @@
 /** A string in a filter. */
 const STRING = /"(\\.|[^"\\])*"/g;
 
-/** A member of a payload, of properties or of headers, or a comparison with them. The rule is that of wirescope's `tests_contents`. */
+/** A member of a payload, of properties or of headers, or a comparison with them. This approximates wirescope's `tests_contents`. */
 const CONTENTS = /(\b(payload|properties|headers)|(?<!\.)\bvalue)\s*[.=!<>]/;
 
 const QUOTES =
-  'A number takes no quotes, but text such as "7" or "true" needs them, and so does a name with a dot: payload."a.b" = "7". ' +
-  "To see the real values, open Messages without a filter and select a row. Then search there.";
+  'A number takes no quotes, but a whole payload and text such as "7" or "true" need them, and so does a name with a dot: ' +
+  'payload."a.b" = "7". To see the real values of messages, select a row in Messages without a filter. Then search there.';
 
 /** Says that nothing matches, with advice if wrong quotes can be the cause. */
 export function noMatch(noun: "frame" | "message", filter: string): string {

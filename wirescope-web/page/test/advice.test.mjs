@@ -76,7 +76,7 @@ test("an empty list has no advice after other filters", async () => {
 });
 
 test("the advice leads to the message", async () => {
-  assert.match(await textFor("frame", "payload.orderId = 1234"), /open Messages without a filter/);
+  assert.match(await textFor("frame", "payload.orderId = 1234"), /select a row in Messages without a filter/);
   await search("message", "", 2);
   await shows("#payload", '"orderId": "1234"');
   await search("message", 'payload.orderId = "1234"', 1);

@@ -81,11 +81,11 @@ impl FilterArgs {
 /// application's payload, so quotes alone might not help.
 pub(super) fn advise_quotes(noun: &str) {
     say!(
-        "no {noun} matches; a number takes no quotes, but text such as \"7\" or \"true\" needs them, \
-         and so does a name with a dot: --where 'payload.\"a.b\" = \"7\"'"
+        "no {noun} matches; a number takes no quotes, but a whole payload and text such as \"7\" or \"true\" \
+         need them, and so does a name with a dot: --where 'payload.\"a.b\" = \"7\"'"
     );
     say!(
-        "to see the real values, run `wirescope messages -v` without --where; then search with \
-         `wirescope messages --where`"
+        "to see the real values of messages, run `wirescope messages -v` without --where; then search \
+         with `wirescope messages --where`"
     );
 }
