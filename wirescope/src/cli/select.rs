@@ -85,7 +85,7 @@ pub(super) fn advise_quotes(noun: &str) {
          need them, and so does a name with a dot: --where 'payload.\"a.b\" = \"7\"'"
     );
     say!(
-        "to see the real values of messages, run `wirescope messages -v` without --where; then search \
-         with `wirescope messages --where`"
+        "to see the real values of messages, run `wirescope messages -v FILE` without --where; then \
+         search with `wirescope messages FILE --where`"
     );
 }

@@ -137,18 +137,18 @@ fn a_limit_of_zero_does_not_claim_that_nothing_matches() {
 fn the_commands_of_the_hint_lead_to_the_message() {
     for input in [bmq(), fila(), mx()] {
         // In a MessageX frame, quotes alone would not help: the order is in `payload.message`.
-        let hint = run(&["--where", "payload.orderId = 1234", "-"], &input).err;
+        let hint = run(&["--where", "payload.orderId = 1234", "-"], &input).err.replace("FILE", "-");
         let commands: Vec<Vec<_>> = hint
             .split("`wirescope ")
             .skip(1)
             .map(|rest| rest.split('`').next().unwrap().split(' ').collect())
             .collect();
         let [show, search] = &commands[..] else { panic!("{hint}") };
-        let shown = run(&[&show[..], &["-"]].concat(), &input);
+        let shown = run(show, &input);
         for value in [r#""orderId": "1234""#, r#""count": 2"#, r#""retry":"true""#, "2 bytes, text"] {
             assert!(shown.text().contains(value), "{value} in {}", shown.text());
         }
-        let found = run(&[&search[..], &[r#"payload.orderId = "1234""#, "-"]].concat(), &input);
+        let found = run(&[&search[..], &[r#"payload.orderId = "1234""#]].concat(), &input);
         assert!(found.text().contains(ORDER), "{}", found.text());
     }
 }
