@@ -11,7 +11,7 @@ use crate::tools;
 use crate::workspace::Workspace;
 
 /// The commit of the last release.
-const RELEASE: &str = "1bbb5939e99f221c3ac7811eeca7ebe64e62b6c1";
+const RELEASE: &str = "432ab51649b1283f4fb89728b276403352061f81";
 
 /// The crates that the release published.
 const PUBLISHED: [&str; 9] = [
