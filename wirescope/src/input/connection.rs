@@ -102,6 +102,13 @@ impl Connection {
         self.sides.iter().any(|side| !side.is_seen)
     }
 
+    /// Returns true if the server has reset it after the client's SYN, and before any data.
+    pub(super) fn is_refused(&self) -> bool {
+        let is_reset =
+            matches!(self.ending, Some(Ending { by: Direction::ServerToClient, is_reset: true, .. }));
+        is_reset && self.bytes == 0 && self.sides.first().is_some_and(|client| client.has_start)
+    }
+
     /// Returns the number of captured bytes.
     pub(crate) const fn bytes(&self) -> u64 {
         self.bytes
