@@ -1,6 +1,7 @@
-//! A filter on payloads, properties or headers that selects nothing gives a hint about quotes.
+//! The hints for filters that select nothing.
 
 use crate::program::{Run, run};
+use crate::small_scenes::{bytes_of, mx_job};
 use codec_testkit::mx::frame;
 use serde_json::{Value, json};
 use wirescope::hex;
@@ -150,5 +151,56 @@ fn the_commands_of_the_hint_lead_to_the_message() {
         }
         let found = run(&[&search[..], &[r#"payload.orderId = "1234""#]].concat(), &input);
         assert!(found.text().contains(ORDER), "{}", found.text());
+    }
+}
+
+#[test]
+fn the_hint_warns_that_text_is_not_ordered_like_numbers() {
+    for input in [bmq(), fila(), mx()] {
+        let done = run(&["messages", "--where", "properties.order > 5", "-"], &input);
+        assert!(done.err.contains(r#"by its bytes, so "10" is less than "5""#), "{}", done.err);
+        // The order is "1234".
+        assert_eq!(search("messages", r#"properties.order < "5""#, &input), (1, false));
+    }
+}
+
+#[test]
+fn only_the_members_of_a_row_get_the_hints_about_status_and_address() {
+    for (filter, hint, is_expected) in [
+        ("status = FAILED", "a status is SUCCESS", true),
+        ("payload.status = lost", "a status is SUCCESS", false),
+        ("properties.status = lost", "a status is SUCCESS", false),
+        ("address = Oslo", "includes its port", true),
+        ("deliveries.address = Oslo", "includes its port", true),
+        ("payload.address.city = Oslo", "includes its port", false),
+    ] {
+        let done = run(&["messages", "--where", filter, "-"], mx());
+        assert_eq!((done.status, done.err.contains(hint)), (0, is_expected), "{filter}: {}", done.err);
+    }
+}
+
+#[test]
+fn a_messagex_command_as_a_type_leads_to_its_frames() {
+    let job = mx_job();
+    let input = [mx(), bytes_of(&job.confirmation[0])].concat();
+    for (name, status, frames) in [("ack", 0, 1), ("publish", 2, 2)] {
+        let done = run(&["--type", name, "-"], &input);
+        assert_eq!((done.status, done.err.contains("did you mean")), (status, false), "{}", done.err);
+        let (_, filter) = done.err.split_once("--where '").expect(&done.err);
+        assert_eq!(search("decode", filter.split('\'').next().unwrap(), &input), (frames, false), "{name}");
+    }
+}
+
+#[test]
+fn other_types_get_no_advice_about_messagex() {
+    for (args, input) in [
+        (&["--type", "ack"][..], fila()),
+        (&["--type", "put"], mx()),
+        (&["--type", "ack,command"], mx()),
+        (&["--type", "ack", "--quiet"], mx()),
+        (&["--type", "heartbeat"], bmq()),
+    ] {
+        let done = run(&[args, &["-"]].concat(), input);
+        assert!(!done.err.contains("command ="), "{args:?}: {}", done.err);
     }
 }

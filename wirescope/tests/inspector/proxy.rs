@@ -1,5 +1,8 @@
 //! Tests `wirescope proxy` between a client and a server that replay a recorded session.
 
+use crate::program::run;
+use crate::small_scenes::{bytes_of, mx_job};
+use crate::views::Frame;
 use assert_cmd::Command;
 use codec_testkit::fixtures::read_testdata;
 use serde_json::Value;
@@ -211,7 +214,7 @@ fn an_interrupt_leaves_a_complete_capture_although_nobody_reads_the_output() {
     server.join().unwrap();
     crate::program::interrupt(&proxy.child);
     proxy.child.wait().unwrap();
-    let stats = crate::program::run(&["stats", "--json", path], "");
+    let stats = run(&["stats", "--json", path], "");
     assert_eq!((stats.status, stats.lines()[0]["frames"].as_u64()), (0, Some(10_000)));
 }
 
@@ -232,4 +235,66 @@ fn passes_a_reset_on() {
             (&mut proxy.notes).lines().any(|note| note.unwrap().ends_with(&format!("reset by the {by}")))
         );
     }
+}
+
+/// Connects a client to a server through the proxy, and lets them send these frames.
+fn play(proxy: &Proxy, listener: &TcpListener, frames: &[Frame]) -> [TcpStream; 2] {
+    let mut sockets = [TcpStream::connect(&proxy.address).unwrap(), listener.accept().unwrap().0];
+    for frame in frames {
+        let sender = usize::from(frame.0 == "s2c");
+        let mut bytes = bytes_of(frame);
+        sockets[sender].write_all(&bytes).unwrap();
+        sockets[1 - sender].read_exact(&mut bytes).unwrap();
+    }
+    sockets
+}
+
+#[cfg(unix)]
+#[test]
+fn the_capture_shows_a_hang_in_silence_unless_the_proxy_delays() {
+    for job in crate::small_scenes::jobs() {
+        for (delay, stuck) in [("0", 1), ("1", 0)] {
+            let listener = TcpListener::bind("127.0.0.1:0").unwrap();
+            let capture = tempfile::NamedTempFile::new().unwrap();
+            let path = capture.path().to_str().unwrap();
+            let mut proxy = Proxy::start(
+                &listener.local_addr().unwrap().to_string(),
+                &["--write", path, "--delay", delay],
+            );
+            let _sockets = play(&proxy, &listener, &job.start);
+            // A message is stuck after a second. A slow machine only makes the silence longer.
+            thread::sleep(Duration::from_millis(1100));
+            crate::program::interrupt(&proxy.child);
+            proxy.child.wait().unwrap();
+            let done = run(&["clients", "--json", path], "");
+            assert_eq!(
+                (done.status, &done.lines()[0]["consumers"][0]["stuck"]),
+                (0, &stuck.into()),
+                "{}",
+                done.text()
+            );
+        }
+    }
+}
+
+#[test]
+fn the_capture_shows_which_side_closed_first() {
+    const CONNECTIONS: usize = 100;
+    let listener = TcpListener::bind("127.0.0.1:0").unwrap();
+    let capture = tempfile::NamedTempFile::new().unwrap();
+    let path = capture.path().to_str().unwrap();
+    // Nobody reads the output, so nothing is shown.
+    let proxy = Proxy::start(&listener.local_addr().unwrap().to_string(), &["--write", path, "--errors"]);
+    let start = mx_job().start;
+    for number in 0..CONNECTIONS {
+        let sockets = play(&proxy, &listener, &start);
+        for sender in [number % 2, 1 - number % 2] {
+            sockets[sender].shutdown(Shutdown::Write).unwrap();
+            assert_eq!((&sockets[1 - sender]).read(&mut [0]).unwrap(), 0);
+        }
+    }
+    let mut rows = run(&["clients", "--json", path], "").lines();
+    rows.sort_by_key(|row| row["conn"].as_u64());
+    let ends: Vec<_> = rows.iter().map(|row| row["end"].as_str().unwrap()).collect();
+    assert_eq!(ends, ["closed by client", "closed by server"].repeat(CONNECTIONS / 2));
 }
