@@ -82,6 +82,16 @@ function describeStuck({ stuck = 0, handedBack = 0, oldestUnconfirmed }: Consume
   return `${count(held, "message", "messages")} delivered but not confirmed${age}${others}`;
 }
 
+/** Returns a filter for the frames that refuse the requests of these clients. */
+function refusalsOf(clients: ClientRow[]): string {
+  const filters = new Set(clients.map(({ protocol }) => REFUSALS[protocol]));
+  // The leader of a Fila cluster also answers successful settlements with an error, so other connections are left out.
+  const fila = clients.filter(({ protocol }) => protocol === "fila");
+  const conns = fila.map(({ conn }) => (conn === undefined ? "not conn exists" : `conn = ${conn}`)).join(" or ");
+  if (fila.length > 0) filters.add(`(type = AckResult or type = NackResult) and .message.results != 0 and (${conns})`);
+  return [...filters].join(" or ");
+}
+
 export function problemsOf({ overview: { fates }, clients, malformed, losses, warnings }: Summary, actions: Actions): Problem[] {
   const all: Problem[] = [];
   const add = (text: string, place: Place, filter = "", onlyErrors = false) => {
@@ -111,8 +121,7 @@ export function problemsOf({ overview: { fates }, clients, malformed, losses, wa
   const refusing = clients.filter((client) => client.refusedRequests > 0);
   if (refusing.length > 0) {
     const requests = refusing.reduce((sum, client) => sum + client.refusedRequests, 0);
-    const filter = [...new Set(refusing.map((client) => REFUSALS[client.protocol]))].join(" or ");
-    add(`${count(requests, "request", "requests")} refused by the broker`, "frames", filter);
+    add(`${count(requests, "request", "requests")} refused by the broker`, "frames", refusalsOf(refusing));
   }
   addFate("rejected", "rejected by a consumer");
   // A window of one message is full whenever its consumer works.

@@ -66,6 +66,14 @@ test("an empty list has advice if quotes can be the cause", async () => {
   }
 });
 
+test("the advice has a line for each rule, and warns of ordering text", async () => {
+  for (const noun of Object.keys(VIEWS)) {
+    await textFor(noun, "payload.orderId > 5");
+    const lines = (await page.innerText(`#${noun}-none`)).split("\n");
+    assert.ok(lines.includes('< and > compare text by its bytes, so "10" is less than "5".'), lines.join("|"));
+  }
+});
+
 test("an empty list has no advice after other filters", async () => {
   for (const noun of Object.keys(VIEWS)) {
     for (const filter of ['payload contains "x7"', 'payload contains "\\"payload = 1"', "queue = nowhere"]) {
