@@ -85,7 +85,7 @@ function describeStuck({ stuck = 0, handedBack = 0, oldestUnconfirmed }: Consume
 /** Returns a filter for the frames that refuse the requests of these clients. */
 function refusalsOf(clients: ClientRow[]): string {
   const filters = new Set(clients.map(({ protocol }) => REFUSALS[protocol]));
-  // The leader of a Fila cluster also answers successful settlements with an error, so other connections are left out.
+  // The leader of a Fila cluster also answers successful settlements with an error, so connections without a refusal are left out.
   const fila = clients.filter(({ protocol }) => protocol === "fila");
   const conns = fila.map(({ conn }) => (conn === undefined ? "not conn exists" : `conn = ${conn}`)).join(" or ");
   if (fila.length > 0) filters.add(`(type = AckResult or type = NackResult) and .message.results != 0 and (${conns})`);

@@ -162,7 +162,7 @@ fn other_settlements_at_the_end_of_a_connection_count() {
     }
 }
 
-const TOO_RECENT: &str = "too recent to count as stuck: 1 on connection 0.";
+const TOO_RECENT: &str = "too recent to count as stuck: 1 in jobs on connection 0.";
 
 #[test]
 fn clients_says_that_a_capture_without_heartbeats_can_hide_a_hang() {
@@ -175,7 +175,15 @@ fn clients_says_that_a_capture_without_heartbeats_can_hide_a_hang() {
 }
 
 #[test]
-fn clients_does_not_say_so_if_the_outcome_is_visible() {
+fn the_line_about_recent_messages_escapes_the_queue_name() {
+    let mut delivery = fila_delivery("a", "00");
+    delivery.1["message"]["messages"][0]["queue"] = "a\u{1b}b".into();
+    let notes = notes(&["clients"], Scene::new(&[delivery]).file());
+    assert!(notes.contains(r"1 in a\u{1b}b on connection 0"), "{notes}");
+}
+
+#[test]
+fn there_is_no_line_about_recent_messages_if_the_outcome_is_visible() {
     for Job { protocol, start, confirmation } in jobs() {
         for (stuck, input) in [
             (0, Scene::new(&start).send(&confirmation).file().to_vec()),
