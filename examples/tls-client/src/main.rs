@@ -15,7 +15,7 @@
 
 use std::sync::Arc;
 
-use anyhow::{Result, bail, ensure};
+use anyhow::{Context, Result, bail, ensure};
 use bmq_tokio::{Client, Options};
 use tokio::net::TcpStream;
 use tokio_rustls::TlsConnector;
@@ -29,15 +29,18 @@ const URI: &str = "bmq://bmq.test.mem.priority/hello";
 async fn main() -> Result<()> {
     let arguments: Vec<_> = std::env::args().skip(1).collect();
     let [host, port, authority] = &arguments[..] else { bail!("usage: tls-client HOST PORT AUTHORITY.pem") };
-    let client = connect(host, port.parse()?, &std::fs::read(authority)?).await?;
+    let pem = std::fs::read(authority).with_context(|| format!("cannot read {authority}"))?;
+    let client = connect(host, port.parse()?, &pem).await?;
     println!("stored as {}", client.producer(URI).await?.send("hello").await?);
     Ok(client.close().await?)
 }
 
 async fn connect(host: &str, port: u16, pem: &[u8]) -> Result<Client> {
-    let certificates: Vec<_> = CertificateDer::pem_slice_iter(pem).collect::<Result<_, _>>()?;
+    // A byte order mark would hide the first certificate.
+    let pem = pem.strip_prefix("\u{feff}".as_bytes()).unwrap_or(pem);
+    let certificates: Result<Vec<_>, _> = CertificateDer::pem_slice_iter(pem).collect();
     let mut roots = RootCertStore::empty();
-    roots.add_parsable_certificates(certificates);
+    roots.add_parsable_certificates(certificates.context("the file of the authority is damaged")?);
     ensure!(!roots.is_empty(), "the file of the authority contains no valid certificate in PEM format");
     let config = ClientConfig::builder_with_provider(default_provider().into())
         .with_safe_default_protocol_versions()?
@@ -131,6 +134,7 @@ mod tests {
         let (port, own) = proxy(&broker, &TLS13).await;
         let other = pem(identity().cert.der());
         sends(port, &format!("{other}{own}")).await;
+        sends(port, &format!("\u{feff}{own}{other}")).await;
         sends(port, &format!("{own}{}", pem(b"damaged"))).await;
     }
 
