@@ -16,9 +16,9 @@ use tokio::io::{AsyncRead, AsyncWrite, ReadBuf};
 /// `start` is the moment from which the connection counts its time. The stream can be one of TLS: this function flushes it,
 /// and its shutdown sends `close_notify`. **You can cancel the future at any time**, so it can be a branch of `select!`.
 ///
-/// If the loop has stood still beyond a timeout, a client reads the waiting bytes before its timers run, but only until a read is
-/// short. tokio-rustls 0.26.4 can return short reads, so a call can then end as `Unanswered` although its answer waits. That was not
-/// seen with plain TCP or tokio-rustls 0.26.6.
+/// If the loop has not run for longer than a timeout, a client reads the waiting bytes before its timers run, but only until a
+/// read is short. tokio-rustls 0.26.4 can return short reads, so a call can then end as `Unanswered` although its answer waits. That
+/// was not seen with plain TCP or tokio-rustls 0.26.6.
 ///
 /// # Panics
 /// Panics outside a runtime of tokio with timers.
