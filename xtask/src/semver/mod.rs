@@ -11,7 +11,7 @@ use crate::tools;
 use crate::workspace::Workspace;
 
 /// The commit of the last release.
-const RELEASE: &str = "432ab51649b1283f4fb89728b276403352061f81";
+const RELEASE: &str = "83683ce66315de87cac8250f3923b16cb272dd20";
 
 /// The crates that the release published.
 const PUBLISHED: [&str; 9] = [
