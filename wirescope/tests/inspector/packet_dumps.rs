@@ -96,3 +96,40 @@ fn a_log_that_starts_inside_json_is_a_stream() {
         }
     }
 }
+
+/// Returns the number of frames in a dump of one job, after a change to the IP packet of its delivery.
+fn frames_after(link_header: &str, change: impl Fn(&mut Vec<u8>)) -> usize {
+    let mut all = confirmed(&[]);
+    let delivery = bytes_of(mx_job().start.last().unwrap());
+    change(all.iter_mut().find(|packet| packet.ends_with(&delivery)).unwrap());
+    let text = tables(all.into_iter().map(|packet| [bytes(link_header), packet].concat()));
+    let frames = dissect(text.as_bytes(), &Options::default()).frames;
+    frames.iter().filter(|frame| frame.line.json.contains_key("type")).count()
+}
+
+#[test]
+fn reads_a_truncated_packet_whose_id_and_checksum_look_like_ipv6() {
+    for link_header in ["", "020000000002 020000000001 0800"] {
+        // 0 states no length, and 0x0800 looks like the Ethernet type of IPv4.
+        for length in [0_u16, 0x0800, 60_000] {
+            let frames = frames_after(link_header, |packet| {
+                packet[2..6].copy_from_slice(&bytes(&format!("{length:04x} 6001")));
+                packet[10..12].copy_from_slice(&bytes("0640"));
+            });
+            assert_eq!(frames, 5, "{link_header:?} {length}");
+        }
+    }
+}
+
+#[test]
+fn reads_a_truncated_packet_whose_link_header_looks_like_ipv6() {
+    let ethernet = "629c41d07e15 06b8225fc390 0800";
+    let cooked = "0800 0000 00000002 0001 00 06 06b8225f6390 0000";
+    for link_header in [ethernet, cooked] {
+        for length in [0_u16, 4396, 60_000] {
+            let frames =
+                frames_after(link_header, |packet| packet[2..4].copy_from_slice(&length.to_be_bytes()));
+            assert_eq!(frames, 5, "{link_header} {length}");
+        }
+    }
+}
