@@ -44,5 +44,6 @@ mod small_scenes;
 mod spans;
 mod stats;
 mod terminal;
+mod translated;
 mod truth;
 mod views;

@@ -1,0 +1,191 @@
+//! The warning about a connection that the input has under two addresses.
+
+use crate::messages::fates;
+use crate::program::{Run, run_in};
+use crate::small_scenes::{bytes_of, mx_job};
+use crate::views::{Packet, file, packets};
+use codec_testkit::fixtures::read_testdata;
+use codec_testkit::packets::{Capture, Peer, SYN};
+
+/// The addresses of the recordings in `nat`.
+const PORT: u16 = 5555;
+const BROKER: [u8; 4] = [10, 244, 1, 7];
+const SERVICE: [u8; 4] = [10, 96, 0, 20];
+const CLIENT_PORTS: [u16; 2] = [54948, 54964];
+
+const TRUTH: &str = "8 confirmed/1, 4 unconfirmed/1";
+
+/// Sequence numbers of a client and a server, which look random.
+const FIRST: [u32; 2] = [1_000_000_000, 2_000_000_000];
+
+fn recorded(name: &str) -> Vec<Packet> {
+    packets(&read_testdata(&format!("nat/{name}.pcap")))
+}
+
+fn changed(mut all: Vec<Packet>, change: impl FnMut(&mut Packet)) -> Vec<Packet> {
+    all.iter_mut().for_each(change);
+    all
+}
+
+fn with_server(all: Vec<Packet>, address: [u8; 4]) -> Vec<Packet> {
+    changed(all, |packet| [PORT, 30114].into_iter().for_each(|port| packet.move_port_to(port, address)))
+}
+
+fn run_on(command: &str, captures: &[&[Packet]]) -> Run {
+    let folder = tempfile::tempdir().unwrap();
+    let names = &["a.pcap", "b.pcap"][..captures.len()];
+    for (name, capture) in names.iter().zip(captures) {
+        std::fs::write(folder.path().join(name), file(capture)).unwrap();
+    }
+    run_in(folder.path(), &[&[command, "--json"], names].concat(), b"")
+}
+
+fn fates_of(captures: &[&[Packet]]) -> String {
+    fates(&run_on("messages", captures).lines())
+}
+
+/// Returns true if both commands have one warning, and false if neither has any.
+#[track_caller]
+fn warns(captures: &[&[Packet]]) -> bool {
+    let counts = ["messages", "clients"].map(|command| {
+        let done = run_on(command, captures);
+        assert!(done.status == 0 && !done.out.is_empty(), "{}", done.err);
+        let after_nat = done.err.lines().filter_map(|line| line.split_once("NAT"));
+        after_nat.filter(|(_, rest)| rest.contains("one interface")).count()
+    });
+    assert!(counts == [0; 2] || counts == [1; 2], "{counts:?}");
+    counts == [1; 2]
+}
+
+/// Returns a connection that confirms a message. It then acknowledges `unseen` more bytes in each direction.
+fn connection(number: u16, first: [u32; 2], has_syn: bool, unseen: usize) -> Vec<Packet> {
+    let mut capture = Capture::new();
+    let mut peers = [Peer::client(number, first[0]), Peer::server(number, first[1])];
+    for peer in &mut peers {
+        if has_syn {
+            capture.push(peer, 0, SYN, &[]);
+        }
+        peer.begin();
+    }
+    let job = mx_job();
+    let mut sent = [0; 2];
+    for frame in job.start.iter().chain(&job.confirmation) {
+        let side = usize::from(frame.0 == "s2c");
+        let bytes = bytes_of(frame);
+        capture.push(&peers[side], sent[side], 0, &bytes);
+        sent[side] += bytes.len();
+    }
+    for side in [0, 1] {
+        capture.acknowledge(&peers[1 - side], &peers[side], sent[side] + unseen);
+    }
+    packets(&capture.bytes)
+}
+
+/// Returns a connection with another address of the server. It starts 500,000 bytes after `first`.
+fn later(number: u16, first: [u32; 2], has_syn: bool) -> Vec<Packet> {
+    with_server(connection(number, first.map(|first| first.wrapping_add(500_000)), has_syn, 0), SERVICE)
+}
+
+#[test]
+fn warns_if_the_file_of_the_client_ends_first_or_starts_later() {
+    let broker = recorded("broker");
+    for name in ["early", "late"] {
+        let client = recorded(name);
+        assert_ne!(fates_of(&[&broker, &client]), TRUTH, "{name}");
+        assert!(warns(&[&broker, &client]) && warns(&[&client, &broker]), "{name}");
+    }
+}
+
+#[test]
+fn the_same_files_need_no_warning_without_translation() {
+    let broker = recorded("broker");
+    for name in ["early", "late"] {
+        let client = with_server(recorded(name), BROKER);
+        assert_eq!(fates_of(&[&broker, &client]), TRUTH, "{name}");
+        assert!(!warns(&[&broker, &client]), "{name}");
+    }
+}
+
+#[test]
+fn complete_copies_need_no_warning() {
+    let broker = recorded("broker");
+    let client = with_server(broker.clone(), SERVICE);
+    for captures in [&[&broker[..]][..], &[&recorded("node")], &[&broker, &client]] {
+        assert_eq!(fates_of(captures), TRUTH);
+        assert!(!warns(captures));
+    }
+}
+
+#[test]
+fn warns_if_the_client_has_another_port_and_both_files_have_the_start() {
+    let client = changed(recorded("early"), |packet| {
+        CLIENT_PORTS.into_iter().for_each(|port| packet.replace_port(port, port + 1));
+    });
+    assert!(warns(&[&recorded("broker"), &client]));
+}
+
+#[test]
+fn warns_if_one_file_has_a_copy_that_starts_later() {
+    let mut joined = [recorded("broker"), recorded("late")].concat();
+    joined.sort_by_key(|packet| packet.time);
+    assert!(warns(&[&joined]));
+}
+
+#[test]
+fn warns_if_the_first_interface_shows_only_one_direction() {
+    let mut node = recorded("node");
+    node.retain(|packet| packet.flow()[..4] != SERVICE);
+    assert_ne!(fates_of(&[&node]), TRUTH);
+    assert!(warns(&[&node]));
+}
+
+#[test]
+fn a_packet_that_one_interface_lacks_is_no_reason_to_warn() {
+    let mut node = recorded("node");
+    let lost = node.iter().rposition(|packet| packet.has_payload() && packet.flow()[..4] == SERVICE);
+    node.remove(lost.unwrap());
+    assert!(!warns(&[&node]));
+}
+
+#[test]
+fn long_connections_that_overlap_by_chance_are_no_copies() {
+    let long = connection(0, FIRST, true, 1 << 20);
+    assert!(warns(&[&long, &later(0, FIRST, false)]));
+    assert!(!warns(&[&long, &later(1, FIRST, false)]), "another port");
+    assert!(!warns(&[&long, &later(0, FIRST, true)]), "a SYN of its own");
+    assert!(!warns(&[&long, &later(0, [FIRST[0], 3_000_000_000], false)]), "only one direction overlaps");
+    assert!(!warns(&[&connection(0, FIRST, false, 1 << 20), &later(0, FIRST, true)]), "bytes before the SYN");
+}
+
+#[test]
+fn warns_if_the_sequence_numbers_wrap_around_before_the_later_start() {
+    let first = [u32::MAX - 1000, FIRST[1]];
+    assert!(warns(&[&connection(0, first, true, 1 << 20), &later(0, first, false)]));
+}
+
+#[test]
+fn warns_if_many_other_connections_start_between_the_two() {
+    let mut all = connection(0, FIRST, true, 1 << 20);
+    for number in 1..300 {
+        let first = [FIRST[0] + 1000 * u32::from(number), 3_000_000_000 + 1000 * u32::from(number)];
+        all.extend(connection(number, first, true, 0));
+    }
+    assert!(!warns(&[&all]));
+    assert!(warns(&[&all, &later(0, FIRST, false)]));
+}
+
+#[test]
+fn sequence_numbers_that_a_program_made_up_identify_no_connection() {
+    // With many others between them, the second connection does not count as a copy of the first.
+    let warns_with = |first| {
+        let others =
+            (1..20).map(|number| connection(number, [u32::from(number) * 10_000, 5_000_000], true, 0));
+        let mut all = connection(0, first, true, 0);
+        all.extend(others.flatten().chain(connection(20, first, true, 0)));
+        warns(&[&all])
+    };
+    assert!(warns_with(FIRST));
+    assert!(!warns_with([1000, 5000]));
+    // `wirescope proxy` takes one number for both directions from its clock.
+    assert!(!warns_with([FIRST[0]; 2]));
+}
