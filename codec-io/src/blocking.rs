@@ -30,7 +30,7 @@ pub fn transfer(wait: &mut Wait<'_>, socket: &TcpStream, start: Instant) -> Opti
 /// `rustls::Stream` reads from the socket only after trying to write. If the socket fails while rustls has unwritten bytes, the
 /// results that wait in the socket are therefore not read, and their calls end as after any lost connection.
 ///
-/// If the loop has not run for longer than a timeout, a client reads the waiting bytes before its timers run, but only until a
+/// If the loop has paused for longer than a timeout, a client reads the waiting bytes before its timers run, but only until a
 /// read is short. `rustls::Stream` can return short reads, so a call can then end as `Unanswered` although its answer waits.
 ///
 /// A write that returns `Ok(0)` counts as blocked, because rustls returns that while its buffer is full. So a stream that never

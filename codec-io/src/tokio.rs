@@ -14,11 +14,13 @@ use tokio::io::{AsyncRead, AsyncWrite, ReadBuf};
 /// Returns the error if the stream has failed. The connection knows that already, so [continue the loop](crate#failures).
 ///
 /// `start` is the moment from which the connection counts its time. The stream can be one of TLS: this function flushes it,
-/// and its shutdown sends `close_notify`. **You can cancel the future at any time**, so it can be a branch of `select!`.
+/// and its shutdown sends `close_notify`. **The future can be a branch of `select!`**, because cancelling it loses nothing unless
+/// a write has failed. A client can then lose results that wait in the socket. To prevent that, disable the other branches
+/// once this function has returned an error.
 ///
-/// If the loop has not run for longer than a timeout, a client reads the waiting bytes before its timers run, but only until a
-/// read is short. tokio-rustls 0.26.4 can return short reads, so a call can then end as `Unanswered` although its answer waits. That
-/// was not seen with plain TCP or tokio-rustls 0.26.6.
+/// If the loop has paused for longer than a timeout, a client reads the waiting bytes before its timers run, but only until a
+/// read is short. tokio-rustls 0.26.4 can return short reads, so a call can then end as `Unanswered` although its answer waits.
+/// Use tokio-rustls 0.26.6 or later.
 ///
 /// # Panics
 /// Panics outside a runtime of tokio with timers.

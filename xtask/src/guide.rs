@@ -36,6 +36,32 @@ fn main() -> Result<(), Box<dyn std::error::Error>> {
 }
 "#;
 
+/// Opens a queue with an expression in its second subscription, and prints the result.
+const FILTERED: &str = r#"
+use bmq_codec::schema::QueueFlags;
+use bmq_codec::session::client::{self, ClientEvent};
+use bmq_codec::session::{Connection, Subscription};
+
+fn main() -> Result<(), Box<dyn std::error::Error>> {
+    let socket = std::net::TcpStream::connect(std::env::args().nth(1).ok_or("expected an address")?)?;
+    let start = std::time::Instant::now();
+    let mut connection = Connection::new(client::connect(client::Settings::new(echo::unique_id()), start.elapsed()));
+    let filtered = Subscription { id: 1, expression: "n > 5".into(), ..Subscription::default() };
+    connection.session_mut().open("bmq://domain/queue", QueueFlags::READ, &[Subscription::default(), filtered])?;
+    while let Some(mut wait) = connection.wait(start.elapsed())? {
+        let _ = codec_io::blocking::transfer(&mut wait, &socket, start);
+        drop(wait);
+        while let Some((event, session)) = connection.next_event() {
+            if let ClientEvent::Opened(_, result) = event? {
+                println!("{}", result.map_or_else(|refusal| refusal.message, |_| "accepted".into()));
+                session.disconnect();
+            }
+        }
+    }
+    Ok(())
+}
+"#;
+
 /// A program of the guide, which is stopped when this is dropped.
 struct Program {
     /// The process.
@@ -110,6 +136,9 @@ pub(crate) fn check(ws: &Workspace) -> Result<()> {
         client.expect_end()?;
         server.expect_output(&"confirmed\n".repeat(3))?;
     }
+    let mut filtered = start("filtered")?;
+    filtered.expect_output("expressions are not supported")?;
+    filtered.expect_end()?;
     drop(server);
 
     // The first connection of the second client is lost at once.
@@ -146,6 +175,7 @@ fn write_crate(ws: &Workspace, blocks: &[Block], folder: &Path) -> Result<()> {
     let smol = blocks.iter().find(|block| block.text.contains("fn transfer_on_smol"));
     let smol = &smol.context("the guide has no loop for smol")?.text;
     write(&folder.join("src/bin/on_smol.rs"), &format!("{smol}{ON_SMOL}"))?;
+    write(&folder.join("src/bin/filtered.rs"), FILTERED)?;
     let library = folder.join("src/lib.rs");
     write(&library, &(fs::read_to_string(&library)? + &modules))
 }
