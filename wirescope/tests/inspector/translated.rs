@@ -3,9 +3,9 @@
 use crate::messages::fates;
 use crate::program::{Run, run_in};
 use crate::small_scenes::{bytes_of, mx_job};
-use crate::views::{Packet, file, packets};
+use crate::views::{Packet, SECOND, file, packets};
 use codec_testkit::fixtures::read_testdata;
-use codec_testkit::packets::{Capture, Peer, SYN};
+use codec_testkit::packets::{Capture, Peer, RST, SYN};
 
 /// The addresses of the recordings in `nat`.
 const PORT: u16 = 5555;
@@ -145,6 +145,37 @@ fn a_packet_that_one_interface_lacks_is_no_reason_to_warn() {
     let lost = node.iter().rposition(|packet| packet.has_payload() && packet.flow()[..4] == SERVICE);
     node.remove(lost.unwrap());
     assert!(!warns(&[&node]));
+}
+
+#[test]
+fn warns_if_the_first_file_lacks_a_message_in_the_middle() {
+    let broker = recorded("broker");
+    let mut client = changed(with_server(broker.clone(), SERVICE), |packet| packet.time -= 1_000_000);
+    let is_ack = |packet: &Packet| packet.has_payload() && packet.ports()[0] == CLIENT_PORTS[1];
+    client.remove(client.iter().rposition(is_ack).unwrap());
+    assert_ne!(fates_of(&[&broker, &client]), TRUTH);
+    assert!(warns(&[&broker, &client]));
+}
+
+#[test]
+fn warns_if_only_the_copy_shows_that_a_consumer_goes_on_or_ends() {
+    let copy =
+        |unseen| changed(with_server(connection(0, FIRST, true, unseen), SERVICE), |packet| packet.time += 1);
+    let original = connection(0, FIRST, true, 0);
+    assert!(!warns(&[&original, &copy(0)]));
+    assert!(warns(&[&original, &copy(8)]), "as many bytes as a heartbeat");
+
+    let mut reset = Capture::new();
+    reset.push(&Peer::client(0, FIRST[0]), 0, RST, &[]);
+    let reset = changed(with_server(packets(&reset.bytes), SERVICE), |packet| packet.time += SECOND);
+    assert!(warns(&[&original, &[copy(0), reset].concat()]));
+}
+
+#[test]
+fn the_note_on_a_copy_says_which_connection_counts() {
+    let done = run_on("clients", &[&recorded("node")]);
+    assert!(done.err.contains("`messages` and `clients` read only the first"), "{}", done.err);
+    assert_eq!(done.lines().iter().map(|row| row["conn"].clone()).collect::<Vec<_>>(), [0, 2]);
 }
 
 #[test]
