@@ -16,11 +16,11 @@ use tokio::io::{AsyncRead, AsyncWrite, ReadBuf};
 /// `start` is the moment from which the connection counts its time. The stream can be one of TLS: this function flushes it,
 /// and its shutdown sends `close_notify`. **The future can be a branch of `select!`**, because cancelling it loses nothing unless
 /// a write has failed. A client can then lose results that wait in the socket. To prevent that, disable the other branches
-/// once this function has returned an error.
+/// from the first error of this function until that connection has ended.
 ///
 /// If the loop has paused for longer than a timeout, a client reads the waiting bytes before its timers run, but only until a
 /// read is short. tokio-rustls 0.26.4 can return short reads, so a call can then end as `Unanswered` although its answer waits.
-/// Use tokio-rustls 0.26.6 or later.
+/// Upgrade to 0.26.6, which fills the buffer like a plain socket.
 ///
 /// # Panics
 /// Panics outside a runtime of tokio with timers.
