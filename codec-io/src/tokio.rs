@@ -15,8 +15,8 @@ use tokio::io::{AsyncRead, AsyncWrite, ReadBuf};
 ///
 /// `start` is the moment from which the connection counts its time. The stream can be one of TLS: this function flushes it,
 /// and its shutdown sends `close_notify`. **The future can be a branch of `select!`**, because cancelling it loses nothing unless
-/// a write has failed. A client can then lose results that wait in the socket. To prevent that, disable the other branches
-/// from the first error of this function until that connection has ended.
+/// a write has failed. After a failed write, cancelling can lose a client's results that wait in the socket. To prevent that,
+/// disable the other branches from the first error of this function until that connection has ended.
 ///
 /// If the loop has paused for longer than a timeout, a client reads the waiting bytes before its timers run, but only until a
 /// read is short. tokio-rustls 0.26.4 can return short reads, so a call can then end as `Unanswered` although its answer waits.
