@@ -173,19 +173,20 @@ fn warns_if_only_the_copy_shows_that_a_consumer_goes_on_or_ends() {
 
 #[test]
 fn clients_warns_if_only_the_longer_file_shows_that_a_consumer_hangs_in_silence() {
-    let warns_after = |packet_count: usize| {
+    let warns_after = |packet_count: usize, silence: u64| {
         let mut client = connection(0, FIRST, true, 0);
         client.truncate(packet_count);
         // A file of only microseconds would count as an earlier part of the other one.
         client[0].time -= SECOND;
         let copy = changed(with_server(client.clone(), BROKER), |packet| packet.time += 1);
         let syns = connection(1, [3_000_000_000, 4_000_000_000], true, 0)[..2].to_vec();
-        let others = changed(syns, |packet| packet.time += 60 * SECOND);
+        let others = changed(syns, |packet| packet.time += silence);
         run_on("clients", &[&client, &[copy, others].concat()]).err.contains("one interface")
     };
     // Two SYNs and three frames lead to the delivery, and two more frames confirm it.
-    assert!(warns_after(5));
-    assert!(!warns_after(7));
+    assert!(warns_after(5, 60 * SECOND));
+    assert!(!warns_after(5, SECOND / 10));
+    assert!(!warns_after(7, 60 * SECOND));
 }
 
 #[test]
