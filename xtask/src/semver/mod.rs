@@ -11,7 +11,7 @@ use crate::tools;
 use crate::workspace::Workspace;
 
 /// The commit of the last release.
-const RELEASE: &str = "83683ce66315de87cac8250f3923b16cb272dd20";
+const RELEASE: &str = "9b7cf46c7efd333db848a6bb5008b09e00b8790a";
 
 /// The crates that the release published.
 const PUBLISHED: [&str; 9] = [
