@@ -215,7 +215,8 @@ impl Client<'_> {
         queues.configure(key, subscriptions, own);
     }
 
-    /// Reads a subscription as the official broker does: a negative limit and an invalid expression restrict nothing.
+    /// Reads a subscription. An invalid expression restricts nothing, as in the official broker. A negative limit restricts
+    /// nothing either, but only here: see the README.
     fn subscription(&self, wanted: session::Subscription) -> Subscription {
         let messages = wanted.max_unconfirmed_messages.try_into().unwrap_or(usize::MAX);
         let bytes = wanted.max_unconfirmed_bytes.try_into().unwrap_or(usize::MAX);

@@ -5,7 +5,8 @@ use std::net::TcpStream;
 
 use bmq_codec::schema::ControlChoice;
 use bmq_codec::{
-    AckStatus, Body, CorrelationId, Event, MessageGuid, MessageOption, NewPut, PutBuilder, PutFlags,
+    AckStatus, Body, CorrelationId, Event, MessageGuid, MessageOption, NewProperty, NewPut, PropertyValue,
+    PutBuilder, PutFlags,
 };
 use serde_json::{Value, json};
 
@@ -98,6 +99,40 @@ impl Client {
         self.0.write_all(event.bytes()).unwrap();
         self.next()
     }
+
+    /// Opens a queue, and stores 20 messages in it.
+    fn with_backlog(broker: &Broker) -> Self {
+        let mut client = Self::connect(broker, "priority");
+        client.open(0, READ | WRITE);
+        let mut event = PutBuilder::new(Vec::new());
+        for _ in 0..20 {
+            event.push(&NewPut { payload: b"x", ..NewPut::default() }).unwrap();
+        }
+        client.0.write_all(event.bytes()).unwrap();
+        client
+    }
+
+    /// Asks for subscriptions with these ids and expressions, and a limit of 5. Returns the number of deliveries.
+    fn configure(&mut self, wanted: &[(u32, &str)]) -> usize {
+        let consumers = json!([{"maxUnconfirmedMessages": 5, "maxUnconfirmedBytes": 1000}]);
+        let subscriptions: Vec<_> = wanted
+            .iter()
+            .map(|(id, text)| json!({"sId": id, "expression": {"text": text}, "consumers": consumers}))
+            .collect();
+        let members = json!({"streamParameters": {"subscriptions": subscriptions}});
+        assert_eq!(self.request("configureStream", members), "ok");
+        self.count_deliveries()
+    }
+
+    /// Counts the messages that the broker has sent. They come before its answer to a new request.
+    fn count_deliveries(&mut self) -> usize {
+        self.send(&json!({"rId": 1, "openQueue": {"handleParameters": self.parameters(0, WRITE)}}));
+        let mut count = 0;
+        while let Body::Push(messages) = Event::decode(&self.event()).unwrap().body().unwrap() {
+            count += messages.count();
+        }
+        count
+    }
 }
 
 fn name(app: u32) -> &'static str {
@@ -170,4 +205,71 @@ fn an_invalid_expression_matches_everything() {
     client.open(0, READ | WRITE);
     client.subscribe(0, 0, "price = 5");
     assert_eq!(client.put(), "push [0]");
+}
+
+/// Returns how many messages a consumer that confirms nothing holds after each request for these ids.
+fn held(requests: &[&[u32]]) -> Vec<usize> {
+    let broker = Broker::start();
+    let mut client = Client::with_backlog(&broker);
+    let mut total = 0;
+    let mut held = Vec::new();
+    for ids in requests {
+        let wanted: Vec<_> = ids.iter().map(|id| (*id, "")).collect();
+        total += client.configure(&wanted);
+        held.push(total);
+    }
+    held
+}
+
+#[test]
+fn a_new_subscription_id_starts_a_new_count() {
+    assert_eq!(held(&[&[1], &[2], &[], &[3]]), [5, 10, 10, 15]);
+}
+
+#[test]
+fn a_subscription_id_that_returns_continues_its_count() {
+    assert_eq!(held(&[&[1], &[2], &[1], &[2]]), [5, 10, 10, 10]);
+}
+
+#[test]
+fn a_subscription_id_keeps_its_count_during_a_pause() {
+    assert_eq!(held(&[&[0], &[], &[0]]), [5, 5, 5]);
+}
+
+#[test]
+fn the_old_request_keeps_its_count_during_a_pause() {
+    let broker = Broker::start();
+    let mut client = Client::with_backlog(&broker);
+    for (consumers, deliveries) in [(1, 5), (0, 0), (1, 0)] {
+        let parameters = json!({
+            "maxUnconfirmedMessages": 5 * consumers,
+            "maxUnconfirmedBytes": 1000 * consumers,
+            "consumerPriorityCount": consumers,
+        });
+        assert_eq!(client.request("configureQueueStream", json!({"streamParameters": parameters})), "ok");
+        assert_eq!(client.count_deliveries(), deliveries);
+    }
+}
+
+#[test]
+fn subscriptions_with_one_id_share_a_count() {
+    assert_eq!(held(&[&[7, 7]]), [5]);
+    assert_eq!(held(&[&[7, 8]]), [10]);
+}
+
+#[test]
+fn a_subscription_does_not_inherit_the_count_of_a_full_one() {
+    let broker = Broker::start();
+    let mut client = Client::with_backlog(&broker);
+    let slow = (1, "!exists(quick)");
+    let quick = (2, "exists(quick)");
+    assert_eq!(client.configure(&[slow, quick]), 5);
+    assert_eq!(client.configure(&[quick]), 0);
+
+    let properties = [NewProperty::new("quick", PropertyValue::Bool(true))];
+    let mut event = PutBuilder::new(Vec::new());
+    event.push(&NewPut { properties: &properties, payload: b"x", ..NewPut::default() }).unwrap();
+    client.0.write_all(event.bytes()).unwrap();
+    // The broker may read the message and the first request together, and then answers before it delivers.
+    assert_eq!(client.count_deliveries() + client.count_deliveries(), 1);
 }

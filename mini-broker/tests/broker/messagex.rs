@@ -84,6 +84,29 @@ fn a_message_returns_to_its_queue_until_it_is_delivered_too_often() {
 }
 
 #[test]
+fn an_idle_worker_gets_the_job_that_another_rejects() {
+    let broker = Broker::start();
+    let mut rejecting = Client::logged_in(&broker);
+    let mut idle = Client::logged_in(&broker);
+    for worker in [&mut rejecting, &mut idle] {
+        worker.call("CONSUME", json!({"queueName": "q"}));
+    }
+    bmq::produce(&broker, "q", b"first");
+    bmq::produce(&broker, "q", b"second");
+    let second = idle.receive();
+    assert_eq!(second["body"], "second");
+    idle.call("ACK", json!({"deliveryTag": second["deliveryTag"]}));
+
+    // The other worker has had the last turn, so the job comes back once.
+    let first = rejecting.receive();
+    let nack = |delivery: &Value| json!({"deliveryTag": delivery["deliveryTag"], "requeue": true});
+    let [again, _] = &rejecting.call("NACK", nack(&first))[..] else { panic!("the job did not come back") };
+    assert_eq!(rejecting.call("NACK", nack(again)).len(), 1, "the job came back twice");
+    let first = idle.receive();
+    assert_eq!((&first["body"], &first["deliveryCount"]), (&json!("first"), &json!(3)));
+}
+
+#[test]
 #[ignore = "slow: cargo xtask test --only long"]
 fn slow_only_active_consumers_count_towards_the_limit() {
     let broker = Broker::start();
