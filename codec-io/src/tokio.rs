@@ -31,7 +31,7 @@ pub async fn transfer(
     start: Instant,
 ) -> Option<io::Error> {
     let timeout = wait.timeout;
-    // Each poll reports what it has moved, so cancelling loses nothing.
+    // Each poll reports what it has moved, so cancelling loses nothing unless a write has failed.
     let progress = poll_fn(|context| match try_both(wait, &mut Polled { stream, context }, start) {
         Ok(Attempt::Progress) => Poll::Ready(None),
         Ok(Attempt::Blocked | Attempt::Idle) => Poll::Pending,
