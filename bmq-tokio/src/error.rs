@@ -45,8 +45,7 @@ pub enum Error {
     #[error("the consumer was too slow, and lost {0} broadcast messages")]
     Lagged(u64),
     /// This many messages were dropped without a confirmation, and fill the limit of their subscription. The
-    /// consumer continues, but the broker stops delivering until you `configure` the subscriptions again, even with the
-    /// same limit, or the queue opens again.
+    /// consumer continues, but the broker stops delivering until the next `configure`, or until the queue opens again.
     ///
     /// This is an estimate, because the broker does not say that it has stopped. The error can come while the broker
     /// still delivers, and can be missing after a [`configure`](crate::Consumer::configure). It counts neither messages

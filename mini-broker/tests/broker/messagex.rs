@@ -97,7 +97,7 @@ fn an_idle_worker_gets_the_job_that_another_rejects() {
     assert_eq!(second["body"], "second");
     idle.call("ACK", json!({"deliveryTag": second["deliveryTag"]}));
 
-    // The other worker has had the last turn, so the job comes back once.
+    // The idle worker had the last turn, so the rejecting one gets the job once more.
     let first = rejecting.receive();
     let nack = |delivery: &Value| json!({"deliveryTag": delivery["deliveryTag"], "requeue": true});
     let [again, _] = &rejecting.call("NACK", nack(&first))[..] else { panic!("the job did not come back") };
