@@ -11,7 +11,7 @@ use crate::tools;
 use crate::workspace::Workspace;
 
 /// The commit of the last release.
-const RELEASE: &str = "9b7cf46c7efd333db848a6bb5008b09e00b8790a";
+const RELEASE: &str = "7a90bc04f06b91e37decfdc17e1dbce3cc3800a0";
 
 /// The crates that the release published.
 const PUBLISHED: [&str; 9] = [
