@@ -280,3 +280,77 @@ fn send(delivery: &Delivery, handle: Handle, options: &DeliverOptions, output: &
     debug_assert!(is_sent, "`configure` takes back the deliveries of old subscriptions");
     Ok(())
 }
+
+#[cfg(test)]
+mod tests {
+    use std::io::Write;
+
+    use tokio::net::TcpListener;
+    use tokio::task::yield_now;
+
+    use super::*;
+
+    const QUEUE: &str = "bmq://bmq.test.mem.priority/q";
+
+    /// Returns a control event in JSON. A client session would not do, because it waits for each answer.
+    fn control(text: &str) -> Vec<u8> {
+        let padding = 4 - text.len() % 4;
+        let len = u32::try_from(8 + text.len() + padding).unwrap().to_be_bytes();
+        [&len, &[0x41, 2, 0x20, 0], text.as_bytes(), &vec![padding as u8; padding]].concat()
+    }
+
+    fn open(uri: &str, id: u32) -> Vec<u8> {
+        let parameters = format!(r#"{{"uri":"{uri}","qId":{id},"flags":2,"readCount":1}}"#);
+        control(&format!(r#"{{"rId":1,"openQueue":{{"handleParameters":{parameters}}}}}"#))
+    }
+
+    fn configure(subscriptions: &str) -> Vec<u8> {
+        let parameters = format!(r#"{{"subscriptions":[{subscriptions}]}}"#);
+        control(&format!(r#"{{"rId":1,"configureStream":{{"streamParameters":{parameters}}}}}"#))
+    }
+
+    /// Lets the broker run until it has opened a queue. It has then handled all earlier requests.
+    async fn opened(queues: &Mutex<Queues>, uri: &str) {
+        while !lock(queues).contains(uri) {
+            yield_now().await;
+        }
+    }
+
+    #[tokio::test]
+    async fn a_configure_takes_back_a_message_that_arrives_while_answers_are_written() {
+        let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
+        let mut client = std::net::TcpStream::connect(listener.local_addr().unwrap()).unwrap();
+        let (stream, _) = listener.accept().await.unwrap();
+        // With a full socket, the broker's first answers stay unwritten while the message and the request arrive.
+        stream.writable().await.unwrap();
+        while stream.try_write(&[0; 65_536]).is_ok() {}
+
+        let queues = Mutex::default();
+        let unconfirmed = || lock::<Queues>(&queues).list().map(|(_, app)| app.unconfirmed()).sum::<usize>();
+        let scene = async {
+            let hello = control(r#"{"clientIdentity":{"clientType":"E_TCPCLIENT"}}"#);
+            let all = r#"{"sId":1,"consumers":[{"maxUnconfirmedMessages":9,"maxUnconfirmedBytes":999}]}"#;
+            client
+                .write_all(&[hello, open(QUEUE, 0), configure(all), open("bmq://d/a", 1)].concat())
+                .unwrap();
+            opened(&queues, "bmq://d/a").await;
+
+            let message = Content::fila(&fila_codec::message::EnqueueMessage {
+                payload: b"job"[..].into(),
+                ..Default::default()
+            });
+            lock(&queues).post(QUEUE, Message::new([1; 16], message)).unwrap();
+            assert_eq!(unconfirmed(), 1);
+            yield_now().await;
+
+            client.write_all(&[configure(""), open("bmq://d/b", 2)].concat()).unwrap();
+            opened(&queues, "bmq://d/b").await;
+            assert_eq!(unconfirmed(), 0);
+        };
+        tokio::select! {
+            biased;
+            result = serve(Socket::new(stream, 0), &queues) => panic!("the connection ended: {result:?}"),
+            () = scene => {}
+        }
+    }
+}
