@@ -93,7 +93,10 @@ impl Queues {
     /// Takes back the messages that were not settled in time. Returns the end of the next lease.
     pub fn expire_leases(&mut self, queue: &str, now: Duration) -> Option<Duration> {
         let late = self.queues.get(queue)?.leases.all.iter().filter(|(_, lease)| lease.expires <= now);
-        for id in late.map(|(id, _)| *id).collect::<Vec<_>>() {
+        let mut late: Vec<_> = late.map(|(id, lease)| (lease.expires, *id)).collect();
+        // A message can be delivered again at once, so they must return in the order in which their leases ended.
+        late.sort_unstable();
+        for (_, id) in late {
             self.release_lease(queue, &id);
         }
         self.queues.get(queue)?.leases.all.values().map(|lease| lease.expires).min()
