@@ -268,8 +268,9 @@ impl Client<'_> {
 impl Drop for Client<'_> {
     /// Gives unconfirmed messages to other consumers.
     fn drop(&mut self) {
-        let handles: Vec<_> = self.opened.keys().copied().collect();
-        handles.iter().for_each(|handle| self.unsubscribe(handle));
+        let keys = self.opened.values().filter_map(|opened| opened.consumer.as_ref());
+        let unsent = self.unsent.drain(..).chain(iter::from_fn(|| self.receiver.try_recv().ok()));
+        lock(self.queues).leave(keys, unsent);
     }
 }
 

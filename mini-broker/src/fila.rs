@@ -1,6 +1,7 @@
 //! A Fila connection.
 
 use std::collections::{HashMap, HashSet};
+use std::iter;
 use std::sync::Mutex;
 use std::time::{Duration, UNIX_EPOCH};
 
@@ -294,8 +295,8 @@ impl Client<'_> {
 impl Drop for Client<'_> {
     /// Gives unsettled messages to other consumers.
     fn drop(&mut self) {
-        let mut queues = lock(self.queues);
-        self.consumers.values().for_each(|consumer| queues.unsubscribe(&consumer.key));
+        let keys = self.consumers.values().map(|consumer| &consumer.key);
+        lock(self.queues).leave(keys, iter::from_fn(|| self.deliveries.try_recv().ok()));
     }
 }
 

@@ -1,6 +1,7 @@
 //! A MessageX connection.
 
 use std::collections::HashMap;
+use std::iter;
 use std::sync::Mutex;
 use std::time::Duration;
 
@@ -428,8 +429,8 @@ impl Client<'_> {
 impl Drop for Client<'_> {
     /// Gives unsettled messages to other consumers.
     fn drop(&mut self) {
-        let mut queues = lock(self.queues);
-        self.consumers.values().for_each(|consumer| queues.unsubscribe(&consumer.key));
+        let keys = self.consumers.values().map(|consumer| &consumer.key);
+        lock(self.queues).leave(keys, iter::from_fn(|| self.deliveries.try_recv().ok()));
     }
 }
 

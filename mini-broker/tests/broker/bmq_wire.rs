@@ -135,6 +135,14 @@ impl Client {
     }
 }
 
+/// Returns the connection of a new consumer of the queue `q`.
+pub fn worker(broker: &Broker) -> TcpStream {
+    let mut client = Client::connect(broker, "priority");
+    client.open(0, READ);
+    client.subscribe(0, 1, "");
+    client.0
+}
+
 fn name(app: u32) -> &'static str {
     ["__default", "foo", "bar"][app as usize]
 }

@@ -176,6 +176,16 @@ impl DeployedClient {
     }
 }
 
+/// Returns the connection of a new consumer of the queue `q`. It has no limit, because its layout has no credit.
+pub fn worker(broker: &Broker) -> TcpStream {
+    let mut client = DeployedClient { stream: broker.connect("fila"), frames: FrameDecoder::new(LIMITS) };
+    client.send(Handshake { protocol_version: 1, api_key: None }, 0);
+    client.receive(|message| matches!(message, Message::HandshakeOk(_)).then_some(()));
+    client.send(Consume { queue: "q".into() }, 1);
+    client.receive(|message| matches!(message, Message::ConsumeOk(_)).then_some(()));
+    client.stream
+}
+
 #[test]
 fn clients_of_the_deployed_layout_can_publish_and_consume() {
     let broker = Broker::start();

@@ -9,6 +9,7 @@ mod examples;
 mod features;
 mod fila;
 mod hostile;
+mod leaving;
 mod messagex;
 mod node_sdk;
 mod released;

@@ -173,8 +173,15 @@ fn a_cancelled_consumer_can_settle_its_message() {
     assert_eq!(delivery["body"], "second");
 }
 
+/// Returns the connection of a new consumer of the queue `q`.
+pub fn worker(broker: &Broker) -> TcpStream {
+    let mut client = Client::logged_in(broker);
+    client.call("CONSUME", json!({"queueName": "q"}));
+    client.stream
+}
+
 /// A connection on which one command waits for its answer at a time.
-struct Client {
+pub struct Client {
     stream: TcpStream,
     frames: FrameDecoder,
 }
@@ -184,7 +191,7 @@ impl Client {
         Self { stream: broker.connect("mx"), frames: FrameDecoder::new(LIMITS) }
     }
 
-    fn logged_in(broker: &Broker) -> Self {
+    pub fn logged_in(broker: &Broker) -> Self {
         let mut client = Self::new(broker);
         client.call("CONNECT", json!({"clientName": "test"}));
         client.call("AUTH", json!({"username": "ada", "password": "secret"}));
@@ -192,13 +199,13 @@ impl Client {
     }
 
     /// Sends a command, and returns the payloads of all messages up to its answer, or its error.
-    fn call(&mut self, command: &str, payload: Value) -> Vec<Value> {
+    pub fn call(&mut self, command: &str, payload: Value) -> Vec<Value> {
         let command = json!({"version": 1, "type": "COMMAND", "command": command, "requestId": "1", "payload": payload});
         self.send(&command.to_string()).iter().map(|text| content(text)).collect()
     }
 
     /// Returns the payload of the next message.
-    fn receive(&mut self) -> Value {
+    pub fn receive(&mut self) -> Value {
         content(&self.next())
     }
 

@@ -14,13 +14,19 @@ use std::time::{Duration, Instant};
 
 use bmq_codec::session::client::Settings as BmqSettings;
 use codec_common::session::Session;
+use mini_broker::MiniBroker;
 
 pub const PROTOCOLS: [&str; 3] = ["bmq", "fila", "mx"];
 
 /// A broker that listens for all protocols, until it is dropped.
 pub struct Broker {
-    process: Child,
+    host: Host,
     addresses: HashMap<String, SocketAddr>,
+}
+
+enum Host {
+    Process(Child),
+    Embedded(MiniBroker),
 }
 
 impl Broker {
@@ -43,7 +49,20 @@ impl Broker {
                 (protocol.to_owned(), address.parse().unwrap())
             })
             .collect();
-        Self { process, addresses }
+        Self { host: Host::Process(process), addresses }
+    }
+
+    /// Starts a broker inside this process, whose connections a test can cut.
+    pub fn embedded() -> Self {
+        let broker = MiniBroker::start().unwrap();
+        let addresses = [broker.bmq_address(), broker.fila_address(), broker.mx_address()];
+        let addresses = PROTOCOLS.map(String::from).into_iter().zip(addresses).collect();
+        Self { host: Host::Embedded(broker), addresses }
+    }
+
+    pub fn cut_connections(&self) {
+        let Host::Embedded(broker) = &self.host else { panic!("only an embedded broker can cut") };
+        broker.cut_connections();
     }
 
     /// Connects to the listener of a protocol.
@@ -57,7 +76,8 @@ impl Broker {
 
     /// Returns the memory that the broker uses, in KiB, or `None` if the system does not report it.
     pub fn memory(&self) -> Option<usize> {
-        let status = fs::read_to_string(format!("/proc/{}/status", self.process.id())).ok()?;
+        let Host::Process(process) = &self.host else { return None };
+        let status = fs::read_to_string(format!("/proc/{}/status", process.id())).ok()?;
         let line = status.lines().find(|line| line.starts_with("VmRSS:"))?;
         line.split_whitespace().nth(1)?.parse().ok()
     }
@@ -104,7 +124,9 @@ pub fn hello(protocol: &str) -> Vec<u8> {
 
 impl Drop for Broker {
     fn drop(&mut self) {
-        let _ = self.process.kill();
-        let _ = self.process.wait();
+        if let Host::Process(process) = &mut self.host {
+            let _ = process.kill();
+            let _ = process.wait();
+        }
     }
 }
