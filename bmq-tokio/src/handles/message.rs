@@ -23,8 +23,8 @@ thread_local! {
 /// A delivered message, which any task can confirm. It keeps its queue open, and
 /// [`Client::drain`](crate::Client::drain) waits for it.
 ///
-/// If you drop it, it counts towards the subscription's limit until the queue or the connection closes. The broker then
-/// delivers it again. See [`Error::Stalled`].
+/// If you drop it, it counts towards the subscription's limit until the next [`configure`](crate::Consumer::configure),
+/// or until the queue or the connection closes. The broker delivers it again only after such a close. See [`Error::Stalled`].
 #[derive(Debug)]
 #[must_use = "the broker delivers an unconfirmed message again"]
 pub struct Message {
