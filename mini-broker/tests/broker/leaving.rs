@@ -22,7 +22,7 @@ fn worker(broker: &Broker, protocol: &str) -> TcpStream {
     }
 }
 
-/// Connects a worker for each protocol in the list, and cuts their connections. The first one has the only job.
+/// Connects a worker for each protocol in the list, and cuts their connections. The first one gets the waiting jobs.
 fn cut_workers(broker: &Broker, protocols: &[&str]) {
     let _workers: Vec<_> = protocols.iter().map(|protocol| worker(broker, protocol)).collect();
     broker.cut_connections();
@@ -33,6 +33,13 @@ fn with_one_job() -> Broker {
     let broker = Broker::embedded();
     mx::produce(&broker, "q", "0", "{}");
     broker
+}
+
+/// Fills the queue `q` with more than a socket can hold. The bytes of each message are its number.
+fn produce_200_long_messages(broker: &Broker) {
+    for number in 0..200 {
+        fila::produce(broker, "q", &vec![number; 100_000], &[]);
+    }
 }
 
 /// Subscribes to a MessageX queue. Returns the count of its first job, or `None` if it has no job.
@@ -84,6 +91,15 @@ fn a_cut_of_eight_fila_workers_costs_one_attempt() {
 }
 
 #[test]
+fn a_cut_costs_the_unsent_end_of_a_backlog_no_attempt() {
+    let broker = Broker::embedded();
+    produce_200_long_messages(&broker);
+    cut_workers(&broker, &["bmq"]);
+    let deliveries = fila_deliveries(&broker, 200);
+    assert_eq!([deliveries[0], deliveries[199]], [(0, 2), (199, 1)]);
+}
+
+#[test]
 fn a_job_that_a_worker_really_gets_ends_after_five_cuts() {
     for protocol in PROTOCOLS {
         for (cuts, count) in [(4, Some(5)), (5, None)] {
@@ -115,9 +131,7 @@ fn a_dead_letter_is_not_delivered_to_the_connection_that_lost_it() {
 #[test]
 fn the_backlog_of_a_fila_worker_that_does_not_read_keeps_its_order() {
     let broker = Broker::start();
-    for number in 0..200 {
-        fila::produce(&broker, "q", &vec![number; 100_000], &[]);
-    }
+    produce_200_long_messages(&broker);
     let mut leaving = Some(worker(&broker, "fila"));
     let consume = Consume { queue: "q".into(), credit: 1000, ..Consume::default() };
     let mut numbers = Vec::new();

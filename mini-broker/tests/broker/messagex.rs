@@ -205,7 +205,7 @@ impl Client {
     }
 
     /// Returns the payload of the next message.
-    pub fn receive(&mut self) -> Value {
+    fn receive(&mut self) -> Value {
         content(&self.next())
     }
 
