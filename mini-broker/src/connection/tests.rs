@@ -97,6 +97,7 @@ async fn a_blazingmq_configure_takes_back_the_unsent_message() {
 
         client.write_all(&[configure(""), open("b", 2)].concat()).await.unwrap();
         opened(&queues, "b").await;
+        assert_eq!(lock(&queues).list().map(|(_, app)| app.len()).sum::<usize>(), 1, "the job is lost");
         let is_held = unconfirmed(&queues) == 1;
         client.shutdown().await.unwrap();
         // Some systems find room in a full socket later. Only then may the consumer keep the job.
