@@ -94,7 +94,7 @@ impl Queues {
     pub fn expire_leases(&mut self, queue: &str, now: Duration) -> Option<Duration> {
         let late = self.queues.get(queue)?.leases.all.iter().filter(|(_, lease)| lease.expires <= now);
         let mut late: Vec<_> = late.map(|(id, lease)| (lease.expires, *id)).collect();
-        // A message can be delivered again at once, so they must return in the order in which their leases ended.
+        // Each release can deliver its message at once, so the order of the hash map would shuffle the messages.
         late.sort_unstable();
         for (_, id) in late {
             self.release_lease(queue, &id);
