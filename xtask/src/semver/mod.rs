@@ -11,7 +11,7 @@ use crate::tools;
 use crate::workspace::Workspace;
 
 /// The commit of the last release.
-const RELEASE: &str = "7a90bc04f06b91e37decfdc17e1dbce3cc3800a0";
+const RELEASE: &str = "70d6cb7b513f6216fe709c5462f9e14f6713102a";
 
 /// The crates that the release published.
 const PUBLISHED: [&str; 9] = [
