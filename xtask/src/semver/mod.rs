@@ -11,7 +11,7 @@ use crate::tools;
 use crate::workspace::Workspace;
 
 /// The commit of the last release.
-const RELEASE: &str = "70d6cb7b513f6216fe709c5462f9e14f6713102a";
+const RELEASE: &str = "5965bba393c9d89e54d8342fa469b5c6674219ee";
 
 /// The crates that the release published.
 const PUBLISHED: [&str; 9] = [
