@@ -12,4 +12,5 @@ mod hostile;
 mod leaving;
 mod messagex;
 mod node_sdk;
+mod output;
 mod released;

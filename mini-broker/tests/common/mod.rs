@@ -31,16 +31,25 @@ enum Host {
 
 impl Broker {
     pub fn start() -> Self {
+        Self::start_with_log(Stdio::null())
+    }
+
+    /// Starts a broker with `log` as its standard error.
+    pub fn start_with_log(log: Stdio) -> Self {
         let mut command = Command::new(env!("CARGO_BIN_EXE_mini-broker"));
         for protocol in PROTOCOLS {
             command.args([&format!("--{protocol}"), "127.0.0.1:0"]);
         }
-        Self::run(command, PROTOCOLS.len())
+        Self::run_with_log(command, PROTOCOLS.len(), log)
     }
 
     /// Runs a program that prints its addresses, one on each of `listeners` lines.
-    pub fn run(mut command: Command, listeners: usize) -> Self {
-        let mut process = command.stdout(Stdio::piped()).stderr(Stdio::null()).spawn().unwrap();
+    pub fn run(command: Command, listeners: usize) -> Self {
+        Self::run_with_log(command, listeners, Stdio::null())
+    }
+
+    fn run_with_log(mut command: Command, listeners: usize, log: Stdio) -> Self {
+        let mut process = command.stdout(Stdio::piped()).stderr(log).spawn().unwrap();
         let lines = BufReader::new(process.stdout.take().unwrap()).lines().take(listeners);
         let addresses = lines
             .map(|line| {
@@ -50,6 +59,15 @@ impl Broker {
             })
             .collect();
         Self { host: Host::Process(process), addresses }
+    }
+
+    /// Waits until a program that prints no address listens for BlazingMQ on `address`.
+    pub fn wait_for_bmq(mut process: Child, address: SocketAddr) -> Self {
+        while TcpStream::connect(address).is_err() {
+            assert_eq!(process.try_wait().unwrap(), None, "the broker has ended");
+            std::thread::sleep(Duration::from_millis(10));
+        }
+        Self { host: Host::Process(process), addresses: HashMap::from([("bmq".to_owned(), address)]) }
     }
 
     /// Starts a broker inside this process, whose connections a test can cut.
