@@ -3,6 +3,7 @@
 use std::io::{self, Read, Write};
 use std::net::{SocketAddr, TcpListener, TcpStream};
 use std::process::{Command, Stdio};
+use std::time::Duration;
 
 use bmq_codec::schema::QueueFlags;
 use bmq_codec::session::client::{ClientEvent, Output};
@@ -14,7 +15,7 @@ fn program() -> Command {
     Command::new(env!("CARGO_BIN_EXE_mini-broker"))
 }
 
-/// Returns a pipe whose reader has left.
+/// Returns the writing end of a pipe whose reader has left.
 fn closed_pipe() -> Stdio {
     let (reader, mut writer) = io::pipe().unwrap();
     drop(reader);
@@ -27,13 +28,16 @@ fn closed_pipe() -> Stdio {
 fn reserve_address() -> SocketAddr {
     let listener = TcpListener::bind("127.0.0.1:0").unwrap();
     let address = listener.local_addr().unwrap();
-    // The side that closes first stays in TIME_WAIT. A server can bind its port, but other tests do not get it for port 0.
+    // The side that closes first stays in TIME_WAIT. A server can still bind that port,
+    // but Linux does not give it to other tests that ask for port 0.
     let mut client = TcpStream::connect(address).unwrap();
     drop(listener.accept().unwrap());
     assert_eq!(client.read(&mut [0]).unwrap(), 0);
     drop(listener);
     // A process that another test is just starting has a copy of the listener for a moment.
-    while TcpStream::connect(address).is_ok() {}
+    while TcpStream::connect(address).is_ok() {
+        std::thread::sleep(Duration::from_millis(10));
+    }
     address
 }
 
