@@ -188,8 +188,9 @@ fn enqueued(is_specified: bool, count: usize, out: &mut Vec<u8>) {
 }
 
 pub fn pair(is_deployed: bool, subscriptions: usize, pending: usize) -> Pair {
-    let output =
-        Driver::new(client::connect(client::Settings { max_pending: 20_000, ..Default::default() }, NOW));
+    let (input, mut output) = client::connect(client::Settings::default(), NOW);
+    output.set_limits(output.limits().with_max_requests(20_000));
+    let output = Driver::new((input, output));
     let mut client = Client { output, batch: Vec::new() };
     let output = Driver::new(server::accept(server::Settings::default(), NOW));
     let mut server = Server { output, subscription: ID, backlog: Backlog(pending, [].into()) };

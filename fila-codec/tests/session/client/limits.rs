@@ -12,7 +12,7 @@ use fila_codec::{FrameEncoder, MaxFrame, RequestId};
 const LIMITS: SessionLimits = SessionLimits::new();
 
 #[test]
-fn calls_are_limited_by_the_lower_of_limits_and_settings() {
+fn calls_are_limited() {
     for limits in [LIMITS.with_max_requests(1), LIMITS.with_max_unsent(10)] {
         let mut client = Client::connected(0);
         client.output.set_limits(limits);
@@ -25,8 +25,17 @@ fn calls_are_limited_by_the_lower_of_limits_and_settings() {
 }
 
 #[test]
+fn accepts_1024_requests_unless_the_limit_is_raised() {
+    for (limits, expected) in [(LIMITS, 1024), (LIMITS.with_max_requests(2000), 2000)] {
+        let mut client = Client::new(Settings::default());
+        client.output.set_limits(limits);
+        assert_eq!((0..3000).take_while(|_| client.enqueue(1).is_ok()).count(), expected);
+    }
+}
+
+#[test]
 fn settings_above_the_default_limits_apply() {
-    let mut client = Client::new(Settings { max_pending: 1 << 20, ..Settings::default() });
+    let mut client = Client::with_max_requests(1 << 20);
     client.output.set_max_stored_bytes(1 << 30);
     let limits = client.output.limits();
     assert_eq!((limits.max_requests(), limits.max_unsent()), (1 << 20, 1 << 30));
