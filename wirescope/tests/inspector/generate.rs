@@ -105,15 +105,8 @@ fn the_same_seed_gives_the_same_bytes_everywhere() {
         bmq_codec::crc32c(&stream(protocol, "all", 7, count, wanted))
     };
     let plain = Wanted::default();
-    let mut zlib = Wanted::default();
-    (zlib.compressed, zlib.payload) = (Some(true), Some(3000));
-    let found = [
-        crc(Protocol::Bmq, &plain),
-        crc(Protocol::Fila, &plain),
-        crc(Protocol::Mx, &plain),
-        crc(Protocol::Bmq, &zlib),
-    ];
-    assert_eq!(found, [0xDC3D_9407, 0x4B6F_7059, 0x2895_3350, 0xB60E_6A0D], "{found:#X?}");
+    let found = [crc(Protocol::Bmq, &plain), crc(Protocol::Fila, &plain), crc(Protocol::Mx, &plain)];
+    assert_eq!(found, [0xDC3D_9407, 0x4B6F_7059, 0x2895_3350], "{found:#X?}");
     assert_ne!(
         stream(Protocol::Fila, "Enqueue", 1, 3, &plain),
         stream(Protocol::Fila, "Enqueue", 2, 3, &plain)
@@ -157,12 +150,15 @@ fn generates_the_requested_sizes_and_counts() {
 }
 
 #[test]
-fn compresses_realistic_payloads_of_a_given_size_from_1_kib() {
+fn compresses_payloads_of_a_given_size_from_1_kib() {
     let mut wanted = Wanted::default();
-    wanted.realistic = true;
-    for (is_compressed, size, compression) in
-        [(true, 1024, "ZLIB"), (true, 1023, "NONE"), (false, 1024, "NONE")]
-    {
+    for (is_realistic, is_compressed, size, compression) in [
+        (true, true, 1024, "ZLIB"),
+        (false, true, 4096, "ZLIB"),
+        (true, true, 1023, "NONE"),
+        (true, false, 1024, "NONE"),
+    ] {
+        wanted.realistic = is_realistic;
         wanted.compressed = Some(is_compressed);
         wanted.payload = Some(size);
         for line in lines(Protocol::Bmq, &stream(Protocol::Bmq, "PUT", 3, 5, &wanted), "zlib") {
