@@ -13,6 +13,9 @@ use crate::packages::write;
 use crate::readme::{Block, blocks};
 use crate::workspace::Workspace;
 
+/// The guide.
+pub(crate) const PAGE: &str = "docs/embedding.md";
+
 /// The address in the commands of the guide.
 const ADDRESS: &str = "127.0.0.1:30114";
 
@@ -108,12 +111,22 @@ impl Drop for Program {
 
 /// Checks that all code of the guide compiles without a warning, and that its programs print the shown output.
 pub(crate) fn check(ws: &Workspace) -> Result<()> {
-    // The guide's port may be in use. The system assigns none of these, so the port stays free while the server is down.
+    run(ws, &fs::read_to_string(ws.root.join(PAGE))?)
+}
+
+/// Returns an address whose port the system never assigns, so that it stays free while a server is down.
+pub(crate) fn free_address() -> Result<String> {
     // The process id makes it unlikely that two runs at once choose the same port.
     let first = 19_000 + process::id() % 900;
     let mut addresses = (first..20_000).map(|port| format!("127.0.0.1:{port}"));
-    let address = addresses.find(|address| TcpListener::bind(address).is_ok()).context("no port is free")?;
-    let blocks = blocks(&fs::read_to_string(ws.root.join("docs/embedding.md"))?.replace(ADDRESS, &address));
+    addresses.find(|address| TcpListener::bind(address).is_ok()).context("no port is free")
+}
+
+/// Checks one version of the guide.
+pub(crate) fn run(ws: &Workspace, page: &str) -> Result<()> {
+    // The guide's port may be in use.
+    let address = free_address()?;
+    let blocks = blocks(&page.replace(ADDRESS, &address));
     let folder = tempfile::tempdir()?;
     write_crate(ws, &blocks, folder.path())?;
     // The step `packages` needs the same dependencies.

@@ -34,7 +34,7 @@ const NEEDS: &[Need] = &[
         steps: &["peers"],
     },
     Need { package: "python3", probe: "python3 --version", steps: &["programs"] },
-    Need { package: "tshark", probe: "tshark --version", steps: &["programs"] },
+    Need { package: "tshark", probe: "tshark --version", steps: &["programs", "upgrade"] },
     Need { package: "lua5.4", probe: "luac5.4 -v", steps: &["programs"] },
     Need { package: "groff", probe: "groff --version", steps: &["programs"] },
     Need { package: "zsh", probe: "zsh --version", steps: &["programs"] },

@@ -24,6 +24,8 @@ pub(crate) struct Block {
     pub(crate) language: String,
     /// The lines between the fences.
     pub(crate) text: String,
+    /// The number of the line with the opening fence.
+    pub(crate) line: usize,
     /// True if there is text between the preceding block and this one.
     follows_text: bool,
 }
@@ -138,7 +140,7 @@ fn check_codecs(ws: &Workspace) -> Result<()> {
 }
 
 /// Returns a shell that runs `script` in the root of the repository. The folder `programs` is first in `PATH`.
-fn shell(ws: &Workspace, programs: &Path, script: &str) -> Cmd {
+pub(crate) fn shell(ws: &Workspace, programs: &Path, script: &str) -> Cmd {
     ws.cmd("bash -euo pipefail -c").arg(format!("PATH='{}':\"$PATH\"\n{script}", programs.display()))
 }
 
@@ -147,10 +149,10 @@ pub(crate) fn blocks(markdown: &str) -> Vec<Block> {
     let mut blocks = Vec::new();
     let mut open: Option<Block> = None;
     let mut follows_text = false;
-    for line in markdown.lines() {
+    for (number, line) in (1..).zip(markdown.lines()) {
         open = match (line.strip_prefix("```"), open.take()) {
             (Some(language), None) => {
-                Some(Block { language: language.to_owned(), text: String::new(), follows_text })
+                Some(Block { language: language.to_owned(), text: String::new(), line: number, follows_text })
             }
             (Some(_), Some(block)) => {
                 blocks.push(block);
@@ -179,14 +181,19 @@ mod tests {
     fn finds_fenced_blocks_with_their_languages() {
         let readme =
             "# Title\n\n```sh\na | b\nc\n```\n\nText with `code`.\n\n```text\n\nd\n```\n\n```json\n```\n";
-        let block = |language: &str, text: &str, follows_text| Block {
+        let block = |language: &str, text: &str, line, follows_text| Block {
             language: language.into(),
             text: text.into(),
+            line,
             follows_text,
         };
         assert_eq!(
             blocks(readme),
-            [block("sh", "a | b\nc\n", true), block("text", "\nd\n", true), block("json", "", false)]
+            [
+                block("sh", "a | b\nc\n", 3, true),
+                block("text", "\nd\n", 10, true),
+                block("json", "", 15, false)
+            ]
         );
     }
 

@@ -11,7 +11,8 @@ import { fileURLToPath } from "node:url";
 // An example reads a recording.
 process.chdir(fileURLToPath(new URL("../../..", import.meta.url)));
 
-const text = readFileSync(new URL("../README.md", import.meta.url), "utf8");
+// The step `upgrade` passes the README of the last release.
+const text = readFileSync(process.env.NPM_README ?? new URL("../README.md", import.meta.url), "utf8");
 const examples = [...text.matchAll(/^```js\n([\s\S]*?)^```$/gm)].map(([, code]) => code);
 
 /** Starts mini-broker on a free port, and tells it to the client. */

@@ -100,7 +100,14 @@ pub(crate) fn check(ws: &Workspace) -> Result<()> {
     let package = Package::build(ws)?;
     build::check_size(ws)?;
     package.node.cmd(ws, "npm publish --dry-run --workspace npm").run()?;
-    package.test(ws).args(package.test_files()?).run()
+    let folder = ws.root.join(FOLDER);
+    package.test(ws).args(tests(&folder.join(TESTS))?).args(tests(&folder.join(ENTRY_TESTS))?).run()
+}
+
+/// Runs one example of another version of the package's README. The first has the number 1.
+pub(crate) fn run_example(ws: &Workspace, readme: &Path, number: usize) -> Result<()> {
+    let test = Package::build(ws)?.test(ws).hidden_env("NPM_README", readme);
+    test.arg(format!("--test-name-pattern=^example {number}$")).arg("npm/test/readme.test.mjs").run()
 }
 
 /// The step `page`: tests the page and the single codecs in a browser.
@@ -119,13 +126,11 @@ pub(crate) fn check_page(ws: &Workspace) -> Result<()> {
 }
 
 /// The built package and page, and the programs that their tests start.
-pub(crate) struct Package {
+struct Package {
     /// Node.js.
     node: Node,
     /// The folder of the built page.
     page: PathBuf,
-    /// The folder `wirescope-web` that contains the package and its tests.
-    folder: PathBuf,
 }
 
 impl Package {
@@ -143,33 +148,14 @@ impl Package {
                 PAGE.get_or_init(|| page)
             }
         };
-        Ok(Self { node, page: page.clone(), folder: ws.root.join(FOLDER) })
-    }
-
-    /// Builds the package, and copies it to the tests in another copy of the repository.
-    pub(crate) fn install_in(ws: &Workspace, tree: &Path) -> Result<Self> {
-        let current = Self::build(ws)?;
-        let folder = tree.join(FOLDER);
-        let parts = ["package.json", "dist", "wasm"];
-        ws.cmd("rm -rf").args(parts.map(|part| folder.join("npm").join(part))).run()?;
-        ws.cmd("cp -R")
-            .args(parts.map(|part| current.folder.join("npm").join(part)))
-            .arg(folder.join("npm"))
-            .run()?;
-        ws.cmd("ln -sf").arg(current.folder.join("node_modules")).arg(&folder).run()?;
-        Ok(Self { folder, ..current })
+        Ok(Self { node, page: page.clone() })
     }
 
     /// Returns the command that runs test files.
-    pub(crate) fn test(&self, ws: &Workspace) -> Cmd {
-        let cmd = self.node.cmd(ws, TEST).dir(&self.folder);
+    fn test(&self, ws: &Workspace) -> Cmd {
+        let cmd = self.node.cmd(ws, TEST);
         let cmd = cmd.hidden_env("WIRESCOPE", ws.target.join("debug/wirescope"));
         cmd.hidden_env("MINI_BROKER", ws.target.join("debug/mini-broker"))
-    }
-
-    /// Returns the package's test files that need no browser.
-    pub(crate) fn test_files(&self) -> Result<Vec<PathBuf>> {
-        Ok([tests(&self.folder.join(TESTS))?, tests(&self.folder.join(ENTRY_TESTS))?].concat())
     }
 }
 
