@@ -26,7 +26,7 @@ fn run_messages(from: Side, to: Side, args: &MapArgs) -> Result<Outcome, Failure
         .map_err(|error| Failure::Usage(format!("--options: {error}")))?;
     let mut out = Out::new(args);
     let mut outcome = Outcome::Clean;
-    for (number, message) in (1..).zip(JsonInput::open(&args.file, false)?) {
+    for (number, message) in (1..).zip(JsonInput::open(&args.file)?) {
         // Results are matched with messages by their order, so none may be left out.
         let message = message?.1.map_err(|error| {
             let file = Plain(args.file.display());
@@ -61,7 +61,7 @@ fn run_messages(from: Side, to: Side, args: &MapArgs) -> Result<Outcome, Failure
 fn run_cases(path: &Path, args: &MapArgs) -> Result<Outcome, Failure> {
     let mut out = Out::new(args);
     let (mut run, mut failed) = (0_u64, 0_u64);
-    for case in JsonInput::open(path, true)? {
+    for case in JsonInput::open(path)? {
         let (number, case) = case?;
         run += 1;
         let case = case.map_err(|error| (format!("line {number}"), error));

@@ -21,7 +21,6 @@ mod output;
 mod proxy;
 mod replace;
 mod select;
-mod size;
 mod stats;
 mod unpack;
 

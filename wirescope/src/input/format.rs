@@ -56,6 +56,9 @@ pub(super) fn detect(head: &[u8], options: &Options, end: bool) -> Option<Result
     if let Some(format) = capture(head) {
         return Some(Ok(format));
     }
+    if encoding::is_utf16(head) {
+        return Some(Err(encoding::NO_MARK.into()));
+    }
     let (head, is_enough) = (&head[..head.len().min(ENOUGH)], end || head.len() >= ENOUGH);
     let text = Normalizer::default().feed(head, false);
     let text = if head.len() < encoding::HEAD { head } else { &text };

@@ -3,6 +3,15 @@
 /// The number of bytes that show the encoding.
 pub(crate) const HEAD: usize = 6;
 
+pub(crate) const NO_MARK: &str = "the text looks like UTF-16 without a byte order mark; save it as UTF-8";
+#[cfg(feature = "cli")]
+pub(crate) const NOT_UTF8: &str = "the text is not UTF-8; save it as UTF-8";
+
+/// Returns true if a text begins like UTF-16 without a byte order mark. This only chooses the error message.
+pub(crate) fn is_utf16(head: &[u8]) -> bool {
+    matches!(head, [9..=126, 0, 9..=126, 0, 9..=126, 0, ..] | [0, 9..=126, 0, 9..=126, 0, 9..=126, ..])
+}
+
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Encoding {
     Utf8,
@@ -17,8 +26,6 @@ impl Encoding {
             [0xEF, 0xBB, 0xBF, ..] => (Self::Utf8, 3),
             [0xFF, 0xFE, ..] => (Self::Utf16Le, 2),
             [0xFE, 0xFF, ..] => (Self::Utf16Be, 2),
-            [9..=126, 0, 9..=126, 0, 9..=126, 0, ..] => (Self::Utf16Le, 0),
-            [0, 9..=126, 0, 9..=126, 0, 9..=126, ..] => (Self::Utf16Be, 0),
             _ => (Self::Utf8, 0),
         }
     }
@@ -71,6 +78,9 @@ impl Normalizer {
             }
         }
         self.pending.drain(..2 * count);
+        if end && !self.pending.is_empty() {
+            text.push(0xFF);
+        }
         text
     }
 }
@@ -81,13 +91,12 @@ mod tests {
 
     #[test]
     fn converts_every_encoding_byte_by_byte() {
-        for text in ["\u{feff}a\r\né\r🦀\n\n", "a\r\né\r🦀\n\n"] {
-            let utf16 = |order: fn(u16) -> [u8; 2]| text.encode_utf16().flat_map(order).collect::<Vec<_>>();
-            for saved in [text.into(), utf16(u16::to_le_bytes), utf16(u16::to_be_bytes)] {
-                let mut normalizer = Normalizer::default();
-                let read: Vec<_> = saved.chunks(1).flat_map(|byte| normalizer.feed(byte, false)).collect();
-                assert_eq!(read, "a\né\n🦀\n\n".as_bytes());
-            }
+        let text = "\u{feff}a\r\né\r🦀\n\n";
+        let utf16 = |order: fn(u16) -> [u8; 2]| text.encode_utf16().flat_map(order).collect::<Vec<_>>();
+        for saved in [text.into(), utf16(u16::to_le_bytes), utf16(u16::to_be_bytes)] {
+            let mut normalizer = Normalizer::default();
+            let read: Vec<_> = saved.chunks(1).flat_map(|byte| normalizer.feed(byte, false)).collect();
+            assert_eq!(read, "a\né\n🦀\n\n".as_bytes());
         }
     }
 }

@@ -9,18 +9,13 @@ use std::fmt::Write;
 /// ```
 #[must_use]
 pub fn encode(bytes: &[u8]) -> String {
-    let mut text = vec![0; bytes.len() * 2];
-    write(bytes, &mut text);
-    String::from_utf8(text).unwrap_or_default()
+    const_hex::encode(bytes)
 }
 
-/// Writes two lowercase digits for each byte.
+/// Writes two lowercase digits for each byte. `digits` must have exactly that length.
 pub(crate) fn write(bytes: &[u8], digits: &mut [u8]) {
-    // Without a table, the compiler can convert many bytes at once.
-    let digit = |nibble: u8| nibble + if nibble < 10 { b'0' } else { b'a' - 10 };
-    for (pair, byte) in digits.as_chunks_mut::<2>().0.iter_mut().zip(bytes) {
-        *pair = [digit(byte >> 4), digit(byte & 0x0F)];
-    }
+    let written = const_hex::encode_to_slice(bytes, digits);
+    debug_assert!(written.is_ok());
 }
 
 /// Converts hexadecimal text in either case to bytes. Returns `None` for other characters, and for an odd
@@ -32,20 +27,8 @@ pub(crate) fn write(bytes: &[u8], digits: &mut [u8]) {
 /// ```
 #[must_use]
 pub fn decode(text: &str) -> Option<Vec<u8>> {
-    let digit = |byte: u8| match byte {
-        b'0'..=b'9' => Some(byte - b'0'),
-        b'a'..=b'f' => Some(byte - b'a' + 10),
-        b'A'..=b'F' => Some(byte - b'A' + 10),
-        _ => None,
-    };
-    if !text.len().is_multiple_of(2) {
-        return None;
-    }
-    let mut bytes = Vec::with_capacity(text.len() / 2);
-    for pair in text.as_bytes().chunks_exact(2) {
-        bytes.push(digit(pair[0])? << 4 | digit(pair[1])?);
-    }
-    Some(bytes)
+    // The library skips `0x`, but in a log that marks an address.
+    const_hex::decode(text).ok().filter(|bytes| 2 * bytes.len() == text.len())
 }
 
 /// Returns a hex dump: each line has an offset, sixteen bytes, and the same bytes as text.
@@ -92,7 +75,7 @@ mod tests {
 
     #[test]
     fn rejects_text_that_is_not_hexadecimal() {
-        for text in ["0g", "+1", " 1", "1", "é"] {
+        for text in ["0g", "+1", " 1", "1", "é", "0x00"] {
             assert_eq!(decode(text), None, "{text}");
         }
         assert_eq!(decode(""), Some(vec![]));

@@ -1,9 +1,11 @@
-//! Text that does not depend on a protocol: encodings, hexadecimal digits, times, and escapes for terminals.
+//! Text that does not depend on a protocol: encodings, hexadecimal digits, sizes, times, and escapes for terminals.
 
 pub(crate) mod encoding;
 pub mod hex;
 pub(crate) mod names;
 pub(crate) mod plain;
+#[cfg(feature = "cli")]
+pub(crate) mod size;
 #[cfg(feature = "stats")]
 pub(crate) mod table;
 pub mod time;

@@ -1,6 +1,8 @@
 //! Times of captured packets.
 
 use bridge_codec::Timestamp;
+use jiff::fmt::temporal::Pieces;
+use jiff::tz::Offset;
 use std::fmt;
 
 /// Nanoseconds since 1970 in UTC. Displayed as RFC 3339 with nine digits: `2026-01-01T00:00:00.000000738Z`.
@@ -10,6 +12,27 @@ use std::fmt;
 pub struct Time(pub u64);
 
 const SECOND: u64 = 1_000_000_000;
+
+/// Parses a date with an optional time as people and programs write it: ISO 8601, also with a space before the time or
+/// the offset. Returns the nanoseconds since 1970, and whether the text has an offset. Without one, it is in UTC.
+pub(crate) fn parse_instant(text: &str) -> Option<(i128, bool)> {
+    // Go, Ruby and Rust print these spaces and this word.
+    let mut text = text.trim().trim_end_matches(" UTC").replace(" +", "+").replace(" -", "-");
+    // RFC 3339 allows any number of digits, but the library only nine.
+    let fraction = text.find(['.', ',']).map_or(text.len(), |dot| dot + 1);
+    let digits = text[fraction..].bytes().take_while(u8::is_ascii_digit).count();
+    text.drain(fraction + digits.min(9)..fraction + digits);
+    let pieces = Pieces::parse(&text).ok()?;
+    let offset = pieces.to_numeric_offset();
+    // The name of a zone would need a database.
+    if offset.is_none() && pieces.time_zone_annotation().is_some() {
+        return None;
+    }
+    let local = pieces.date().to_datetime(pieces.time().unwrap_or_default());
+    let since = local.duration_since(jiff::civil::date(1970, 1, 1).into());
+    let shift = offset.unwrap_or(Offset::UTC).duration_since(Offset::UTC);
+    Some(((since - shift).as_nanos(), offset.is_some()))
+}
 
 impl Time {
     /// Parses the text that [`Display`](fmt::Display) writes.
@@ -23,31 +46,21 @@ impl Time {
     /// ```
     #[must_use]
     pub fn parse(text: &str) -> Option<Self> {
-        let seconds = u64::try_from(Timestamp::from_rfc3339(text)?.as_millis()).ok()? / 1000;
-        let time = Self(seconds.checked_mul(SECOND)?.checked_add(text.get(20..29)?.parse().ok()?)?);
-        (time.to_string() == text).then_some(time)
+        Self::parse_any(text).filter(|time| time.to_string() == text)
     }
 
-    /// Parses a time as people and programs write it: with a space or `T`, any number of digits, and any UTC offset or
-    /// none. Missing parts at the end are the first of their kind.
+    /// Parses a time as [`parse_instant`] does. A year or a month alone means its first day.
     pub(crate) fn parse_any(text: &str) -> Option<Self> {
-        Self::parse_partial(text).map(|(time, _)| time)
+        let missing = if matches!(text.len(), 4 | 7) { &"0000-01-01"[text.len()..] } else { "" };
+        parse_instant(&[text, missing].concat())?.0.try_into().ok().map(Self)
     }
 
     /// Like [`Self::parse_any`]. Also returns how many characters of the displayed time were given.
     pub(crate) fn parse_partial(text: &str) -> Option<(Self, usize)> {
-        let text = text.trim().trim_end_matches("UTC").trim_end_matches(['Z', 'z']);
-        let zone_at = text.rfind(['+', '-']).filter(|at| *at > 10).unwrap_or(text.len());
-        let (local, zone) = (text[..zone_at].trim_end(), text[zone_at..].replace(':', ""));
-        let (whole, fraction) = local.split_once(['.', ',']).unwrap_or((local, "0"));
-        let missing =
-            "0000-01-01T00:00:00".get(whole.len()..).filter(|rest| !rest.starts_with(char::is_numeric))?;
-        let zone = zone.clone() + "+0000".get(zone.len()..).filter(|rest| matches!(rest.len(), 0 | 2 | 5))?;
-        let (hours, minutes) = zone.split_at_checked(3).filter(|_| missing.is_empty() || whole == local)?;
-        let exact = format!("{}{missing}.{fraction}{hours}:{minutes}", whole.replace(' ', "T"));
-        let seconds = u64::try_from(Timestamp::from_rfc3339(&exact)?.as_millis()).ok()? / 1000;
-        let time = seconds.checked_mul(SECOND)?.checked_add(format!("{fraction:0<9.9}").parse().ok()?)?;
-        Some((Self(time), local.len().min(29)))
+        let offset_at = text.rfind(['+', '-']).filter(|at| *at > "0000-00-00".len()).unwrap_or(text.len());
+        let digits = text[..offset_at].bytes().filter(u8::is_ascii_digit).count();
+        let (last, _) = "0000-00-00T00:00:00.000000000".match_indices('0').take(digits).last()?;
+        Some((Self::parse_any(text)?, last + 1))
     }
 
     /// Returns the nanoseconds since an earlier time, or 0 if it is not earlier.
@@ -89,6 +102,31 @@ mod tests {
             assert_eq!(Time::parse(&text), Some(time));
             last = text;
         }
+    }
+
+    #[test]
+    fn reads_times_as_programs_print_them() {
+        let noon = 1_769_860_800 * i128::from(SECOND);
+        for (text, after_noon, has_offset) in [
+            ("2026-01-31T12:00:00Z", 0, true),
+            ("2026-01-31 13:00+01:00", 0, true),
+            ("2026-01-31 06:30:00,5 -0530", 500_000_000, true),
+            ("2026-01-31 12:00:00.000000001999 +0000 UTC", 1, true),
+            ("2026-01-31 12:00:00 UTC", 0, false),
+            ("1969-12-31T23:59:59.999999999z", -noon - 1, true),
+        ] {
+            assert_eq!(parse_instant(text), Some((noon + after_noon, has_offset)), "{text}");
+        }
+        for text in
+            ["", "01/02/2026", "2026-02-30", "2026-01-31 +01:00", "2026-01-31T12:00[Europe/Berlin]", "1.é"]
+        {
+            assert_eq!(parse_instant(text), None, "{text}");
+        }
+        let given = |text| Time::parse_partial(text).unwrap().1;
+        assert_eq!(
+            ["2026", "2026-01", "20260131T1200", "2026-01-31 12:00:00.50-01"].map(given),
+            [4, 7, 16, 22]
+        );
     }
 
     #[test]

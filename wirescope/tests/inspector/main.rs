@@ -44,6 +44,7 @@ mod small_scenes;
 mod spans;
 mod stats;
 mod terminal;
+mod texts;
 mod translated;
 mod truth;
 mod views;

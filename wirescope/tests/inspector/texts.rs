@@ -1,0 +1,50 @@
+//! Text as editors save it, and as logs and programs write it.
+
+use crate::program::run;
+
+const HEARTBEAT: [u8; 8] = [0, 0, 0, 8, 0x4B, 2, 0, 0];
+const LINE: &str = r#"{"protocol":"bmq","type":"HEARTBEAT_REQ","message":{}}"#;
+
+#[test]
+fn names_an_encoding_that_it_cannot_read() {
+    let latin1 = [&b"{\"city\":\"K\xF6ln\"}\n"[..], LINE.as_bytes()].concat();
+    for args in [&["encode"][..], &["map", "--from", "mqtt", "--to", "envelope"], &["map", "--cases", "-"]] {
+        let done = run(args, &latin1);
+        assert!(done.status != 0 && done.err.contains("not UTF-8"), "{args:?}: {}", done.err);
+    }
+    for order in [u16::to_le_bytes, u16::to_be_bytes] {
+        for (command, text) in [("encode", LINE), ("decode", "000000084b020000")] {
+            let saved =
+                |mark| format!("{mark}{text}\r\n{text}").encode_utf16().flat_map(order).collect::<Vec<_>>();
+            let done = run(&[command], saved(""));
+            assert_ne!(done.status, 0);
+            assert_eq!(done.err.matches("UTF-16 without a byte order mark").count(), 1, "{}", done.err);
+            assert_eq!(run(&[command], saved("\u{feff}")).status, 0);
+        }
+    }
+}
+
+#[test]
+fn encodes_values_that_cross_the_chunks_of_the_input() {
+    let indented = LINE.replace(',', ",\n    ");
+    for (start, item, between, end) in [
+        ("", LINE, "\n", ""),
+        ("[", LINE, ",", "]"),
+        ("[\n  ", &indented, ",\n  ", "\n]"),
+        ("", LINE, "\r\n\u{feff}", ""),
+    ] {
+        let done = run(&["encode"], [start, &[item; 5000].join(between), end].concat());
+        assert!(done.status == 0 && done.out == HEARTBEAT.repeat(5000), "{}", done.err);
+    }
+}
+
+#[test]
+fn continues_after_an_invalid_item_of_an_array() {
+    let done = run(
+        &["encode"],
+        format!("[\n  {LINE},\n  {{\n    \"a\": 1\n    \"b\": {{\n    }}\n  }},\n  {LINE}\n]"),
+    );
+    assert_eq!((done.status, done.out), (1, HEARTBEAT.repeat(2)));
+    assert_eq!(done.err, "wirescope: line 3: invalid JSON: expected `,` or `}` at line 5 column 5\n");
+    assert!(run(&["encode"], format!("[{LINE},")).err.contains("the array does not end"));
+}
