@@ -24,6 +24,8 @@ use crate::{Bytes, Error, NewProperty, PutError, Receipt};
 pub(crate) struct Outbox {
     /// The sends by their queue and their ticket, each with its epoch.
     waiting: BTreeMap<(Handle, u64), (Waiting, u64)>,
+    /// The sends whose timeouts start in the next turn.
+    unstarted: Vec<((Handle, u64), Duration)>,
     heads: Heads,
     last_ticket: u64,
     pub(super) results: Arc<Results>,
@@ -68,8 +70,11 @@ impl Outbox {
     }
 
     /// Adds a send to the end of its line, and returns its ticket.
-    pub(crate) fn wait(&mut self, session: &Output, handle: Handle, send: Waiting) -> u64 {
+    pub(crate) fn wait(&mut self, session: &Output, handle: Handle, send: Waiting, timeout: Duration) -> u64 {
         self.last_ticket += 1;
+        if !timeout.is_zero() {
+            self.unstarted.push(((handle, self.last_ticket), timeout));
+        }
         self.waiting.insert((handle, self.last_ticket), (send, self.epochs.current()));
         self.epochs.add(self.epochs.current());
         self.update_head(session, handle);
@@ -117,6 +122,11 @@ impl Outbox {
 
     /// Fails the waiting sends whose time is up, and returns their number.
     pub(super) fn expire(&mut self, session: &Output, now: Instant, wakes: &mut Wakes) -> u64 {
+        for (key, timeout) in std::mem::take(&mut self.unstarted) {
+            if let Some((send, _)) = self.waiting.get_mut(&key) {
+                send.deadline = now.checked_add(timeout);
+            }
+        }
         let mut count = 0;
         while self.deadline().is_some_and(|deadline| deadline <= now)
             && let Some(send) =

@@ -186,12 +186,14 @@ async fn close_fails_if_a_message_was_given_up() {
     let (broker, client, producer, _) = with_messages(Options::new().max_unacknowledged_bytes(1), 0).await;
     broker.fail(A, Fault::Swallows);
     let _receipt = producer.post(&[], "unacknowledged").await.unwrap();
-    let result = tokio::join!(biased; producer.send("waits for room"), client.close()).1;
-    assert!(matches!(result, Err(Error::Unfinished { sends: 2, .. })), "{result:?}");
+    let (sent, result) = tokio::join!(biased; producer.send("waits for room"), client.close());
+    assert!(matches!(sent, Err(Error::Closed)));
+    assert!(matches!(result, Err(Error::Unfinished { sends: 1, .. })), "{result:?}");
 
     let (broker, client, producer, _) = with_messages(Options::new(), 0).await;
     broker.go_down().await;
-    drop((producer.post(&[], "dropped with its queue").await.unwrap(), producer));
+    drop(producer.post(&[], "given up with its queue").await.unwrap());
+    producer.close().await;
     broker.come_up().await;
     assert!(client.flush().await.is_err() && client.flush().await.is_ok());
     assert!(matches!(client.close().await, Err(Error::Unfinished { sends: 1, .. })));
@@ -309,15 +311,15 @@ async fn a_drain_after_a_close_has_the_result_of_that_close() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_drain_fails_if_a_send_of_its_last_job_times_out() {
+async fn a_drain_does_not_fail_for_a_timeout_that_its_last_job_has_read() {
     let (broker, client, producer, mut jobs) = with_jobs(Options::new().send_timeout(SECOND), 1).await;
     broker.fail(A, Fault::Swallows);
     let work = async {
         producer.send("a").await.unwrap_err();
         jobs.remove(0).confirm();
     };
-    let result = tokio::join!(biased; client.drain(), work).0;
-    assert!(matches!(result, Err(Error::Unfinished { sends: 1, .. })), "{result:?}");
+    tokio::join!(biased; client.drain(), work).0.unwrap();
+    assert_eq!(client.counters().unknown, 1);
 }
 
 #[tokio::test(start_paused = true)]

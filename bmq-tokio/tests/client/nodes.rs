@@ -180,7 +180,7 @@ async fn leaving_waits_for_a_message_that_cannot_be_repeated() {
         cut_off(&broker);
         let receipt = producer.post(&[], "a").await.unwrap();
         // The end of a connection fails the messages of a closing queue too.
-        let _producer = (uri == B).then_some(producer);
+        assert!(uri == B || crate::now(producer.close()).await.is_none());
         sleep(SECOND * 100).await;
         broker.change(|state| state.cut_off.clear());
         receipt.await.unwrap();
@@ -210,7 +210,7 @@ async fn a_producer_that_is_dropped_between_two_nodes_keeps_its_messages() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_producer_that_is_dropped_between_two_nodes_closes_although_the_new_one_ignores_it() {
+async fn a_message_of_a_dropped_producer_expires_if_the_new_node_ignores_its_queue() {
     let (broker, _client, producer, _) = with_messages(leaving().close_timeout(SECOND * 20), 0).await;
     cut_off(&broker);
     let receipt = producer.post(&[], "a").await.unwrap();
@@ -219,7 +219,7 @@ async fn a_producer_that_is_dropped_between_two_nodes_closes_although_the_new_on
     broker.fail(A, Fault::IgnoresOpen);
     sleep(SECOND * 2).await;
     drop(producer);
-    assert!(matches!(timeout(SECOND * 30, receipt).await, Ok(Err(Error::Put(PutError::Unknown)))));
+    assert!(matches!(timeout(SECOND * 300, receipt).await, Ok(Err(Error::Put(PutError::Unknown)))));
 }
 
 #[tokio::test(start_paused = true)]

@@ -1,0 +1,70 @@
+//! How handles wake the driver.
+//!
+//! Waking another thread costs as much as ten short messages. So after a write, a driver on its own thread promises another turn
+//! after [`GATHERING`]. Until then, a post or a confirmation that more calls will probably follow only notes that the bell is owed.
+//! A call that is about to wait rings it, so nobody waits for bytes that are held back.
+
+use std::process;
+use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::{Mutex, MutexGuard, TryLockError};
+use std::time::Duration;
+
+use tokio::sync::Notify;
+
+use crate::Error;
+
+/// The time for which posts and confirmations can gather. tokio's timers add up to a millisecond.
+pub(crate) const GATHERING: Duration = Duration::from_millis(1);
+
+pub(crate) struct Bell {
+    rung: Notify,
+    /// This only saves time, because the promised turn comes anyway. So it needs no ordering.
+    is_owed: AtomicBool,
+    /// The id of the process that has the driver.
+    process: u32,
+}
+
+impl Default for Bell {
+    fn default() -> Self {
+        Self { rung: Notify::new(), is_owed: AtomicBool::new(false), process: process::id() }
+    }
+}
+
+impl Bell {
+    pub(crate) fn ring(&self) {
+        self.set_owed(false);
+        self.rung.notify_one();
+    }
+
+    pub(crate) fn set_owed(&self, is_owed: bool) {
+        self.is_owed.store(is_owed, Ordering::Relaxed);
+    }
+
+    pub(crate) fn rung(&self) -> impl Future<Output = ()> {
+        self.rung.notified()
+    }
+
+    /// Each call must do this before it waits for the driver.
+    pub(crate) fn before_wait(&self) -> Result<(), Error> {
+        self.check_process()?;
+        if self.is_owed.load(Ordering::Relaxed) {
+            self.ring();
+        }
+        Ok(())
+    }
+
+    /// Fails in the child of a fork, which has no driver. This is a system call, so only calls that would wait make it.
+    pub(crate) fn check_process(&self) -> Result<(), Error> {
+        if self.process == process::id() { Ok(()) } else { Err(Error::Forked) }
+    }
+}
+
+/// Takes a lock if it is free. In the child of a fork, one that is not free stays so forever.
+#[inline]
+pub(super) fn lock_if_free<T>(mutex: &Mutex<T>) -> Option<MutexGuard<'_, T>> {
+    match mutex.try_lock() {
+        Ok(guard) => Some(guard),
+        Err(TryLockError::Poisoned(poisoned)) => Some(poisoned.into_inner()),
+        Err(TryLockError::WouldBlock) => None,
+    }
+}
