@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use bmq_tokio::{Bytes, Client, Consumer, Message, Options, Producer};
 use cpu_time::ProcessTime;
-use tokio::runtime::Builder;
+use tokio::runtime::{Builder, Handle};
 use tokio::sync::mpsc;
 use tokio::task::JoinSet;
 
@@ -14,10 +14,11 @@ use crate::work::{Figures, Result, Task, Work};
 pub const LIMIT: usize = 64 << 20;
 
 /// The runtime `one` has one thread. `main` is `#[tokio::main]` on two cores, and `spawned` the same with the work in a task.
+/// With a `+` after its name, the client runs there too.
 pub fn run(runtime: &str, address: &str, work: Work) -> Result<Figures> {
-    let future = connected(address.to_owned(), work);
+    let future = connected(address.to_owned(), work, runtime.ends_with('+'));
     let threads = || Builder::new_multi_thread().worker_threads(2).enable_all().build();
-    match runtime {
+    match runtime.trim_end_matches('+') {
         "one" => Builder::new_current_thread().enable_all().build()?.block_on(future),
         "main" => threads()?.block_on(future),
         "spawned" => threads()?.block_on(async { tokio::spawn(future).await? }),
@@ -25,8 +26,10 @@ pub fn run(runtime: &str, address: &str, work: Work) -> Result<Figures> {
     }
 }
 
-async fn connected(address: String, work: Work) -> Result<Figures> {
-    let client = Options::new().max_unacknowledged_bytes(LIMIT).connect(address).await?;
+async fn connected(address: String, work: Work, shares_runtime: bool) -> Result<Figures> {
+    let options = Options::new().max_unacknowledged_bytes(LIMIT);
+    let options = if shares_runtime { options.runtime(Handle::current()) } else { options };
+    let client = options.connect(address).await?;
     let start = match work.task {
         Task::Produce => produce(&client, work).await?,
         Task::Consume => consume(&client, work).await?,

@@ -1,7 +1,8 @@
 //! The CPU time and the memory of bmq-tokio, next to a plain socket, the bare session, and itself with more load.
 //!
 //! `cargo bench -p bmq-tokio --bench cpu [-- TEXT]` prints the rows whose names contain the text. `PEERS_PYTHON` names
-//! a Python with the package `blazingmq`, which adds the official client.
+//! a Python with the package `blazingmq`, which adds the official client. `OTHER_BENCH` names this program from
+//! another version, which the first table then compares with.
 
 mod bare;
 mod client;
@@ -9,10 +10,30 @@ mod socket;
 mod work;
 
 use std::env;
+use std::ffi::OsStr;
 use std::process::Command;
 
 use mini_broker::MiniBroker;
 use work::{Figures, Result, Task, Work};
+
+/// The name and the [`Work`] of the rows that are measured in each of the [`PLACES`].
+const USES: &[[&str; 2]] = &[
+    ["round trip 100 B", "echo n=2000"],
+    ["round trip 1 KiB", "echo n=2000 size=1024"],
+    ["round trip 64 KiB", "echo n=600 size=65536"],
+    ["round trip 1 MiB", "echo n=64 size=1048576"],
+    ["post 100 B", "produce n=100000 window=1000"],
+    ["post 1 KiB", "produce n=50000 size=1024 window=1000"],
+    ["post 64 KiB", "produce n=1500 size=65536 window=100"],
+    ["post 1 MiB", "produce n=96 size=1048576 window=8"],
+    ["receive 100 B", "consume n=100000 window=1000"],
+    ["receive 1 KiB", "consume n=50000 size=1024 window=1000"],
+    ["receive 64 KiB", "consume n=1500 size=65536 window=500"],
+    ["receive 1 MiB", "consume n=96 size=1048576 window=32"],
+];
+
+/// The runtimes of [`client::run`].
+const PLACES: [&str; 3] = ["main", "spawned", "one"];
 
 /// The name of a row, our run, and the baseline. Each run is a client and its [`Work`].
 #[rustfmt::skip]
@@ -26,14 +47,6 @@ const TIMES: &[[&str; 3]] = &[
     ["consume 1 KiB : socket", "one consume n=50000 size=1024 window=1000", "socket"],
     ["consume 64 KiB : socket", "one consume n=1500 size=65536 window=500", "socket"],
     ["consume 1 MiB : socket", "one consume n=96 size=1048576 window=32", "socket"],
-    ["produce 64 KiB, `main` : one thread", "main produce n=1500 size=65536 window=100", "one"],
-    ["produce 1 MiB, `main` : one thread", "main produce n=96 size=1048576 window=8", "one"],
-    ["consume 64 KiB, `main` : one thread", "main consume n=1500 size=65536 window=500", "one"],
-    ["consume 1 MiB, `main` : one thread", "main consume n=96 size=1048576 window=32", "one"],
-    ["consume 64 KiB, spawned : one thread", "spawned consume n=1500 size=65536 window=500", "one"],
-    ["consume 1 MiB, spawned : one thread", "spawned consume n=96 size=1048576 window=32", "one"],
-    ["round trip, `main` : one thread", "main echo n=2000", "one"],
-    ["round trip, spawned : one thread", "spawned echo n=2000", "one"],
     ["round trip : bare session", "one echo n=2000", "bare"],
     ["round trip, 100 in flight : bare session", "one echo n=50000 window=100", "bare"],
     ["round trip, 100 in flight : official Python client", "one echo n=10000 window=100", "python"],
@@ -53,6 +66,8 @@ const MEMORY: &[[&str; 3]] = &[
     ["500,000 round trips : 10,000", "one echo n=500000 window=1000", "one echo n=10000 window=1000"],
 ];
 
+const ROUNDS: usize = 7;
+
 fn main() -> Result<()> {
     let arguments: Vec<String> = env::args().skip(1).collect();
     if let [flag, client, address, work] = &arguments[..]
@@ -66,7 +81,8 @@ fn main() -> Result<()> {
         is_check: !arguments.iter().any(|argument| argument == "--bench"),
         filter: arguments.into_iter().find(|argument| !argument.starts_with('-')).unwrap_or_default(),
     };
-    bench.table("CPU time for one message", "µs", TIMES, 15, |figures, work| {
+    bench.uses()?;
+    bench.table("CPU time for one message", "µs", TIMES, ROUNDS, |figures, work| {
         figures.seconds * 1e6 / work.n as f64
     })?;
     if cfg!(target_os = "linux") {
@@ -90,6 +106,47 @@ struct Bench {
 }
 
 impl Bench {
+    /// Prints the median times with the client's own thread and with `Options::runtime`, and their median ratios to another version.
+    fn uses(&self) -> Result<()> {
+        let this = env::current_exe()?.into_os_string();
+        let other = env::var_os("OTHER_BENCH");
+        let rows = USES
+            .iter()
+            .flat_map(|[name, work]| PLACES.map(|place| (format!("{name}, {place}"), place, work)));
+        for (index, (name, place, work)) in rows.filter(|(name, ..)| name.contains(&self.filter)).enumerate()
+        {
+            if index == 0 {
+                println!("\n| CPU time for one message, µs | default | with `runtime` |\n|---|---:|---:|");
+            }
+            let work = self.work(work)?;
+            let time = |program: &OsStr, client: &str| -> Result<f64> {
+                Ok(measure(program, client, work)?.seconds * 1e6 / work.n as f64)
+            };
+            let mut rounds = Vec::new();
+            for _ in 0..self.rounds(ROUNDS) {
+                let times = [time(&this, place)?, time(&this, &format!("{place}+"))?];
+                rounds.push((times, other.as_ref().map(|other| time(other, place)).transpose()?));
+            }
+            let [default, shared] = [0, 1].map(|column| {
+                let time = median(rounds.iter().map(|(times, _)| times[column])).unwrap_or_default();
+                match median(rounds.iter().filter_map(|(times, other)| Some(times[column] / (*other)?))) {
+                    Some(ratio) => format!("{time:.2} ({ratio:.2}×)"),
+                    None => format!("{time:.2}"),
+                }
+            });
+            println!("| {name} | {default} | {shared} |");
+        }
+        Ok(())
+    }
+
+    fn work(&self, text: &str) -> Result<Work> {
+        Work::parse(text).map(|work| if self.is_check { work.shortened() } else { work })
+    }
+
+    fn rounds(&self, wanted: usize) -> usize {
+        if self.is_check { 1 } else { wanted }
+    }
+
     /// Prints the round with the median ratio of each row.
     fn table(
         &self,
@@ -112,12 +169,10 @@ impl Bench {
             let ours = ours.split_once(' ').ok_or("a run needs work")?;
             let baseline = baseline.split_once(' ').unwrap_or((baseline, ours.1));
             let measure = |(client, work): (&str, &str)| -> Result<f64> {
-                let work = Work::parse(work)?;
-                let work = if self.is_check { work.shortened() } else { work };
-                Ok(figure(measure(client, work)?, work))
+                let work = self.work(work)?;
+                Ok(figure(measure(env::current_exe()?.as_ref(), client, work)?, work))
             };
-            let pairs =
-                (0..if self.is_check { 1 } else { rounds }).map(|_| Ok((measure(ours)?, measure(baseline)?)));
+            let pairs = (0..self.rounds(rounds)).map(|_| Ok((measure(ours)?, measure(baseline)?)));
             let mut pairs: Vec<_> = pairs.collect::<Result<_>>()?;
             pairs.sort_by(|a, b| (a.0 / a.1).total_cmp(&(b.0 / b.1)));
             let (ours, baseline) = pairs[pairs.len() / 2];
@@ -127,10 +182,16 @@ impl Bench {
     }
 }
 
+fn median(values: impl Iterator<Item = f64>) -> Option<f64> {
+    let mut values: Vec<_> = values.collect();
+    values.sort_by(f64::total_cmp);
+    values.get(values.len() / 2).copied()
+}
+
 /// Runs a client against a new peer. It gets a new process, so that it inherits no memory from an earlier run.
-fn measure(client: &str, work: Work) -> Result<Figures> {
+fn measure(program: &OsStr, client: &str, work: Work) -> Result<Figures> {
     let ours = |client: &str, address: &str, work: Work| {
-        figures(Command::new(env::current_exe()?).args(["--client", client, address, &work.to_string()]))
+        figures(Command::new(program).args(["--client", client, address, &work.to_string()]))
     };
     match client {
         "limit" => return Ok(Figures { seconds: 0.0, mebibytes: (client::LIMIT >> 20) as f64 }),
