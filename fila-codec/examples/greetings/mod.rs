@@ -2,9 +2,9 @@
 
 use std::collections::{HashMap, HashSet};
 
+use fila_codec::RequestId;
 use fila_codec::message::{Enqueue, EnqueueMessage};
 use fila_codec::session::client::{ClientEvent, Output};
-use fila_codec::{Message, RequestId};
 
 use crate::{QUEUE, Result};
 
@@ -53,12 +53,7 @@ impl Greetings {
 
     pub(crate) fn handle(&mut self, event: ClientEvent<'_>) -> Result<()> {
         match event {
-            ClientEvent::Response(id, Ok(Message::EnqueueResult(answer))) => {
-                if let Some(item) = answer.results.iter().find(|item| !item.error_code.is_ok()) {
-                    return Err(format!("the server answered {}", item.error_code).into());
-                }
-                self.unanswered.remove(&id);
-            }
+            ClientEvent::Response(id, Ok(_)) => _ = self.unanswered.remove(&id),
             ClientEvent::Response(id, Err(error)) if self.unanswered.contains_key(&id) => Err(error)?,
             // Sending it again can cause a duplicate, unless `was_never_sent` is true.
             ClientEvent::Unanswered(id) => self.unsent.extend(self.unanswered.remove(&id)),

@@ -60,10 +60,10 @@ pub struct Rules {
 }
 
 impl Rules {
-    /// Creates the rules for a receiver.
+    /// Creates the rules for a receiver of the deployed layout, which real servers and their clients speak.
     #[must_use]
     pub const fn new(role: Role, phase: Phase) -> Self {
-        Self { role, phase, layout: Layout::SPECIFIED }
+        Self { role, phase, layout: Layout::DEPLOYED }
     }
 
     /// Changes the layout that the receiver speaks.

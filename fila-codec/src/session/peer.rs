@@ -19,8 +19,9 @@ pub(super) struct Peer {
     /// The maximum length of a frame for the peer.
     pub max_frame: MaxFrame,
     pub has_credit: bool,
-    /// A node of a deployed cluster forwards and replicates only the first item of a batch, but confirms all.
-    pub loses_batches: bool,
+    /// A node of such a cluster confirms a whole batch but keeps only its first item, strands a message after a `Nack`, and drops its
+    /// consumers without a sign.
+    pub is_deployed_cluster: bool,
 }
 
 impl Peer {
@@ -30,7 +31,7 @@ impl Peer {
         capabilities: Capabilities,
     ) -> Self {
         let has_credit = capabilities.contains(Capabilities::CREDIT_FLOW_CONTROL);
-        Self { layout, max_frame, has_credit, loses_batches: false }
+        Self { layout, max_frame, has_credit, is_deployed_cluster: false }
     }
 
     pub(super) fn is_deployed(&self) -> bool {

@@ -7,7 +7,8 @@ use fila_codec::{Capabilities, ErrorCode, Layout, Opcode};
 /// Returns the rule that a frame violates.
 fn judged(role: Role, phase: Phase, opcode: u8, id: u32, body: &[u8]) -> Option<ViolationReason> {
     let bytes = raw(opcode, 0, id, body);
-    Rules::new(role, phase).check(&whole(&bytes)).err().map(|violation| violation.reason())
+    let rules = Rules::new(role, phase).with_layout(Layout::SPECIFIED);
+    rules.check(&whole(&bytes)).err().map(|violation| violation.reason())
 }
 
 #[test]
@@ -167,7 +168,7 @@ fn a_peer_of_another_layout_is_refused_by_its_handshake() {
 
 #[test]
 fn a_deployed_server_accepts_only_version_1() {
-    let rules = Rules::new(Role::Server, Phase::New).with_layout(Layout::DEPLOYED);
+    let rules = Rules::new(Role::Server, Phase::New);
     assert_eq!(rules.check(&whole(&raw(0x01, 0, 1, &[0, 1, 0]))), Ok(()));
     let bytes = raw(0x01, 0, 1, &[0, 2, 0]);
     let violation = rules.check(&whole(&bytes)).unwrap_err();

@@ -18,12 +18,16 @@ mod errors;
 mod frames;
 #[cfg(feature = "alloc")]
 mod gaps;
+#[cfg(feature = "alloc")]
+mod layouts;
 mod lengths;
 #[cfg(feature = "alloc")]
 mod readme;
 #[cfg(feature = "alloc")]
 #[cfg(all(feature = "serde", feature = "arbitrary"))]
 mod shapes;
+#[cfg(feature = "alloc")]
+mod stored;
 mod types;
 mod values;
 

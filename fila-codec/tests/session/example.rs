@@ -72,5 +72,5 @@ fn sends_more_than_the_sockets_can_buffer_and_acknowledges_everything() {
 
 #[test]
 fn reports_an_error_code_inside_a_result() {
-    assert_eq!(run(1, ErrorCode::StorageError), Err("the server answered StorageError".into()));
+    assert_eq!(run(1, ErrorCode::StorageError), Err("StorageError: 1 of 1 items failed".into()));
 }

@@ -133,7 +133,8 @@ impl Receiver {
 /// Decodes an operation.
 fn message(operation: &Operation<'_>) -> Event {
     let header = Header::new(operation.opcode(), operation.request_id());
-    match operation.decode() {
+    // Some truncated vectors are messages of the deployed layout, which `Operation::decode` would report instead.
+    match fila_codec::Message::decode(header.opcode, operation.body()) {
         Ok((_, trailing)) => Event::Message {
             opcode: header.opcode,
             request_id: header.request_id.0,

@@ -238,7 +238,10 @@ fn connection_rules_refuse_frames_that_decode() {
             "handshaking" => Phase::Handshaking,
             _ => Phase::Ready,
         };
-        let violation = Rules::new(role, phase).check(&whole(&bytes)).unwrap_err();
+        let violation = Rules::new(role, phase)
+            .with_layout(fila_codec::Layout::SPECIFIED)
+            .check(&whole(&bytes))
+            .unwrap_err();
         assert_eq!(vector["expect"]["reason"], violation.reason().name(), "{name}");
         assert_eq!(vector["expect"]["fatal"], violation.is_fatal(), "{name}");
         checked += 1;

@@ -85,8 +85,8 @@ fn ack_elsewhere(broker: &Broker, message_id: fila_codec::Uuid) -> ErrorCode {
     let items = [message::AckItem { queue: "orders".into(), message_id }];
     let start = |output: &mut Output| _ = output.send(&message::Ack { items: items[..].into() }).unwrap();
     fila::run(broker, start, |_, event| {
-        let ClientEvent::Response(_, Ok(message::Message::AckResult(result))) = event else { return None };
-        result.results.iter().next()
+        let ClientEvent::Response(_, result) = event else { return None };
+        Some(result.map_or_else(|error| error.error_code, |_| ErrorCode::Ok))
     })
 }
 
@@ -217,4 +217,23 @@ fn clients_of_the_deployed_layout_can_publish_and_consume() {
             Some(())
         });
     }
+}
+
+#[test]
+fn refuses_a_message_that_a_client_of_the_deployed_layout_could_not_receive() {
+    let broker = Broker::start();
+    let payload = vec![0; (16 << 20) - 40];
+    let start = |output: &mut Output| {
+        let message = message::EnqueueMessage {
+            queue: "orders".into(),
+            payload: payload[..].into(),
+            ..Default::default()
+        };
+        output.send(&message::Enqueue { messages: [message][..].into() }).unwrap();
+    };
+    let error = fila::run(&broker, start, |_, event| {
+        let ClientEvent::Response(_, result) = event else { return None };
+        Some(result.unwrap_err().to_string())
+    });
+    assert!(error.contains("a message is too long"), "{error}");
 }

@@ -39,7 +39,6 @@ pub fn produce(broker: &Broker, queue: &str, payload: &[u8], headers: &[(&str, &
         let ClientEvent::Response(_, result) = event else { return None };
         let message::Message::EnqueueResult(result) = result.unwrap() else { panic!("another result") };
         let result = result.results.iter().next().unwrap();
-        assert!(result.error_code.is_ok());
         Some(result.message_id.to_string())
     })
 }

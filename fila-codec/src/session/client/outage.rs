@@ -57,7 +57,7 @@ impl Output {
                 has_kept = true;
                 continue;
             }
-            if is_unsent && open.purpose == Purpose::Call {
+            if is_unsent && open.purpose.is_call() {
                 self.never_sent.insert(id);
             }
             // The next connection restores the subscription again.

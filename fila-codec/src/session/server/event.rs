@@ -2,7 +2,7 @@
 
 use super::Output;
 use crate::message::*;
-use crate::session::requests;
+use crate::session::{item_count, requests};
 use crate::{ErrorCode, Opcode, RequestId};
 use core::fmt;
 use core::marker::PhantomData;
@@ -40,7 +40,7 @@ macro_rules! events {
 
         impl<'a> ServerEvent<'a> {
             pub(super) fn read(message: Message<'a>, request_id: RequestId, len: usize) -> Option<Self> {
-                let token = Token { request_id, opcode: message.opcode(), len, count: count(&message) };
+                let token = Token { request_id, opcode: message.opcode(), len, count: item_count(&message) };
                 Some(match message {
                     Message::Handshake(hello) => Self::Connect(Unanswered { token, request: PhantomData }, hello),
                     $(Message::$request(request) => Self::$request(Unanswered { token, request: PhantomData }, request),)*
@@ -91,7 +91,7 @@ impl<R> Unanswered<R> {
 
     /// Returns true if a result has as many items as the request.
     pub(super) fn is_answered_by(&self, result: &Message<'_>) -> bool {
-        self.token.count == count(result)
+        self.token.count == item_count(result)
     }
 }
 
@@ -99,19 +99,4 @@ impl<R> fmt::Debug for Unanswered<R> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(f, "Unanswered({})", self.id())
     }
-}
-
-/// Returns the number of items of a batch request or its result.
-fn count(message: &Message<'_>) -> Option<usize> {
-    Some(match message {
-        Message::Enqueue(batch) => batch.messages.len(),
-        Message::EnqueueResult(batch) => batch.results.len(),
-        Message::Ack(batch) => batch.items.len(),
-        Message::AckResult(batch) => batch.results.len(),
-        Message::Nack(batch) => batch.items.len(),
-        Message::NackResult(batch) => batch.results.len(),
-        Message::ExtendLease(batch) => batch.items.len(),
-        Message::ExtendLeaseResult(batch) => batch.results.len(),
-        _ => return None,
-    })
 }

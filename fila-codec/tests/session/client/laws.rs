@@ -76,8 +76,9 @@ fn an_early_disconnect_waits_for_the_handshake_and_the_answers() {
     assert_eq!(client.answer(&hello(0)), ["connected"]);
     assert_eq!(client.sent_opcodes(), ["1 0x10 Enqueue", "0 0x05 Disconnect"]);
     assert!(!client.output.has_ended());
+    let results = [EnqueueItemResult::default()];
     assert_eq!(
-        client.answer(&specified(EnqueueResult::default(), 1)),
+        client.answer(&specified(EnqueueResult { results: results[..].into(), ..Default::default() }, 1)),
         ["1: 0x11 EnqueueResult", "Disconnected"]
     );
     assert!(client.output.has_ended() && client.output.deadline().is_none());
@@ -176,7 +177,8 @@ fn a_full_session_can_extend_a_lease_delay_a_retry_and_report_an_acknowledgement
     assert_eq!(client.sent(), [specified(Nack { items: items[..].into() }, id.0), credit(1)].concat());
     let id = client.output.ack_with_result(&second).unwrap();
     assert_eq!(client.sent_opcodes(), ["7 0x17 Ack", "1 0x15 Credit"]);
-    assert_eq!(client.answer(&specified(AckResult::default(), id.0)), ["7: 0x18 AckResult"]);
+    let result = specified(AckResult { results: [ErrorCode::Ok][..].into() }, id.0);
+    assert_eq!(client.answer(&result), ["7: 0x18 AckResult"]);
 }
 
 #[test]

@@ -1,8 +1,8 @@
 //! Limits and memory of a client.
 
-use super::laws::{consume, consumer};
+use super::laws::{consume, consumer, deployed_client};
 use super::{Client, SECOND, START, delivery};
-use crate::specified;
+use crate::{deployed, specified};
 use codec_testkit::alloc_count;
 use fila_codec::message::*;
 use fila_codec::session::client::Settings;
@@ -39,6 +39,38 @@ fn settings_above_the_default_limits_apply() {
     client.output.set_max_stored_bytes(1 << 30);
     let limits = client.output.limits();
     assert_eq!((limits.max_requests(), limits.max_unsent()), (1 << 20, 1 << 30));
+}
+
+#[test]
+fn a_message_for_a_deployed_server_must_fit_one_delivery() {
+    const FRAME: usize = 16 << 20;
+    for (limits, max_frame_size, len, is_sent) in [
+        (LIMITS, 0, FRAME - 300, true),
+        (LIMITS, 0, FRAME - 40, false),
+        (LIMITS, 1000, 2000, true),
+        (LIMITS, 32 << 20, 20 << 20, true),
+        (LIMITS.with_max_message(FRAME), 0, FRAME - 40, false),
+        (LIMITS.with_max_message(32 << 20), 0, 20 << 20, true),
+        (LIMITS.with_max_message(LIMITS.max_message()), 0, 20 << 20, true),
+    ] {
+        let mut client = deployed_client(max_frame_size);
+        client.output.set_limits(limits);
+        assert_eq!(client.enqueue(len).is_ok(), is_sent, "{len} bytes, frames of {max_frame_size}");
+    }
+    let payload = vec![0; 10 << 20];
+    let messages = [EnqueueMessage { payload: payload[..].into(), ..Default::default() }; 2];
+    deployed_client(0).output.send(&Enqueue { messages: messages[..].into() }).unwrap();
+}
+
+#[test]
+fn a_waiting_message_fails_once_the_server_turns_out_to_be_deployed() {
+    let mut client = Client::new(Settings::default());
+    client.sent();
+    client.enqueue(20 << 20).unwrap();
+    let events =
+        client.answer(&deployed(deployed::HandshakeOk { negotiated_version: 1, ..Default::default() }, 0));
+    assert!(events[1].starts_with("1: InvalidFrame fila Enqueue.messages"), "{events:?}");
+    assert!(client.sent().is_empty());
 }
 
 #[test]

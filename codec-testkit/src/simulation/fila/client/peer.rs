@@ -28,6 +28,10 @@ pub(super) struct Peer {
 }
 
 impl Peer {
+    pub(super) const fn is_deployed_cluster(self) -> bool {
+        self.is_deployed && self.node_id != 0
+    }
+
     pub(super) fn read(self, mut bytes: &[u8]) -> Vec<(RequestId, Request)> {
         macro_rules! request {
             ($layout:ident, $message:expr) => {

@@ -1,5 +1,7 @@
 //! Drives a server with a client on the bare codec that does not wait for the welcome. A model predicts each event and frame.
 
+pub mod deliverable;
+
 use crate::simulation::is_deadline;
 use crate::simulation::trace::{self, Step, call};
 use fila_codec::message::*;
