@@ -14,6 +14,8 @@ mod client;
 mod example;
 mod layouts;
 mod server;
+#[cfg(feature = "std")]
+mod work_queue;
 
 use fila_codec::{FrameDecoder, FrameEncoder, LIMITS, Operation, RequestId, deployed};
 
