@@ -140,3 +140,8 @@ names! {
         ERR_NOT_CONNECTED
     }
 }
+
+/// The code with which a client session fails a `PUBLISH` whose message no queue has taken.
+///
+/// The broker never sends this code: it reports a success with `routedQueues: 0`. If you broadcast, and need no listener, ignore it.
+pub const ERR_NOT_ROUTED: &str = "ERR_NOT_ROUTED";

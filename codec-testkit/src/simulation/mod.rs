@@ -38,6 +38,7 @@ pub mod fila {
 pub mod mx {
     pub mod broker;
     pub mod client;
+    pub mod delivery;
 
     use crate::alloc_count::{at_most, owned_by};
 

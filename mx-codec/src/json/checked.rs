@@ -11,6 +11,9 @@ use super::{Error, Member, Raw};
 /// The name by which [`raw_text`] and [`Checked`] recognise each other.
 const TOKEN: &str = "$mx_codec::Raw";
 
+/// The name with which [`Checked`] answers instead if the value contains no integer beyond 2^53.
+const SMALL_INTEGERS: &str = "$mx_codec::Raw::small";
+
 pub(super) struct Checked<'a> {
     pub(super) raw: Raw<'a>,
     /// Selects the structs that are read member by member. That is slower unless their large members are `Raw`.
@@ -47,7 +50,8 @@ impl<'a> Deserializer<'a> for Checked<'a> {
         if name != TOKEN {
             return self.parse(|parser| parser.deserialize_newtype_struct(name, visitor));
         }
-        let entry = (BorrowedStrDeserializer::new(TOKEN), BorrowedStrDeserializer::new(self.raw.as_str()));
+        let key = if self.raw.may_have_large_integer() { TOKEN } else { SMALL_INTEGERS };
+        let entry = (BorrowedStrDeserializer::new(key), BorrowedStrDeserializer::new(self.raw.as_str()));
         visitor.visit_map(MapDeserializer::new(core::iter::once(entry)))
     }
 
@@ -109,29 +113,30 @@ impl<'a, I: Iterator<Item = Member<'a>>> MapAccess<'a> for Entries<'a, I> {
     }
 }
 
-/// Returns the text of a value, from [`Checked`] or from serde_json.
+/// Returns the text of a value, from [`Checked`] or from serde_json, and whether it may contain an integer beyond 2^53.
 #[inline]
-pub(super) fn raw_text<'a, D: Deserializer<'a>>(deserializer: D) -> Result<&'a str, D::Error> {
+pub(super) fn raw_text<'a, D: Deserializer<'a>>(deserializer: D) -> Result<(&'a str, bool), D::Error> {
     deserializer.deserialize_newtype_struct(TOKEN, RawText)
 }
 
 struct RawText;
 
 impl<'a> Visitor<'a> for RawText {
-    type Value = &'a str;
+    type Value = (&'a str, bool);
 
     fn expecting(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.write_str("any valid JSON value")
     }
 
-    fn visit_newtype_struct<D: Deserializer<'a>>(self, deserializer: D) -> Result<&'a str, D::Error> {
-        <&RawValue>::deserialize(deserializer).map(RawValue::get)
+    fn visit_newtype_struct<D: Deserializer<'a>>(self, deserializer: D) -> Result<Self::Value, D::Error> {
+        <&RawValue>::deserialize(deserializer).map(|raw| (raw.get(), true))
     }
 
     #[inline]
-    fn visit_map<A: MapAccess<'a>>(self, mut map: A) -> Result<&'a str, A::Error> {
+    fn visit_map<A: MapAccess<'a>>(self, mut map: A) -> Result<Self::Value, A::Error> {
         match map.next_entry()? {
-            Some((TOKEN, text)) => Ok(text),
+            Some((SMALL_INTEGERS, text)) => Ok((text, false)),
+            Some((TOKEN, text)) => Ok((text, true)),
             _ => Err(de::Error::invalid_type(de::Unexpected::Map, &self)),
         }
     }

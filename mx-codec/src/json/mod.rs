@@ -13,6 +13,7 @@
 #[cfg(feature = "serde")]
 pub(crate) mod checked;
 mod grammar;
+mod integer;
 mod object;
 mod plain;
 mod raw;
@@ -27,6 +28,8 @@ mod typed;
 #[cfg(test)]
 mod tests;
 
+#[cfg(feature = "serde")]
+pub(crate) use integer::has_changing_integer;
 pub use object::{Member, Members, Object};
 pub use raw::{Kind, Raw};
 #[cfg(feature = "alloc")]

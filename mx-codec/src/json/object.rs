@@ -25,7 +25,7 @@ pub struct Object<'a> {
 
 impl<'a> Object<'a> {
     /// `{}`
-    pub const EMPTY: Object<'static> = Object::of(Raw::of("{}", super::Kind::Object));
+    pub const EMPTY: Object<'static> = Object::of(Raw::scanned("{}", super::Kind::Object, false));
 
     /// Checks that `text` is a JSON object. See [`Raw::new`].
     ///

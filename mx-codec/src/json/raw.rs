@@ -1,6 +1,7 @@
 //! Any JSON value, as text.
 
 use core::fmt;
+use core::hash::{Hash, Hasher};
 
 use codec_common::{DecodeError, Limits};
 
@@ -39,17 +40,18 @@ pub enum Kind {
 /// assert_eq!(Raw::new("[1,]").unwrap_err().to_string(), "mx value at byte 3: not JSON: expected a value");
 /// # Ok::<(), mx_codec::DecodeError>(())
 /// ```
-#[derive(Clone, Copy, PartialEq, Eq, Hash)]
+#[derive(Clone, Copy, Eq)]
 pub struct Raw<'a> {
     text: &'a str,
     kind: Kind,
-    /// True for a string that contains escapes.
-    escaped: bool,
+    /// For a string: true if it contains escapes. For other values: false if the scanner has found no integer beyond 2^53 in it.
+    /// Sending only copies the text, so another pass over it would take longer than all the rest.
+    needs_scan: bool,
 }
 
 impl<'a> Raw<'a> {
     /// The value `null`.
-    pub const NULL: Raw<'static> = Raw { text: "null", kind: Kind::Null, escaped: false };
+    pub const NULL: Raw<'static> = Raw { text: "null", kind: Kind::Null, needs_scan: false };
 
     /// Checks that `text` is one JSON value. White space around it is allowed.
     ///
@@ -72,28 +74,41 @@ impl<'a> Raw<'a> {
         Ok(raw)
     }
 
-    /// Creates a value that is not a string from scanned text.
+    /// Creates a value that is not a string from valid text.
     #[inline]
     pub(crate) const fn of(text: &'a str, kind: Kind) -> Self {
-        Self { text, kind, escaped: false }
+        Self::scanned(text, kind, true)
+    }
+
+    /// Does the same as [`of`](Self::of), with what the scanner has found.
+    #[inline]
+    pub(super) const fn scanned(text: &'a str, kind: Kind, may_have_large_integer: bool) -> Self {
+        Self { text, kind, needs_scan: may_have_large_integer }
+    }
+
+    /// Returns false if the value is known to contain no integer beyond 2^53.
+    #[cfg(feature = "serde")]
+    #[inline]
+    pub(crate) const fn may_have_large_integer(&self) -> bool {
+        self.needs_scan && !matches!(self.kind, Kind::String)
     }
 
     /// Creates a string from scanned text, which includes the quotes.
     #[inline]
     pub(crate) const fn of_string(text: &'a str, escaped: bool) -> Self {
-        Self { text, kind: Kind::String, escaped }
+        Self { text, kind: Kind::String, needs_scan: escaped }
     }
 
     /// Returns the value without its text.
     #[cfg(feature = "alloc")]
     pub(crate) const fn shape(&self) -> Raw<'static> {
-        Raw { text: "", kind: self.kind, escaped: self.escaped }
+        Raw { text: "", kind: self.kind, needs_scan: self.needs_scan }
     }
 
     /// Returns the value with this text.
     #[cfg(feature = "alloc")]
     pub(crate) const fn with_text<'t>(&self, text: &'t str) -> Raw<'t> {
-        Raw { text, kind: self.kind, escaped: self.escaped }
+        Raw { text, kind: self.kind, needs_scan: self.needs_scan }
     }
 
     /// Returns the text.
@@ -134,7 +149,7 @@ impl<'a> Raw<'a> {
         match self.kind {
             Kind::String => {
                 let inner = self.text.get(1..self.text.len().saturating_sub(1)).unwrap_or_default();
-                Some(Text::scanned(inner, self.escaped))
+                Some(Text::scanned(inner, self.needs_scan))
             }
             _ => None,
         }
@@ -151,7 +166,18 @@ impl<'a> Raw<'a> {
     }
 }
 
-// Shows no text, because it may be a payload.
+impl PartialEq for Raw<'_> {
+    fn eq(&self, other: &Self) -> bool {
+        self.text == other.text
+    }
+}
+
+impl Hash for Raw<'_> {
+    fn hash<H: Hasher>(&self, state: &mut H) {
+        self.text.hash(state);
+    }
+}
+
 impl Default for Raw<'_> {
     /// Returns `null`.
     fn default() -> Self {
@@ -159,6 +185,7 @@ impl Default for Raw<'_> {
     }
 }
 
+// Shows no text, because it may be a payload.
 impl fmt::Debug for Raw<'_> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(f, "<{:?} of {} bytes>", self.kind, self.text.len())

@@ -59,15 +59,16 @@ impl RawBuf {
 impl<'de: 'a, 'a> Deserialize<'de> for Raw<'a> {
     #[inline]
     fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
-        let text = raw_text(deserializer)?;
-        Ok(match text.as_bytes() {
-            [b'"', ..] => Self::of_string(text, text.contains('\\')),
-            [b'{', ..] => Self::of(text, Kind::Object),
-            [b'[', ..] => Self::of(text, Kind::Array),
-            [b't' | b'f', ..] => Self::of(text, Kind::Bool),
-            [b'n', ..] => Self::of(text, Kind::Null),
-            _ => Self::of(text, Kind::Number),
-        })
+        let (text, may_have_large_integer) = raw_text(deserializer)?;
+        let kind = match text.as_bytes() {
+            [b'"', ..] => return Ok(Self::of_string(text, text.contains('\\'))),
+            [b'{', ..] => Kind::Object,
+            [b'[', ..] => Kind::Array,
+            [b't' | b'f', ..] => Kind::Bool,
+            [b'n', ..] => Kind::Null,
+            _ => Kind::Number,
+        };
+        Ok(Self::scanned(text, kind, may_have_large_integer))
     }
 }
 

@@ -19,6 +19,9 @@ pub(super) trait Value {
     fn is_present(&self) -> bool {
         true
     }
+    fn may_have_large_integer(&self) -> bool {
+        false
+    }
     fn write(&self, sink: &mut impl Sink);
 }
 
@@ -26,6 +29,11 @@ pub(super) trait Value {
 macro_rules! value {
     ([$_command:ident] $name:ident $($field:ident)*) => {
         impl write::Value for $name<'_> {
+            #[inline]
+            fn may_have_large_integer(&self) -> bool {
+                $(write::Value::may_have_large_integer(&self.$field))||*
+            }
+
             #[inline]
             fn write(&self, sink: &mut impl write::Sink) {
                 let mut separators = core::iter::once(b"{");
@@ -74,12 +82,34 @@ macro_rules! values {
 }
 
 values! {
-    Raw<'_> => |raw, sink| sink.json(raw.as_str().as_bytes());
-    Object<'_> => |object, sink| object.raw().write(sink);
     Text<'_> => |text, sink| sink.text(text);
     Password<'_> => |password, sink| sink.text(&password.0);
     bool => |flag, sink| sink.json(if *flag { b"true" } else { b"false" });
     u32 => |number, sink| sink.json(itoa::Buffer::new().format(*number).as_bytes());
+}
+
+impl Value for Raw<'_> {
+    #[inline]
+    fn may_have_large_integer(&self) -> bool {
+        Raw::may_have_large_integer(self)
+    }
+
+    #[inline]
+    fn write(&self, sink: &mut impl Sink) {
+        sink.json(self.as_str().as_bytes());
+    }
+}
+
+impl Value for Object<'_> {
+    #[inline]
+    fn may_have_large_integer(&self) -> bool {
+        self.raw().may_have_large_integer()
+    }
+
+    #[inline]
+    fn write(&self, sink: &mut impl Sink) {
+        self.raw().write(sink);
+    }
 }
 
 impl<T: Value> Value for Option<T> {

@@ -313,12 +313,12 @@ fn only_a_cancel_with_the_exact_tag_makes_room() {
 }
 
 #[test]
-fn failed_logins_can_be_limited() {
+fn three_failed_logins_end_the_session() {
     for (max, code, expected) in [
-        (None, ERR_AUTH_FAILED, 50),
-        (Some(3), ERR_AUTH_FAILED, 3),
+        (None, ERR_AUTH_FAILED, 3),
+        (Some(1), ERR_AUTH_FAILED, 1),
         (Some(0), ERR_AUTH_FAILED, 50),
-        (Some(3), ERR_AUTH_INTERNAL, 50),
+        (None, ERR_AUTH_INTERNAL, 50),
     ] {
         let mut broker = Broker::stranger();
         if let Some(max) = max {
@@ -332,6 +332,8 @@ fn failed_logins_can_be_limited() {
             attempts += 1;
         }
         assert_eq!((attempts, broker.is_over_limit()), (expected, expected < 50));
+        // The client gets each refusal.
+        assert_eq!(String::from_utf8_lossy(&broker.output.transmit()).matches(code).count(), expected);
     }
 }
 

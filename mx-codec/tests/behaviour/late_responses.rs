@@ -35,10 +35,9 @@ fn a_late_response_does_not_replace_a_newer_tag() {
 }
 
 #[test]
-fn a_late_response_with_an_unknown_tag_is_still_applied() {
+fn a_response_with_an_unknown_tag_is_still_applied() {
     let mut client = Client::logged_in();
     let ids = [client.consume(), client.consume(), client.consume()];
-    client.time_out();
     client.output.pause();
     for tag in ["first", "second"] {
         client.deliver(tag);
@@ -71,11 +70,6 @@ fn a_deletion_keeps_the_paused_consumer_of_a_later_consume() {
         for (is_cancel_answered_first, is_consume_late) in [(true, false), (false, false), (true, true)] {
             let mut client = Client::with_max_concurrent(max_concurrent);
             let has_timeouts = max_concurrent == 1 || is_consume_late;
-            if has_timeouts {
-                // The delivery could also belong to this one.
-                client.consume();
-                client.time_out();
-            }
             let delete = client.delete();
             if has_timeouts {
                 client.time_out();
@@ -158,6 +152,7 @@ fn a_replaced_tag_counts_again_only_when_no_late_response_can_have_it() {
         client.respond(&ids[0], "old");
         client.respond(&ids[1], "new");
         if is_paused {
+            client.refuse(&ids[2]);
             assert_eq!(client.pause(), ["new"]);
             client.consume_as("old");
             assert_eq!(client.pause(), ["old"]);
@@ -175,16 +170,16 @@ fn a_consumer_that_has_ended_is_kept_only_for_a_late_response() {
         let mut client = Client::consuming("old");
         let end = if is_deleted {
             client.pause();
-            Some(client.delete())
+            client.delete()
         } else {
-            client.cancel("old");
+            let cancel = client.cancel("old");
             client.time_out();
-            None
+            client.refuse(&cancel);
+            client.output.pause();
+            client.expect("CANCEL")
         };
         let consume = client.consume();
-        if let Some(delete) = end {
-            client.respond(&delete, "");
-        }
+        client.respond(&end, "");
         client.time_out();
         client.pause();
         client.output.resume();

@@ -24,7 +24,11 @@ mod frames;
 #[cfg(feature = "serde")]
 mod late_responses;
 #[cfg(feature = "serde")]
+mod overlaps;
+#[cfg(feature = "serde")]
 mod payloads;
+#[cfg(feature = "serde")]
+mod publishing;
 mod recordings;
 #[cfg(feature = "serde")]
 mod scripted;

@@ -8,11 +8,12 @@ use std::time::Duration;
 
 use mx_codec::json::Object;
 use mx_codec::names::*;
-use mx_codec::payload::{Auth, AuthOk, Publish, PublishOk};
+use mx_codec::payload::{Auth, AuthOk, MessageDelivered, Publish, PublishOk};
 use mx_codec::session::Error;
 use mx_codec::session::broker::{BrokerEvent, Input, Output, Settings, Unanswered, accept};
 use mx_codec::{Command, Encode, LIMITS, Message, Split, split_frame};
 
+/// The default of a session.
 const MAX_FAILED_LOGINS: usize = 3;
 
 /// The members of all commands, with valid values.
@@ -54,7 +55,6 @@ fn run_steps(first: u8, steps: &[u8]) -> (Input, Output) {
     let max_requests = [100_000, 1, 3, 9][usize::from(first / 4 % 4)];
     let input_timeout = Duration::from_secs([0, 0, 8, 60][usize::from(first / 16 % 4)]);
     output.set_limits(output.limits().with_input_timeout(input_timeout).with_max_requests(max_requests));
-    output.set_max_failed_logins(MAX_FAILED_LOGINS);
     let mut world = World { deadline: login_timeout.filter(|time| !time.is_zero()), ..World::default() };
     for step in steps.chunks_exact(2) {
         let (action, choice) = (usize::from(step[0]), usize::from(step[1]));
@@ -191,7 +191,9 @@ impl World {
                 call!(output.refuse(command, code, ""));
             }
             assert_eq!(responses(output), [(id, code.to_owned())]);
-            assert!(self.arrived.is_empty() || output.deadline() == Some(self.now), "commands are stuck");
+            assert_eq!(output.has_ended(), self.failed_logins == MAX_FAILED_LOGINS);
+            let is_due = self.arrived.is_empty() || output.deadline() == Some(self.now);
+            assert!(is_due || output.has_ended(), "commands are stuck");
         } else if !self.publishes.is_empty() {
             let (id, command) = self.publishes.remove(choice % self.publishes.len());
             call!(output.accept(command, &PublishOk { exchange_name: text, routed_queues: 1 }));
@@ -235,8 +237,7 @@ impl World {
                     let is_slow = self.unfinished.is_some_and(|start| self.now >= start + timeout)
                         && !timeout.is_zero();
                     let is_damaged = matches!(self.arrived.front(), Some(None));
-                    let is_locked_out = self.failed_logins == MAX_FAILED_LOGINS
-                        && matches!(self.arrived.front(), Some(Some(Sent { name: AUTH, .. })));
+                    let is_locked_out = self.failed_logins == MAX_FAILED_LOGINS;
                     let is_over_limit = (is_slow || is_locked_out) && error.is_over_limit();
                     assert!(is_late || is_damaged || is_over_limit, "{error}");
                     if let Some((_, command)) = self.auth.take() {
@@ -269,7 +270,12 @@ impl World {
         assert!(format!("{event:?}").contains(&format!("({name} {id},")));
         match event {
             BrokerEvent::Auth(command, _) => self.auth = Some((id, command)),
-            BrokerEvent::Publish(command, _) => self.publishes.push((id, command)),
+            BrokerEvent::Publish(command, Publish { message: body, headers, routing_key, .. }) => {
+                let delivery = MessageDelivered { body, headers, routing_key, ..MessageDelivered::default() };
+                call!(output.deliver(&delivery)).expect("a message cannot be delivered");
+                trace::sent(output.transmit());
+                self.publishes.push((id, command));
+            }
             other => {
                 other.refuse(output, ERR_QUEUE_NOT_FOUND, "");
                 assert_eq!(responses(output), [(id, ERR_QUEUE_NOT_FOUND.to_owned())]);

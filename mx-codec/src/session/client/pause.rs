@@ -26,6 +26,7 @@ impl Output {
     ///
     /// If the broker does not respond to that in time, or to the `CANCEL` of a pause, nobody knows whether the consumer
     /// exists. The connection then ends with [`Silent`](crate::session::Error::Silent), and a reconnect restores the consumer.
+    /// The same happens if a pause [would overlap an overdue `CONSUME`](super#the-order-of-commands).
     pub fn resume(&mut self) {
         self.is_paused = false;
         self.consumers.set_stopping(self.has_disconnected);

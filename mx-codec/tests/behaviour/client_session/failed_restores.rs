@@ -24,6 +24,8 @@ fn waiting() -> Client {
 
 fn assert_idle(client: &mut Client) {
     assert_eq!([client.wait(1), client.wait(1), client.commands()], [NONE; 3]);
+    // The probe of an idle connection is the only timer.
+    client.output.set_idle_interval(Duration::ZERO);
     assert_eq!(client.output.deadline(), None);
 }
 
