@@ -212,12 +212,25 @@ def test_two_applications_on_a_fan_out_queue(broker):
     consumer.stop()
 
 
+def test_applications_get_the_messages_from_before_their_first_open(broker):
+    uri = "bmq://com.acme.orders/early"
+    producer, consumer = Client(broker), Client(broker)
+    producer.session.open_queue(uri, write=True)
+    producer.post(uri, b"early")
+    producer.acked()
+    for app in ["audit", "billing"]:
+        consumer.session.open_queue(f"{uri}?id={app}", read=True)
+        [message] = consumer.receive()
+        assert (message.queue_uri, message.data) == (f"{uri}?id={app}", b"early")
+    consumer.receives_nothing()
+    producer.stop()
+    consumer.stop()
+
+
 def test_consumers_of_an_application(broker):
     uri = FANOUT + "shared"
     producer, first, second = Client(broker), Client(broker), Client(broker)
     producer.session.open_queue(uri, write=True)
-    producer.post(uri, b"before any application")
-    producer.acked()
     for client in [first, second]:
         client.session.open_queue(f"{uri}?id=audit", read=True)
     first.session.open_queue(f"{uri}?id=billing", read=True)

@@ -70,7 +70,7 @@ fn delivers_with_a_closed_standard_error() {
 #[test]
 fn closed_pipes_do_not_change_the_exit_status() {
     for (args, expected) in
-        [(&["--help"][..], 0), (&["--wrong"], 1), (&["--bmq", "127.0.0.1:0", "--wrong"], 1)]
+        [(&["--help"][..], 0), (&["--wrong"], 2), (&["--bmq", "127.0.0.1:0", "--mx", "wrong"], 1)]
     {
         let status = program().args(args).stdout(closed_pipe()).stderr(closed_pipe()).status().unwrap();
         assert_eq!(status.code(), Some(expected), "{args:?}");

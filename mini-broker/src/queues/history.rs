@@ -1,0 +1,186 @@
+//! The earlier messages of a fan-out queue, for applications that open it later.
+//!
+//! The official broker knows the applications of a domain from its configuration, and keeps each message for all of them. This one
+//! learns them when they open the queue, so it keeps every message until its room is needed.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
+
+use super::{MAX_BYTES, Queues, Refused, size};
+use crate::message::Message;
+use crate::routing::{App, Stored};
+
+/// A message counts towards the limit once for each application that has it, and once if none has it.
+#[derive(Default)]
+pub(super) struct History {
+    entries: BTreeMap<u64, Entry>,
+    /// The messages that all applications have confirmed. Only these can make room.
+    confirmed: BTreeSet<u64>,
+}
+
+struct Entry {
+    message: Arc<Message>,
+    /// The number of applications that have not confirmed it.
+    holders: usize,
+}
+
+impl History {
+    /// Returns the history of a queue that has had only this application.
+    pub(super) fn of(app: &App) -> Self {
+        let mut history = Self::default();
+        for stored in app.messages() {
+            history.insert(stored.number, stored.message.clone(), 1);
+        }
+        history
+    }
+
+    pub(super) fn len(&self) -> usize {
+        self.entries.len()
+    }
+
+    pub(super) fn insert(&mut self, number: u64, message: Arc<Message>, holders: usize) {
+        self.entries.insert(number, Entry { message, holders });
+    }
+
+    /// Returns the bytes that another application adds to the count.
+    pub(super) fn bytes_to_replay(&self) -> usize {
+        self.entries.values().filter(|entry| entry.holders > 0).map(|entry| size(&entry.message)).sum()
+    }
+
+    /// Returns a new application with all messages.
+    pub(super) fn replay(&mut self) -> App {
+        self.confirmed.clear();
+        let mut app = App::default();
+        for (number, entry) in &mut self.entries {
+            entry.holders += 1;
+            app.store(Stored { number: *number, message: entry.message.clone(), deliveries: 0 });
+        }
+        app
+    }
+
+    /// Deletes the oldest confirmed message, and returns its size.
+    pub(super) fn drop_confirmed(&mut self) -> Option<usize> {
+        let entry = self.entries.remove(&self.confirmed.pop_first()?)?;
+        Some(size(&entry.message))
+    }
+}
+
+impl Queues {
+    /// Records that an application has finished a message.
+    pub(super) fn finished(&mut self, name: &str, stored: &Stored) {
+        if let Some(queue) = self.queues.get_mut(name)
+            && let Some(entry) = queue.history.entries.get_mut(&stored.number)
+        {
+            entry.holders -= 1;
+            if entry.holders == 0 {
+                if queue.history.confirmed.is_empty() {
+                    self.queues_with_confirmed.insert(name.to_owned());
+                }
+                queue.history.confirmed.insert(stored.number);
+                return;
+            }
+        }
+        self.bytes -= size(&stored.message);
+    }
+
+    /// Counts further bytes. If they do not fit, confirmed messages of any queue make room.
+    pub(super) fn reserve(&mut self, bytes: usize) -> Result<(), Refused> {
+        while self.bytes.saturating_add(bytes) > MAX_BYTES {
+            let name = self.queues_with_confirmed.first().ok_or(Refused::Bytes)?;
+            match self.queues.get_mut(name).and_then(|queue| queue.history.drop_confirmed()) {
+                Some(freed) => self.bytes -= freed,
+                None => _ = self.queues_with_confirmed.pop_first(),
+            }
+        }
+        self.bytes += bytes;
+        Ok(())
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::super::{Capacity, MAX_MESSAGES};
+    use super::*;
+    use crate::message::Content;
+    use tokio::sync::mpsc::unbounded_channel;
+
+    fn post(queues: &mut Queues, queue: &str, id: usize, len: usize) -> Result<(), Refused> {
+        queues.post(queue, Message::new((id as u128).to_be_bytes(), Content::Bmq(vec![0; len])))
+    }
+
+    /// Opens `q`, and returns the ids of the application's messages. Confirms the chosen ones.
+    fn consume(queues: &mut Queues, app: &str, confirms: impl Fn(usize) -> bool) -> Vec<usize> {
+        queues.open("q", Some(app)).unwrap();
+        let (sender, mut receiver) = unbounded_channel();
+        let key = queues.subscribe(
+            "q",
+            app,
+            Capacity { priority: 0, messages: usize::MAX, bytes: usize::MAX },
+            sender,
+        );
+        let mut ids = Vec::new();
+        while let Ok(delivery) = receiver.try_recv() {
+            let id = u128::from_be_bytes(delivery.message.id) as usize;
+            assert!(!confirms(id) || queues.confirm(&key, &delivery.message.id));
+            ids.push(id);
+        }
+        queues.unsubscribe(&key);
+        ids
+    }
+
+    fn without_application() -> Queues {
+        let mut queues = Queues::default();
+        queues.open("q", None).unwrap();
+        queues
+    }
+
+    #[test]
+    fn each_application_gets_the_earlier_messages_once() {
+        let mut queues = without_application();
+        post(&mut queues, "q", 1, 0).unwrap();
+        assert_eq!(consume(&mut queues, "a", |_| true), [1]);
+        post(&mut queues, "q", 2, 0).unwrap();
+        assert_eq!(consume(&mut queues, "b", |_| true), [1, 2]);
+        assert_eq!(consume(&mut queues, "a", |_| true), [2]);
+        assert_eq!(consume(&mut queues, "b", |_| true), [0_usize; 0]);
+        // Nothing else is counted.
+        assert_eq!(queues.reserve(MAX_BYTES), Ok(()));
+        assert_eq!(consume(&mut queues, "c", |_| true), [0_usize; 0]);
+    }
+
+    #[test]
+    fn only_confirmed_messages_make_room_for_the_count() {
+        let mut queues = without_application();
+        (0..MAX_MESSAGES).for_each(|id| post(&mut queues, "q", id, 0).unwrap());
+        assert_eq!(post(&mut queues, "q", MAX_MESSAGES, 0), Err(Refused::Count));
+        assert_eq!(consume(&mut queues, "a", |id| id == 1 || id == 2).len(), MAX_MESSAGES);
+        post(&mut queues, "q", MAX_MESSAGES, 0).unwrap();
+        let later = consume(&mut queues, "b", |_| false);
+        assert_eq!((&later[..3], later.len()), (&[0, 2, 3][..], MAX_MESSAGES));
+    }
+
+    #[test]
+    fn only_confirmed_messages_make_room_for_the_bytes_of_any_queue() {
+        let len = MAX_BYTES / 3;
+        let mut queues = without_application();
+        queues.open("other", Some("")).unwrap();
+        (1..=2).for_each(|id| post(&mut queues, "q", id, len).unwrap());
+        assert_eq!(post(&mut queues, "q", 3, len), Err(Refused::Bytes));
+        assert_eq!(consume(&mut queues, "a", |id| id == 2), [1, 2]);
+        post(&mut queues, "other", 4, len).unwrap();
+        // The copy of the unconfirmed message does not fit.
+        assert_eq!(queues.open("q", Some("b")), Err(Refused::Bytes));
+        queues.delete("other");
+        assert_eq!(consume(&mut queues, "b", |_| true), [1]);
+    }
+
+    #[test]
+    fn a_queue_keeps_no_confirmed_message_until_it_becomes_fan_out() {
+        let mut queues = without_application();
+        (1..=2).for_each(|id| post(&mut queues, "q", id, 0).unwrap());
+        assert_eq!(consume(&mut queues, "", |id| id == 1), [1, 2]);
+        assert_eq!(consume(&mut queues, "a", |_| true), [2]);
+        assert_eq!(consume(&mut queues, "", |_| true), [2]);
+        assert_eq!(queues.reserve(MAX_BYTES), Ok(()));
+    }
+}
