@@ -35,6 +35,8 @@ mod scripted;
 mod strictness;
 #[cfg(feature = "serde")]
 mod with_serde_json;
+#[cfg(all(feature = "serde", feature = "std"))]
+mod work_queue;
 
 use codec_testkit::mx::{SAMPLES, frame};
 use mx_codec::{Message, Outcome};
