@@ -22,8 +22,10 @@ pub extern "C" fn decode(
     max_inflated: usize,
     is_node_sdk: bool,
 ) -> usize {
-    let limits = web_common::limits(limits::client(), max_frame, max_inflated);
-    web_common::decode(&mut Decoder::new(dialect(is_node_sdk), limits.max_message()), len, is_last, &limits)
+    // JavaScript has only `maxFrame` for the length of an event.
+    let limits = web_common::limits(limits::client(), max_frame, usize::MAX);
+    let max_inflated = if max_inflated == 0 { limits::INFLATED_SOFT_MAX } else { max_inflated };
+    web_common::decode(&mut Decoder::new(dialect(is_node_sdk), max_inflated), len, is_last, &limits)
 }
 
 /// Encodes an event from the values in the input. See [`web_common::encode`].
