@@ -2,8 +2,9 @@
 
 use bmq_codec::compression::{Deflater, Inflater};
 use bmq_codec::{
-    Body, CompressionAlgorithmType, EncodeError, Event, MessageGuid, MessageOption, NewProperty, NewPush,
-    NewPut, PropertyValue, PushBuilder, PushFlags, PushMessage, PutBuilder, PutMessage, Rda, SchemaId,
+    Body, CompressionAlgorithmType, Dialect, EncodeError, Event, MessageGuid, MessageOption, NewProperty,
+    NewPush, NewPut, PropertyValue, PushBuilder, PushFlags, PushMessage, PutBuilder, PutMessage, Rda,
+    SchemaId,
 };
 
 const GUID: MessageGuid = MessageGuid([7; 16]);
@@ -127,4 +128,30 @@ fn forwards_a_stored_message() {
     let longer = [&stored[..], &[0]].concat();
     assert_eq!(PutMessage::decode(&longer).unwrap_err().reason().name(), "trailing");
     assert!(PutMessage::decode(&stored[..stored.len() - 4]).is_err());
+}
+
+#[test]
+fn the_crc_chooses_the_dialect_for_reading_and_forwarding() {
+    let text = |name, value: &'static str| NewProperty::new(name, value.into());
+    // The SDK's bytes of the first list are the official bytes of the second, apart from the CRC.
+    let lists = [[text("note", ""), text("user", "alice")], [text("note", "u"), text("sera", "lice")]];
+    for properties in [&lists[0][..], &lists[1], &PROPERTIES] {
+        for dialect in [Dialect::Official, Dialect::NodeSdk] {
+            for payload in [b"short", PAYLOAD] {
+                let mut event = PutBuilder::new(vec![]);
+                event.set_dialect(dialect);
+                let new = NewPut { properties, payload, ..NewPut::default() };
+                event.push_compressed(&new, &mut Deflater::default()).unwrap();
+                let received = put(event.bytes());
+                let forwarded = forward(&received, &NewPush::default()).unwrap();
+                let (mut one, mut other) = (Inflater::new(), Inflater::new());
+                let both =
+                    [received.contents(&mut one, 1 << 20), push(&forwarded).contents(&mut other, 1 << 20)];
+                for contents in both.map(Result::unwrap) {
+                    let read: Vec<_> = contents.properties.unwrap().iter().map(NewProperty::from).collect();
+                    assert_eq!((&read[..], contents.payload), (properties, payload), "{dialect:?}");
+                }
+            }
+        }
+    }
 }

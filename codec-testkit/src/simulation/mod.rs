@@ -17,6 +17,7 @@ pub mod stranger;
 pub mod bmq {
     pub mod broker;
     pub mod client;
+    pub mod relay;
 }
 
 /// Fila.

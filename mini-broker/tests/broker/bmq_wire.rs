@@ -87,7 +87,7 @@ impl Client {
     fn subscribe(&mut self, app: u32, id: u32, expression: &str) {
         let consumer =
             json!({"maxUnconfirmedMessages": -1, "maxUnconfirmedBytes": -1, "consumerPriority": 0});
-        let subscription = json!({"sId": id, "expression": {"text": expression}, "consumers": [consumer]});
+        let subscription = json!({"sId": id, "expression": {"version": "E_VERSION_1", "text": expression}, "consumers": [consumer]});
         let members = json!({"streamParameters": {"appId": name(app), "subscriptions": [subscription]}});
         assert_eq!(self.request("configureStream", members), "ok");
     }
@@ -117,7 +117,7 @@ impl Client {
         let consumers = json!([{"maxUnconfirmedMessages": 5, "maxUnconfirmedBytes": 1000}]);
         let subscriptions: Vec<_> = wanted
             .iter()
-            .map(|(id, text)| json!({"sId": id, "expression": {"text": text}, "consumers": consumers}))
+            .map(|(id, text)| json!({"sId": id, "expression": {"version": "E_VERSION_1", "text": text}, "consumers": consumers}))
             .collect();
         let members = json!({"streamParameters": {"subscriptions": subscriptions}});
         assert_eq!(self.request("configureStream", members), "ok");

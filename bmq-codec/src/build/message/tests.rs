@@ -84,8 +84,8 @@ fn the_crc_covers_the_padding_in_the_dialect_of_the_node_sdk_only() {
     event.set_dialect(Dialect::NodeSdk);
     event.push(&message).unwrap();
     assert_eq!(puts(&out)[0].crc_scope(), CrcScope::Padded);
-    assert!(puts(&out)[0].app().is_err());
-    let app = puts(&out)[0].app_bytes().split(Dialect::NodeSdk).unwrap();
+    assert!(puts(&out)[0].app_bytes().split(Dialect::Official).is_err());
+    let app = puts(&out)[0].app().unwrap();
     assert_eq!(app.properties().unwrap().get("name"), Some(PropertyValue::String(b"bob")));
 }
 

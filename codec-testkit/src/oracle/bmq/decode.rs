@@ -334,7 +334,9 @@ fn walk_message<K: Kind>(event: &Event<'_>, message: &Message<'_, K>) {
         Ok(payload) => assert!(payload.len() <= data.len()),
         Err(error) => fault(&error, len),
     }
-    assert_eq!(message.app(), message.app_bytes().split(Dialect::Official));
+    let is_official = message.property_style() == message.schema_id().style();
+    let dialect = if is_official { Dialect::Official } else { Dialect::NodeSdk };
+    assert_eq!(message.app(), message.app_bytes().split(dialect));
     for dialect in DIALECTS {
         match message.app_bytes().split(dialect) {
             Ok(app) => walk_app(message, &app),
