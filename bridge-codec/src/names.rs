@@ -7,9 +7,9 @@
 pub const RESERVED_PREFIX: &str = "x-bridge.";
 /// The same for all messages that belong together. Routes add it if it is missing.
 pub const CORRELATION_ID: &str = "x-bridge.correlation-id";
-/// MQTT Correlation Data that is not text, as unpadded URL-safe base64.
+/// With gobridge's rules: MQTT Correlation Data that is not text, as unpadded URL-safe base64.
 pub const CORRELATION_DATA: &str = "x-bridge.correlation-data";
-/// MQTT Content Type on its way through a receiver.
+/// With gobridge's rules: MQTT Content Type on its way through a receiver.
 pub const CONTENT_TYPE: &str = "x-bridge.content-type";
 /// `true` if the receiver had to make up the identity. Routes keep this header, as such a message has another identity each
 /// time that it is delivered, so its retries cannot be counted; it is never sent.
@@ -98,7 +98,7 @@ pub(crate) fn is_reserved_bytes(name: &[u8]) -> bool {
 /// Returns true if a name is one of [`INTERNAL_ONLY`], in any case.
 #[must_use]
 pub fn is_internal_only(name: &str) -> bool {
-    among(&INTERNAL_ONLY, name)
+    is_reserved(name) && among(&INTERNAL_ONLY, name)
 }
 
 /// Returns true if a header is never sent under its own name.

@@ -38,3 +38,9 @@ impl Properties<'_> {
         preferred.or(header)
     }
 }
+
+/// Reads a priority of either version of AMQP.
+pub(crate) fn priority(value: &HeaderValue) -> Result<u8, Why> {
+    let number = value.as_text().map_or_else(|| value.as_whole(), |text| text.trim().parse().ok());
+    number.and_then(|number| number.try_into().ok()).ok_or(Why::OutOfRange)
+}

@@ -12,7 +12,8 @@ pub use crate::generate::bridge::NOW;
 /// Names that mean something to a sender or a broker.
 const NAMES: &str = "CC BCC x-death Subject AWS.x a..b _x traceparent gobridge.subject gobridge.message-id \
     x-bridge.ordering-key x-bridge.dedup-id x-bridge.idempotency-key x-bridge.content-type x-bridge.route-id \
-    x-bridge.correlation-id mqtt.response-topic mqtt.message-id amqp091.expiration amqp091.reply-to \
+    x-bridge.correlation-id mqtt.response-topic mqtt.message-id mqtt.content-type mqtt.correlation-data \
+    amqp10.priority fila.fairness-key amqp091.expiration amqp091.reply-to \
     amqp091.timestamp amqp091.priority amqp091.type amqp10.content-type amqp10.to amqp10.subject \
     amqp10.absolute-expiry-time asb.session-id asb.partition-key asb.to fila.weight mx.body-type";
 

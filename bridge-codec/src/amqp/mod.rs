@@ -30,14 +30,20 @@ pub use outcome::{AmqpOutcome, RejectedRule};
 #[cfg(feature = "alloc")]
 pub(crate) use print::{hex, uuid};
 #[cfg(feature = "alloc")]
+pub(crate) use receive::receive;
+#[cfg(feature = "alloc")]
 pub use receive::{AmqpReceiver, amqp_to_envelope};
 #[cfg(feature = "amqp")]
 pub use sections::{AmqpAnnotations, AmqpSections};
 #[cfg(feature = "alloc")]
-pub use send::{AmqpSender, Unclassified, envelope_to_amqp, envelope_to_amqp_at};
+pub use send::{AmqpSender, Unclassified, envelope_to_amqp};
 #[cfg(feature = "alloc")]
 pub use value::{AmqpArray, AmqpId, AmqpValue};
 
 /// The prefix of headers for AMQP 1.0 properties.
 #[cfg(feature = "alloc")]
 const PREFIX: &str = "amqp10.";
+
+/// The header with the `priority`.
+#[cfg(feature = "alloc")]
+const PRIORITY: &str = "amqp10.priority";

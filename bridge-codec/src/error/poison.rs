@@ -10,16 +10,14 @@ use super::Counter;
 pub enum PoisonClass {
     /// MQTT: the payload is longer than `max_payload_bytes`.
     Payload,
-    /// MQTT: there are more than 128 user properties.
+    /// MQTT: a packet has more than 65,535 properties, or more than 128 user properties with gobridge's rules.
     UserProperties,
-    /// MQTT: topic and properties are longer than 131,072 bytes.
+    /// MQTT with gobridge's rules: topic and properties are longer than 131,072 bytes.
     Metadata,
     /// AMQP: the body is neither bytes nor text.
     Body,
     /// SQS: the JSON object is not a valid message.
     Malformed,
-    /// MQTT: the Response Topic is empty or contains a wildcard.
-    ResponseTopic,
 }
 
 impl PoisonClass {
@@ -32,7 +30,6 @@ impl PoisonClass {
             Self::Metadata => "metadata",
             Self::Body => "body",
             Self::Malformed => "malformed",
-            Self::ResponseTopic => "response_topic",
         }
     }
 }
@@ -79,11 +76,10 @@ impl fmt::Display for Poison {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let text = match self.class {
             PoisonClass::Payload => "the payload is too long",
-            PoisonClass::UserProperties => "there are more than 128 user properties",
+            PoisonClass::UserProperties => "there are too many properties",
             PoisonClass::Metadata => "topic and properties are too long",
             PoisonClass::Body => "the body is not bytes",
             PoisonClass::Malformed => "the message is malformed",
-            PoisonClass::ResponseTopic => "the Response Topic is empty or contains a wildcard",
         };
         write!(f, "not converted: {text}")
     }

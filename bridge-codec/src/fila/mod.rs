@@ -8,7 +8,12 @@ mod wire;
 
 pub use message::{FilaDelivery, FilaEnqueue};
 pub use receive::fila_to_envelope;
-pub use send::{FilaSender, MAX_STRING, envelope_to_deployed_fila, envelope_to_fila};
+pub(crate) use receive::receive;
+pub use send::{FilaSender, MAX_STRING, envelope_to_fila};
 
 /// The prefix of headers for Fila.
 const PREFIX: &str = "fila.";
+/// The header with the fairness key.
+const FAIRNESS_KEY: &str = "fila.fairness-key";
+/// The header with the weight.
+const WEIGHT: &str = "fila.weight";

@@ -1,9 +1,11 @@
 //! Converts Fila messages to envelopes.
 
-use super::{FilaDelivery, PREFIX};
+use alloc::string::ToString;
+
+use super::{FAIRNESS_KEY, FilaDelivery, PREFIX, WEIGHT};
 use crate::names::FILA_ATTEMPT_COUNT;
 use crate::own::Incoming;
-use crate::{Envelope, HeaderValue, Identity, Mapped, Report, Timestamp, amqp};
+use crate::{Envelope, HeaderValue, Identity, Mapped, Report, Rules, Timestamp, Why, amqp};
 
 /// Converts a Fila message to an envelope.
 ///
@@ -17,24 +19,35 @@ use crate::{Envelope, HeaderValue, Identity, Mapped, Report, Timestamp, amqp};
 /// | other `headers` | headers of the same name, the last one of each name. Names that start with `x-bridge.` or `fila.` are left out |
 /// | `queue`, `fairness_key` | headers `fila.queue`, and `fila.fairness-key` unless it is empty. The queue is never the subject |
 /// | `weight`, `redrive_count` | headers `fila.weight`, `fila.redrive-count` (numbers) |
+/// | headers `fila.fairness-key`, `fila.weight` | the same headers, unless the server has set another value than its default. gobridge's rules leave them out |
 /// | `attempt_count` | header `fila.attempt-count` (number), used to count retries |
 /// | `enqueued_at` | creation time, and header `fila.enqueued-at`. Servers of the deployed layout send 0: then the time in `message_id`, a UUID of version 7. Without either, the creation time is 0 and there is no header |
 /// | `leased_at`, `lease_expires_at` | left out |
 #[must_use]
 pub fn fila_to_envelope(delivery: FilaDelivery) -> Mapped<Envelope> {
+    receive(delivery, Rules::default())
+}
+
+pub(crate) fn receive(mut delivery: FilaDelivery, rules: Rules) -> Mapped<Envelope> {
     let mut report = Report::default();
     let mut incoming = Incoming::default();
-    for (name, text) in delivery.headers {
-        incoming.take(&name, HeaderValue::Text(text), PREFIX, &mut report);
+    for (name, text) in core::mem::take(&mut delivery.headers) {
+        if rules == Rules::Gobridge || !stands_for_field(&name, &text, &delivery) {
+            incoming.take(&name, HeaderValue::Text(text), PREFIX, &mut report);
+        } else if incoming.headers.insert(&name, text).is_some() {
+            report.leave_out(name, Why::Superseded);
+        }
     }
     let Incoming { mut headers, id, subject } = incoming;
     let uuid = amqp::uuid(delivery.message_id);
     headers.insert("fila.message-id", uuid.as_str());
     headers.insert("fila.queue", delivery.queue);
-    if !delivery.fairness_key.is_empty() {
-        headers.insert("fila.fairness-key", delivery.fairness_key);
+    if !delivery.fairness_key.is_empty() && headers.get(FAIRNESS_KEY).is_none() {
+        headers.insert(FAIRNESS_KEY, delivery.fairness_key);
     }
-    headers.insert("fila.weight", u64::from(delivery.weight));
+    if headers.get(WEIGHT).is_none() {
+        headers.insert(WEIGHT, u64::from(delivery.weight));
+    }
     headers.insert("fila.redrive-count", u64::from(delivery.redrive_count));
     headers.insert(FILA_ATTEMPT_COUNT, u64::from(delivery.attempt_count));
     let given = Some(delivery.enqueued_at).filter(|time| time.as_millis() != 0);
@@ -46,7 +59,17 @@ pub fn fila_to_envelope(delivery: FilaDelivery) -> Mapped<Envelope> {
     let mut envelope = Envelope::new(id, delivery.payload, enqueued_at.unwrap_or_default());
     envelope.set_subject(subject);
     envelope.headers = headers;
+    envelope.rules = rules;
     Mapped { value: envelope, report }
+}
+
+/// Returns true if a header carries a field that the producer could not set, and the server has not set it differently.
+fn stands_for_field(name: &str, text: &str, delivery: &FilaDelivery) -> bool {
+    match name {
+        FAIRNESS_KEY => ["", "default", text].contains(&delivery.fairness_key.as_str()),
+        WEIGHT => delivery.weight <= 1 || text == delivery.weight.to_string(),
+        _ => false,
+    }
 }
 
 /// Returns the time in a UUID of version 7: its first 48 bits (RFC 9562, section 5.7).

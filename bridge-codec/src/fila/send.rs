@@ -2,13 +2,16 @@
 
 use alloc::string::{String, ToString};
 
-use super::{FilaEnqueue, PREFIX};
+use super::{FAIRNESS_KEY, FilaEnqueue, PREFIX, WEIGHT};
 use crate::names::IDEMPOTENCY_KEY;
 use crate::own::{MESSAGE_ID, SUBJECT, as_text, outgoing, queue};
-use crate::{Code, Envelope, MapError, Mapped, Report, Why};
+use crate::{Code, Envelope, MapError, Mapped, Report, Rules, Why};
 
 /// The maximum length of a string, in bytes: its length field has 16 bits.
 pub const MAX_STRING: usize = 65_535;
+
+/// The header with the delay, in milliseconds.
+const DELAY: &str = "fila.delay-ms";
 
 /// The settings of a Fila sender.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -19,7 +22,7 @@ pub struct FilaSender {
     pub default_queue: Option<String>,
 }
 
-/// Converts an envelope to a Fila message of the specification. Servers of the deployed layout need [`envelope_to_deployed_fila`].
+/// Converts an envelope to a Fila message of the deployed layout, which has only `queue`, `headers` and `payload`.
 ///
 /// | envelope | Fila enqueue |
 /// |---|---|
@@ -27,16 +30,23 @@ pub struct FilaSender {
 /// | payload | `payload` |
 /// | subject | header `gobridge.subject` |
 /// | address, else the sender's default queue | `queue` |
-/// | header `x-bridge.idempotency-key`, else identity | `idempotency_key`, with which Fila detects repetitions |
-/// | headers `fila.fairness-key`, `fila.weight`, `fila.delay-ms` | `fairness_key` (text), `weight`, `delay_ms` (whole numbers) |
-/// | other headers | `headers` of the same name: text, numbers, true, false and times, all as text. Left out: bytes, lists, maps, null, `fila.*` and private headers |
+/// | headers `fila.fairness-key`, `fila.weight`, `x-bridge.idempotency-key` | `headers` of the same name. The server does not detect repetitions, so consumers must do it |
+/// | other headers | `headers` of the same name: text, numbers, true, false and times, all as text. Left out: bytes, lists, maps, null, other `fila.*` and private headers |
 /// | expiry | not sent, as Fila messages do not expire |
+///
+/// [`Rules::Gobridge`] gives the fields of Fila's specification, which the deployed servers do not have:
+///
+/// | envelope | Fila enqueue |
+/// |---|---|
+/// | header `x-bridge.idempotency-key`, else identity | `idempotency_key` |
+/// | headers `fila.fairness-key`, `fila.weight`, `fila.delay-ms` | `fairness_key` (text), `weight`, `delay_ms` (whole numbers), and no headers |
 ///
 /// # Errors
 /// - [`Code::InvalidTopic`]: there is no queue.
+/// - [`Code::InvalidPayload`]: the header `fila.delay-ms` asks the deployed layout for a delay.
 /// - [`Code::PayloadTooLarge`]: a string is over 65,535 bytes, or there are more than 65,535 headers.
 pub fn envelope_to_fila(envelope: &Envelope, options: &FilaSender) -> Result<Mapped<FilaEnqueue>, MapError> {
-    let mut report = Report::default();
+    let mut report = envelope.report_repeats();
     let mut made = FilaEnqueue {
         queue: queue(options.address.as_deref(), options.default_queue.as_deref())?,
         payload: envelope.payload.clone(),
@@ -52,52 +62,50 @@ pub fn envelope_to_fila(envelope: &Envelope, options: &FilaSender) -> Result<Map
             Err(why) => report.leave_out(name, why),
         }
     }
-    own(envelope, &mut made, &mut report);
-    let key = envelope.headers.text(IDEMPOTENCY_KEY).filter(|key| !key.is_empty());
-    made.idempotency_key = Some(key.unwrap_or(envelope.id()).to_string());
+    match envelope.rules {
+        Rules::Preserve => add_deployed_headers(envelope, &mut made, &mut report)?,
+        Rules::Gobridge => set_specified_fields(envelope, &mut made, &mut report),
+    }
     check(&made)?;
     Ok(Mapped { value: made, report })
 }
 
-/// Converts an envelope to a message for Fila servers of the deployed layout, which have only `queue`, `headers` and `payload`.
-///
-/// The mapping is that of [`envelope_to_fila`] without `fairness_key`, `weight`, `delay_ms` and `idempotency_key`. The
-/// report names each of these that had a value. That always includes `idempotency_key`: these servers do not detect
-/// repetitions, so consumers must do it, by the header `gobridge.message-id`.
-///
-/// # Errors
-/// The same as for [`envelope_to_fila`].
-pub fn envelope_to_deployed_fila(
+/// Sends fairness key and weight as headers, which a queue's script can read. Other headers `fila.*` are left out.
+fn add_deployed_headers(
     envelope: &Envelope,
-    options: &FilaSender,
-) -> Result<Mapped<FilaEnqueue>, MapError> {
-    let Mapped { mut value, mut report } = envelope_to_fila(envelope, options)?;
-    for (field, had_value) in [
-        ("fairness_key", value.fairness_key.take().is_some()),
-        ("weight", value.weight.take().is_some()),
-        ("delay_ms", value.delay_ms.take().is_some_and(|delay| delay > 0)),
-        ("idempotency_key", value.idempotency_key.take().is_some()),
-    ] {
-        if had_value {
-            report.leave_out(field, Why::NotInProtocol);
+    made: &mut FilaEnqueue,
+    report: &mut Report,
+) -> Result<(), MapError> {
+    for (name, value) in envelope.headers.iter().filter(|(name, _)| name.starts_with(PREFIX)) {
+        match (name, as_text(value)) {
+            (FAIRNESS_KEY | WEIGHT, Ok(text)) => made.headers.push((name.to_string(), text)),
+            // Sending the message would deliver it too early.
+            (DELAY, Ok(text)) if text != "0" => {
+                return Err(MapError::new(Code::InvalidPayload, DELAY, "is not supported by Fila's servers"));
+            }
+            (DELAY, Ok(_)) => {}
+            (FAIRNESS_KEY | WEIGHT | DELAY, Err(why)) => report.leave_out(name, why),
+            _ => report.leave_out(name, Why::TransportName),
         }
     }
-    Ok(Mapped { value, report })
+    Ok(())
 }
 
-/// Sets the fields that come from headers `fila.*`. Other headers with that prefix are left out.
-fn own(envelope: &Envelope, made: &mut FilaEnqueue, report: &mut Report) {
+/// Sets the fields that only the specification has. Other headers `fila.*` are left out.
+fn set_specified_fields(envelope: &Envelope, made: &mut FilaEnqueue, report: &mut Report) {
+    let key = envelope.headers.text(IDEMPOTENCY_KEY).filter(|key| !key.is_empty());
+    made.idempotency_key = Some(key.unwrap_or(envelope.id()).to_string());
     for (name, value) in envelope.headers.iter().filter(|(name, _)| name.starts_with(PREFIX)) {
         let why = match name {
-            "fila.fairness-key" => {
+            FAIRNESS_KEY => {
                 made.fairness_key = value.as_text().map(String::from);
                 made.fairness_key.is_none().then_some(Why::NotText)
             }
-            "fila.weight" => {
+            WEIGHT => {
                 made.weight = value.as_whole().and_then(|number| number.try_into().ok());
                 made.weight.is_none().then_some(Why::OutOfRange)
             }
-            "fila.delay-ms" => {
+            DELAY => {
                 made.delay_ms = value.as_whole().and_then(|number| number.try_into().ok());
                 made.delay_ms.is_none().then_some(Why::OutOfRange)
             }

@@ -10,6 +10,10 @@ pub(super) const RETAINED: &str = "mqtt.retained";
 pub(super) const MESSAGE_ID: &str = "mqtt.message-id";
 /// Marks an identity that gobridge's MQTT adapter generated. It is ignored in received publishes.
 pub(super) const GENERATED: &str = "mqtt.generated-id";
+/// The Content Type.
+pub(crate) const CONTENT_TYPE: &str = "mqtt.content-type";
+/// The Correlation Data, in the form of the module `correlation`.
+pub(super) const CORRELATION_DATA: &str = "mqtt.correlation-data";
 /// The Response Topic.
 pub(super) const RESPONSE_TOPIC: &str = "mqtt.response-topic";
 /// The subject.

@@ -5,6 +5,8 @@ mod broker;
 #[cfg(feature = "alloc")]
 mod content_hash;
 #[cfg(feature = "alloc")]
+mod correlation;
+#[cfg(feature = "alloc")]
 mod header;
 #[cfg(feature = "alloc")]
 mod limits;
@@ -34,6 +36,8 @@ pub use message::MqttPublish;
 pub use packet::{MqttPacket, MqttPacketError};
 pub use reason::{disconnect_reason, publish_reason, subscribe_reason};
 #[cfg(feature = "alloc")]
+pub(crate) use receive::receive;
+#[cfg(feature = "alloc")]
 pub use receive::{MqttProtocol, MqttReceiver, mqtt_to_envelope};
 #[cfg(feature = "alloc")]
 pub use send::{MqttSender, envelope_to_mqtt};
@@ -45,4 +49,6 @@ pub use text::{MAX_TEXT, MqttText, is_safe};
 pub use user::MAX_USER_PROPERTIES;
 
 #[cfg(feature = "alloc")]
-use header::{GENERATED, MESSAGE_ID, QOS, RESPONSE_TOPIC, RETAINED, SUBJECT, TOPIC};
+pub(crate) use header::CONTENT_TYPE;
+#[cfg(feature = "alloc")]
+use header::{CORRELATION_DATA, GENERATED, MESSAGE_ID, QOS, RESPONSE_TOPIC, RETAINED, SUBJECT, TOPIC};

@@ -2,7 +2,7 @@
 
 use super::{MqttPublish, MqttText};
 
-/// The maximum length of the metadata of a publish that a receiver converts.
+/// The maximum length of the metadata of a publish that gobridge's rules convert.
 pub const MAX_METADATA: usize = 131_072;
 
 /// The maximum remaining length of an MQTT packet.

@@ -4,14 +4,27 @@ use alloc::string::String;
 use bytes::Bytes;
 use core::fmt;
 
-/// The maximum length of a key, value, identity, subject, content type, response topic or correlation that a receiver
-/// converts.
+use crate::{Rules, Why};
+
+/// The maximum length of a key, value, identity, subject, content type, response topic or correlation that gobridge's
+/// rules convert.
 pub const MAX_TEXT: usize = 256;
 
 /// Returns true if a text has no control characters (C0, DEL, C1).
 #[must_use]
 pub fn is_safe(text: &str) -> bool {
     !text.chars().any(char::is_control)
+}
+
+/// Returns bytes as text, or the reason why the rules do not receive them.
+pub(super) fn received(bytes: &[u8], rules: Rules) -> Result<&str, Why> {
+    if rules == Rules::Gobridge && bytes.len() > MAX_TEXT {
+        return Err(Why::TooLong);
+    }
+    match core::str::from_utf8(bytes) {
+        Ok(text) if rules == Rules::Preserve || is_safe(text) => Ok(text),
+        _ => Err(Why::Unsafe),
+    }
 }
 
 /// Text that may be invalid UTF-8, as other programs can send any bytes. It is cheap to clone.
@@ -37,12 +50,9 @@ impl MqttText {
         core::str::from_utf8(&self.0).ok()
     }
 
-    /// Returns the text if it is short and safe enough for a header.
-    pub(super) fn safe(&self) -> Option<&str> {
-        if self.0.len() > MAX_TEXT {
-            return None;
-        }
-        self.as_str().filter(|text| is_safe(text))
+    /// Returns the text, or the reason why the rules do not receive it.
+    pub(super) fn received(&self, rules: Rules) -> Result<&str, Why> {
+        received(&self.0, rules)
     }
 
     pub(super) fn len(&self) -> usize {

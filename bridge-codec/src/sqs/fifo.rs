@@ -5,7 +5,7 @@ use md5::{Digest, Md5};
 
 use super::{SqsSender, limits::is_id};
 use crate::names::{DEDUP_ID, ORDERING_KEY};
-use crate::{Code, Envelope, MapError};
+use crate::{Code, Envelope, MapError, Rules};
 
 const NO_ID: &str = "must have 1 to 128 ASCII letters, digits or punctuation marks";
 
@@ -23,11 +23,12 @@ pub fn dedup_id(payload: &[u8], subject: &str, id: &str) -> String {
 }
 
 /// Checks that the settings do not contradict each other.
-pub(super) fn check(sender: &SqsSender) -> Result<(), MapError> {
+pub(super) fn check(envelope: &Envelope, sender: &SqsSender) -> Result<(), MapError> {
     let refused = |part, text| Err(MapError::new(Code::InvalidConfig, part, text));
     if let Some(part) = fifo_suffix(sender)
         && !sender.fifo
         && configured_group(sender).is_none()
+        && source_group(envelope).is_none()
     {
         return refused(part, "is that of a FIFO queue, which needs message_group_id or fifo");
     }
@@ -38,6 +39,11 @@ pub(super) fn check(sender: &SqsSender) -> Result<(), MapError> {
         return refused("delay_seconds", "is not supported by FIFO queues");
     }
     Ok(())
+}
+
+/// Returns the group that the message had in the queue that it comes from.
+fn source_group(envelope: &Envelope) -> Option<&str> {
+    envelope.sqs_group.as_deref().filter(|_| envelope.rules == Rules::Preserve)
 }
 
 /// Returns the configured message group, unless it is empty.
@@ -65,7 +71,7 @@ pub(super) fn fields(
         return Ok((None, None));
     }
     let header = |name| envelope.headers.text(name).filter(|text| !text.is_empty());
-    let group = header(ORDERING_KEY).or_else(|| configured_group(sender));
+    let group = header(ORDERING_KEY).or(source_group(envelope)).or_else(|| configured_group(sender));
     let Some(group) = group else {
         return Err(MapError::new(
             Code::InvalidPayload,
@@ -79,6 +85,8 @@ pub(super) fn fields(
     if !is_fifo(sender) {
         return Ok((Some(group.to_string()), None));
     }
+    // The source's deduplication id is not reused. It may repeat after five minutes, and a bridge with a backlog would
+    // send both messages at once.
     let dedup = match header(DEDUP_ID) {
         Some(id) if !is_id(id) => return Err(MapError::new(Code::InvalidPayload, "deduplication id", NO_ID)),
         Some(id) => id.to_string(),

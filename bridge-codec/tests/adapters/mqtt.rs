@@ -146,37 +146,27 @@ fn rejects_malformed_packets() {
     }
 }
 
-/// Reads 128 user properties. A publish with 129, or with too much metadata, is dropped before its properties
-/// are collected.
+/// A publish with too many properties is dropped before they are collected.
 #[test]
 fn detects_too_many_properties_before_collecting_them() {
     let property = hex("26 0001 6b 0001 76");
-    let read = decode(&with_properties(&property.repeat(128))).unwrap();
-    assert_eq!(read.publish.user_properties.len(), 128);
-    let Err(MqttPacketError::Poison { poison, packet_id: None }) =
-        decode(&with_properties(&property.repeat(129)))
-    else {
-        panic!()
-    };
-    assert_eq!((poison.class, poison.settle), (PoisonClass::UserProperties, Settle::Acked));
-    assert_eq!(poison.counter, Counter::MqttIngressPoisonDropped);
-
+    let read = decode(&with_properties(&property.repeat(65_535))).unwrap();
+    assert_eq!(read.publish.user_properties.len(), 65_535);
+    for property in [&property, &hex("0b 01")] {
+        let Err(MqttPacketError::Poison { poison, packet_id: None }) =
+            decode(&with_properties(&property.repeat(65_536)))
+        else {
+            panic!()
+        };
+        assert_eq!((poison.class, poison.settle), (PoisonClass::UserProperties, Settle::Acked));
+        assert_eq!(poison.counter, Counter::MqttIngressPoisonDropped);
+    }
     let long = [&hex("26 0001 6b ffff")[..], &[b'v'; 65_535]].concat();
-    let Err(MqttPacketError::Poison { poison, .. }) = decode(&with_properties(&long.repeat(2))) else {
-        panic!()
-    };
-    assert_eq!(poison.class, PoisonClass::Metadata);
-    assert!(decode(&with_properties(&long)).is_ok());
-    // The metadata is the topic of 1 byte, 13 bytes, and 5 bytes for each Subscription Identifier. 131,072
-    // bytes are allowed.
-    let identifiers = |count: usize| decode(&with_properties(&hex("0b 01").repeat(count)));
-    assert!(identifiers((131_072 - 14) / 5).is_ok());
-    let Err(MqttPacketError::Poison { poison, .. }) = identifiers((131_072 - 14) / 5 + 1) else { panic!() };
-    assert_eq!(poison.class, PoisonClass::Metadata);
+    assert!(decode(&with_properties(&long.repeat(3))).is_ok());
     // At QoS 1 the error contains the Packet Identifier to acknowledge.
-    let mut packet = with_properties(&property.repeat(129));
+    let mut packet = with_properties(&property.repeat(65_536));
     packet[0] = 0x32;
-    packet.splice(6..6, [0x12, 0x34]);
+    packet.splice(7..7, [0x12, 0x34]);
     packet[1] += 2;
     let Err(MqttPacketError::Poison { packet_id, .. }) = decode(&packet) else { panic!() };
     assert_eq!(packet_id, NonZeroU16::new(0x1234));
@@ -258,7 +248,9 @@ fn damaged_packets_do_not_panic() {
         for value in 0..=255 {
             let mut changed = whole.clone();
             changed[place] = value;
-            if let Ok(packet) = decode(&changed) {
+            if let Ok(mut packet) = decode(&changed) {
+                // Such a topic is read, but not written.
+                packet.publish.response_topic.take_if(|topic| topic.contains(['+', '#']));
                 assert_eq!(decode(&packet.encode().unwrap()), Ok(packet));
             }
         }
@@ -266,11 +258,10 @@ fn damaged_packets_do_not_panic() {
 }
 
 #[test]
-fn an_invalid_response_topic_does_not_end_the_connection() {
-    for packet in ["320a 000174 0001 03 080000 78", "320d 000174 0001 06 080003722f23 78"] {
-        let Err(MqttPacketError::Poison { poison, packet_id }) = decode(&hex(packet)) else {
-            panic!("{packet}")
-        };
-        assert_eq!((poison.class, packet_id), (PoisonClass::ResponseTopic, NonZeroU16::new(1)));
+fn a_publish_with_an_invalid_response_topic_is_delivered() {
+    for (packet, topic) in
+        [("320a 000174 0001 03 080000 78", ""), ("320d 000174 0001 06 080003722f23 78", "r/#")]
+    {
+        assert_eq!(decode(&hex(packet)).unwrap().publish.response_topic.as_deref(), Some(topic));
     }
 }

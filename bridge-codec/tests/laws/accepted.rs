@@ -1,9 +1,9 @@
 //! If a sender returns a message, the broker accepts it. The brokers' rules are written here a second time, without
 //! the crate's constants.
 
-use super::NOW;
+use super::{NOW, awkward_envelope as envelope};
 use bridge_codec::*;
-use codec_testkit::awkward::{envelope, text};
+use codec_testkit::awkward::text;
 use proptest::prelude::*;
 
 fn is_mqtt_text(text: &str) -> bool {
@@ -113,10 +113,11 @@ proptest! {
     #[test]
     fn by_fila(made in envelope(), queue in text()) {
         let sender = FilaSender { address: Some(queue), default_queue: None };
-        let sent = accepted(envelope_to_deployed_fila(&made, &sender))?;
+        let sent = accepted(envelope_to_fila(&made, &sender))?;
         let texts = sent.headers.iter().flat_map(|(name, text)| [name, text]);
         assert!(texts.chain([&sent.queue]).all(|text| text.len() <= 65_535));
-        assert_eq!((sent.weight, sent.idempotency_key), (None, None));
+        let sent = accepted(envelope_to_fila(&made.with_rules(Rules::default()), &sender))?;
+        assert_eq!((sent.fairness_key, sent.weight, sent.delay_ms, sent.idempotency_key), (None, None, None, None));
     }
 
     #[cfg(feature = "bmq")]

@@ -8,14 +8,15 @@
 )]
 
 mod accepted;
+mod preserved;
 mod reported;
 
 use bridge_codec::{
     Amqp091Sender, AmqpBody, AmqpId, AmqpSender, AmqpValue, AsbReceiver, AsbSender, Code, DeliveryMode,
-    Envelope, FilaSender, HeaderValue, Headers, Identity, MqttReceiver, MqttSender, SqsSender, SqsValue,
-    Timestamp, amqp_to_envelope, amqp091_to_envelope, asb_to_envelope, envelope_to_amqp, envelope_to_amqp091,
-    envelope_to_asb, envelope_to_fila, envelope_to_mqtt, envelope_to_sqs, mqtt, mqtt_to_envelope, names, sqs,
-    sqs_to_envelope,
+    Envelope, FilaSender, HeaderValue, Headers, Identity, MqttReceiver, MqttSender, Rules, SqsSender,
+    SqsValue, Timestamp, amqp_to_envelope, amqp091_to_envelope, asb_to_envelope, envelope_to_amqp,
+    envelope_to_amqp091, envelope_to_asb, envelope_to_fila, envelope_to_mqtt, envelope_to_sqs, mqtt,
+    mqtt_to_envelope, names, sqs, sqs_to_envelope,
 };
 use codec_testkit::awkward::{NOW, generated};
 use codec_testkit::generate::bridge as generate;
@@ -29,6 +30,15 @@ fn new_id() -> Identity {
 fn envelope() -> impl Strategy<Value = Envelope> {
     let is_plain = |made: &Envelope| made.id().len() <= 128 && mqtt::is_safe(made.id());
     generated(generate::envelope).prop_filter("an awkward identity", is_plain)
+}
+
+fn rules() -> impl Strategy<Value = Rules> {
+    prop_oneof![Just(Rules::Preserve), Just(Rules::Gobridge)]
+}
+
+/// Returns envelopes at and beyond the limits of brokers, with either rules.
+fn awkward_envelope() -> impl Strategy<Value = Envelope> {
+    (codec_testkit::awkward::envelope(), rules()).prop_map(|(made, rules)| made.with_rules(rules))
 }
 
 /// Returns the names of headers that are in `after` but not in `before`.
@@ -77,7 +87,8 @@ proptest! {
     }
 
     #[test]
-    fn mqtt_publishes_stay_within_the_limits(made in envelope(), max in 20_usize..2000) {
+    fn mqtt_publishes_stay_within_the_limits(made in envelope(), rules in rules(), max in 20_usize..2000) {
+        let made = made.with_rules(rules);
         let sender = MqttSender {
             default_topic: Some("t".into()), max_packet_size: Some(max), ..MqttSender::default()
         };
@@ -94,7 +105,8 @@ proptest! {
                 for (key, value) in &publish.user_properties[1..] {
                     let (key, value) = (key.as_str().unwrap(), value.as_str().unwrap());
                     let known = if key == "gobridge.subject" { made.subject() } else { made.headers.text(key) };
-                    prop_assert_eq!(known, Some(value));
+                    let became_text = rules == Rules::Preserve && known.is_none() && made.headers.get(key).is_some();
+                    prop_assert!(known == Some(value) || became_text);
                     prop_assert!(!names::is_internal_only(key));
                 }
             }
@@ -164,8 +176,8 @@ proptest! {
     }
 
     #[test]
-    fn mqtt_arrives_with_an_identity_and_safe_headers(made in generated(generate::publish)) {
-        let got = mqtt_to_envelope(made.clone(), &MqttReceiver::default(), NOW, new_id);
+    fn with_the_rules_of_gobridge_mqtt_arrives_with_an_identity_and_safe_headers(made in generated(generate::publish)) {
+        let got = Rules::Gobridge.mqtt_to_envelope(made.clone(), &MqttReceiver::default(), NOW, new_id);
         prop_assert_eq!(got.is_err(), made.user_properties.len() > 128);
         let Ok(got) = got.map(|got| got.value) else { return Ok(()) };
         prop_assert_eq!(&got.payload, &made.payload);
@@ -187,7 +199,8 @@ proptest! {
             prop_assert!(made.user_properties.contains(&(key.clone(), value.clone())));
         }
         // A second round trip over MQTT changes nothing.
-        let back = mqtt_to_envelope(again.clone(), &MqttReceiver::default(), NOW, new_id).unwrap().value;
+        let back = Rules::Gobridge.mqtt_to_envelope(again.clone(), &MqttReceiver::default(), NOW, new_id);
+        let back = back.unwrap().value;
         prop_assert_eq!(back.id(), got.id());
         prop_assert_eq!(back.subject(), got.subject());
         let twice = envelope_to_mqtt(&back, &sender, NOW).unwrap().value;

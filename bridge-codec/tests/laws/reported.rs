@@ -1,8 +1,8 @@
 //! Everything that is lost or changed is in the report, and nothing else is.
 
-use super::{NOW, new_id};
+use super::{NOW, awkward_envelope as envelope, new_id};
 use bridge_codec::*;
-use codec_testkit::awkward::{envelope, generated};
+use codec_testkit::awkward::generated;
 use codec_testkit::generate::bridge as generate;
 use mx_codec::json::Object;
 use proptest::prelude::*;

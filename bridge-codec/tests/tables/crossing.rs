@@ -1,10 +1,11 @@
-//! Messages on their way from one transport to another.
+//! Messages on their way from one transport to another, with gobridge's rules. The module `rules` has the differences.
 
 use super::{NOW, new_id, no_id};
+use bridge_codec::Rules::Gobridge;
 use bridge_codec::{
     AmqpBody, AmqpHeader, AmqpId, AmqpMessage, AmqpProperties, AmqpSender, AmqpValue, Envelope, MqttPublish,
-    MqttSender, Route, SqsAttribute, SqsMessage, SqsSender, amqp_to_envelope, envelope_to_amqp,
-    envelope_to_mqtt, envelope_to_sqs, mqtt_to_envelope, sqs_to_envelope,
+    MqttSender, Route, SqsAttribute, SqsMessage, SqsSender, envelope_to_amqp, envelope_to_mqtt,
+    envelope_to_sqs,
 };
 
 fn carried(source: &str, envelope: Envelope) -> Envelope {
@@ -23,7 +24,7 @@ fn from_sqs(attributes: &[(&str, SqsAttribute)]) -> Envelope {
         ],
         ..SqsMessage::default()
     };
-    carried("sqs", sqs_to_envelope(message, &Default::default(), NOW, no_id).value)
+    carried("sqs", Gobridge.sqs_to_envelope(message, &Default::default(), NOW, no_id).value)
 }
 
 fn to_mqtt(envelope: &Envelope) -> MqttPublish {
@@ -41,7 +42,7 @@ fn user<'m>(publish: &'m MqttPublish, name: &str) -> Option<&'m str> {
 }
 
 fn from_mqtt(publish: MqttPublish) -> Envelope {
-    carried("mqtt", mqtt_to_envelope(publish, &Default::default(), NOW, new_id).unwrap().value)
+    carried("mqtt", Gobridge.mqtt_to_envelope(publish, &Default::default(), NOW, new_id).unwrap().value)
 }
 
 fn to_sqs(envelope: &Envelope) -> SqsMessage {
@@ -151,7 +152,7 @@ fn amqp_properties_reach_sqs_as_attributes() {
         ]),
         body: Some(AmqpBody::Data(vec!["p".into()])),
     };
-    let received = amqp_to_envelope(message, &Default::default(), NOW, no_id).unwrap().value;
+    let received = Gobridge.amqp_to_envelope(message, &Default::default(), NOW, no_id).unwrap().value;
     let sent = to_sqs(&carried("amqp10", received));
     let names: Vec<_> = sent.attributes.iter().map(|(name, _)| name.as_str()).collect();
     assert_eq!(

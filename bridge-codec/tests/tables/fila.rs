@@ -2,8 +2,8 @@
 
 use super::{NOW, bytes, envelope, lost, text};
 use bridge_codec::{
-    Code, Envelope, FilaDelivery, FilaEnqueue, FilaSender, HeaderValue, Mapped, RetryCount, Timestamp,
-    envelope_to_deployed_fila, envelope_to_fila, fila_to_envelope,
+    Code, Envelope, FilaDelivery, FilaEnqueue, FilaSender, HeaderValue, Mapped, RetryCount, Rules, Timestamp,
+    envelope_to_fila, fila_to_envelope,
 };
 
 const UUID: &str = "abababab-abab-abab-abab-abababababab";
@@ -22,7 +22,9 @@ fn delivery(headers: &[(&str, &str)]) -> FilaDelivery {
     }
 }
 
+/// Sends the fields of the specification.
 fn send(envelope: &Envelope) -> Mapped<FilaEnqueue> {
+    let envelope = &envelope.clone().with_rules(Rules::Gobridge);
     envelope_to_fila(envelope, &FilaSender { default_queue: Some("q".into()), address: None }).unwrap()
 }
 
@@ -60,25 +62,6 @@ fn a_missing_time_comes_from_the_message_id() {
     assert_eq!(got.headers.get("fila.enqueued-at"), Some(&HeaderValue::Time(got.created_at)));
     assert_eq!(fila_to_envelope(FilaDelivery { message_id, ..delivery(&[]) }).value.created_at, NOW);
     assert_eq!(fila_to_envelope(timeless).value.headers.get("fila.enqueued-at"), None);
-}
-
-#[test]
-fn reports_the_fields_that_deployed_servers_lack() {
-    let sender = FilaSender { default_queue: Some("q".into()), address: None };
-    for (delay, expected) in [
-        (0, &["fairness_key", "weight", "idempotency_key"][..]),
-        (5, &["fairness_key", "weight", "delay_ms", "idempotency_key"]),
-    ] {
-        let made = envelope(&[
-            ("fila.fairness-key", text("f")),
-            ("fila.weight", HeaderValue::Int(3)),
-            ("fila.delay-ms", HeaderValue::Int(delay)),
-        ]);
-        let sent = envelope_to_deployed_fila(&made, &sender).unwrap();
-        let FilaEnqueue { queue, headers, payload, .. } = send(&made).value;
-        assert_eq!(sent.value, FilaEnqueue { queue, headers, payload, ..FilaEnqueue::default() });
-        assert_eq!(sent.report.lost().iter().map(|lost| &lost.name).collect::<Vec<_>>(), expected);
-    }
 }
 
 #[test]

@@ -21,6 +21,7 @@ mod mqtt_in;
 mod mqtt_out;
 mod mx;
 mod routes;
+mod rules;
 mod sqs_in;
 mod sqs_out;
 

@@ -1,9 +1,10 @@
-//! Converts MQTT messages to envelopes.
+//! Converts MQTT messages to envelopes, with gobridge's rules. The module `rules` has the differences.
 
 use super::{NOW, lost, new_id, no_id, text};
+use bridge_codec::Rules::Gobridge;
 use bridge_codec::{
     Code, ContentHash, Counter, Envelope, HeaderValue, Mapped, MqttProtocol, MqttPublish, MqttReceiver,
-    PoisonClass, Settle, mqtt_to_envelope,
+    PoisonClass, Settle,
 };
 
 fn publish(user: &[(&str, &str)]) -> MqttPublish {
@@ -22,7 +23,7 @@ fn anonymous(user: &[(&str, &str)]) -> MqttPublish {
 }
 
 fn receive(publish: MqttPublish) -> Mapped<Envelope> {
-    mqtt_to_envelope(publish, &MqttReceiver::default(), NOW, no_id).unwrap()
+    Gobridge.mqtt_to_envelope(publish, &MqttReceiver::default(), NOW, no_id).unwrap()
 }
 
 fn counted(mapped: &Mapped<Envelope>) -> u64 {
@@ -70,13 +71,14 @@ fn correlation_data_is_the_identity_if_there_is_no_message_id() {
 #[test]
 fn a_missing_identity_is_generated_and_marked() {
     for publish in [anonymous(&[]), anonymous(&[("mqtt.message-id", "")]), with_correlation(b"")] {
-        let got = mqtt_to_envelope(publish, &MqttReceiver::default(), NOW, new_id).unwrap().value;
+        let got = Gobridge.mqtt_to_envelope(publish, &MqttReceiver::default(), NOW, new_id).unwrap().value;
         assert_eq!(*got.id(), *"fresh");
         assert_eq!(got.headers.text("mqtt.message-id"), Some("fresh"));
         assert_eq!(got.headers.text("x-bridge.generated-id"), Some("true"));
     }
-    let got =
-        mqtt_to_envelope(with_correlation(&[b'c'; 257]), &MqttReceiver::default(), NOW, new_id).unwrap();
+    let got = Gobridge
+        .mqtt_to_envelope(with_correlation(&[b'c'; 257]), &MqttReceiver::default(), NOW, new_id)
+        .unwrap();
     assert_eq!((&**got.value.id(), counted(&got)), ("fresh", 1));
 }
 
@@ -217,8 +219,8 @@ fn reserved_and_unsafe_user_properties_are_left_out() {
 #[test]
 fn drops_publishes_with_more_than_128_user_properties() {
     let many = |count| anonymous(&vec![("k", "v"); count]);
-    assert!(mqtt_to_envelope(many(128), &MqttReceiver::default(), NOW, new_id).is_ok());
-    let poison = mqtt_to_envelope(many(129), &MqttReceiver::default(), NOW, new_id).unwrap_err();
+    assert!(Gobridge.mqtt_to_envelope(many(128), &MqttReceiver::default(), NOW, new_id).is_ok());
+    let poison = Gobridge.mqtt_to_envelope(many(129), &MqttReceiver::default(), NOW, new_id).unwrap_err();
     assert_eq!(
         (poison.class, poison.settle, poison.counter),
         (PoisonClass::UserProperties, Settle::Acked, Counter::MqttIngressPoisonDropped)
@@ -228,8 +230,8 @@ fn drops_publishes_with_more_than_128_user_properties() {
 #[test]
 fn drops_payloads_over_the_limit() {
     let limit = |max| MqttReceiver { max_payload_bytes: Some(max), ..MqttReceiver::default() };
-    assert!(mqtt_to_envelope(publish(&[]), &limit(4), NOW, no_id).is_ok());
-    let poison = mqtt_to_envelope(publish(&[]), &limit(3), NOW, no_id).unwrap_err();
+    assert!(Gobridge.mqtt_to_envelope(publish(&[]), &limit(4), NOW, no_id).is_ok());
+    let poison = Gobridge.mqtt_to_envelope(publish(&[]), &limit(3), NOW, no_id).unwrap_err();
     assert_eq!(poison.class, PoisonClass::Payload);
 }
 
@@ -240,7 +242,7 @@ fn drops_publishes_with_more_than_128_kib_of_metadata() {
         let mut made = anonymous(&[("a", &value), ("b", &value)]);
         made.topic = "t".into();
         made.user_properties.push(("c".into(), "a".repeat(last).into()));
-        mqtt_to_envelope(made, &MqttReceiver::default(), NOW, new_id)
+        Gobridge.mqtt_to_envelope(made, &MqttReceiver::default(), NOW, new_id)
     };
     assert!(sized(43_680).is_ok());
     assert_eq!(sized(43_681).unwrap_err().class, PoisonClass::Metadata);
@@ -251,14 +253,14 @@ fn mqtt_3_1_1_has_no_properties() {
     let receiver = MqttReceiver { protocol: MqttProtocol::V311, ..MqttReceiver::default() };
     let made =
         MqttPublish { message_expiry_interval: Some(5), correlation_data: Some("c".into()), ..publish(&[]) };
-    let got = mqtt_to_envelope(made, &receiver, NOW, new_id).unwrap();
+    let got = Gobridge.mqtt_to_envelope(made, &receiver, NOW, new_id).unwrap();
     let names = ["Correlation Data", "Message Expiry Interval", "mqtt.message-id"];
     assert_eq!(lost(&got), names.map(|name| format!("{name}: not_in_protocol")));
     assert_eq!((&**got.value.id(), got.value.expires_at), ("fresh", None));
     let content_hash = Some(ContentHash::new("c", &["tcp://broker:1883"]).unwrap());
     let receiver = MqttReceiver { content_hash, ..receiver };
     let made = MqttPublish { topic: "t".into(), payload: "p".into(), ..MqttPublish::default() };
-    let got = mqtt_to_envelope(made, &receiver, NOW, no_id).unwrap().value;
+    let got = Gobridge.mqtt_to_envelope(made, &receiver, NOW, no_id).unwrap().value;
     assert_eq!(*got.id(), *"mqtt-sha256:J9sTAITCmYSboGvwPskEehxc2_vzajBMr1WEj0MBI1k");
     assert_eq!(got.headers.text("mqtt.message-id"), Some(&**got.id()));
     assert_eq!(got.headers.text("x-bridge.generated-id"), None);

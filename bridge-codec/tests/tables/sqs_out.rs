@@ -75,9 +75,7 @@ fn headers_are_attributes_by_type() {
     assert_eq!(attribute(HeaderValue::Int(-5)), pair("Number", "-5"));
     assert_eq!(attribute(HeaderValue::Float(1e6)), pair("Number", "1e+06"));
     assert_eq!(attribute(bytes(&[0, 1])), pair("Binary", "<bytes>"));
-    for none in
-        [HeaderValue::Short(5), HeaderValue::Uint(5), HeaderValue::Null, text(""), bytes(&[]), text("a\0b")]
-    {
+    for none in [HeaderValue::Null, text(""), bytes(&[]), text("a\0b")] {
         assert_eq!(attribute(none), None);
     }
 }
@@ -89,7 +87,7 @@ fn counts_headers_with_empty_values_or_invalid_characters() {
         ("x-bridge.route-id", text("r")),
         ("X-BRIDGE.Source-Id", text("b")),
         ("bad name", text("v")),
-        ("uint", HeaderValue::Uint(1)),
+        ("unset", HeaderValue::Null),
         ("empty", text("")),
         ("odd", text("\u{FFFF}")),
         ("SQS.kept", text("v")),
@@ -103,7 +101,7 @@ fn counts_headers_with_empty_values_or_invalid_characters() {
             "+empty: empty",
             "+odd: characters",
             "sqs.SenderId: transport_name",
-            "uint: unsupported_type",
+            "unset: unsupported_type",
             "x-bridge.route-id: private",
         ]
     );

@@ -12,10 +12,9 @@ use bridge_codec::{
     Amqp091Sender, AmqpBody, AmqpMessage, AmqpReceiver, AmqpSections, AmqpSender, AmqpValue, AsbReceiver,
     AsbSender, BmqMessage, BmqSender, ContentHash, Envelope, FilaSender, Identity, Limits, MapError, Mapped,
     MqttPacket, MqttPacketError, MqttProtocol, MqttReceiver, MqttSender, MxSender, Payload, Poison, Report,
-    SqsReceiver, SqsSender, Timestamp, amqp_to_envelope, amqp091_to_envelope, asb_to_envelope,
-    bmq_to_envelope, envelope_to_amqp_at, envelope_to_amqp091, envelope_to_asb, envelope_to_bmq,
-    envelope_to_deployed_fila, envelope_to_fila, envelope_to_mqtt, envelope_to_mx, envelope_to_sqs,
-    fila_to_envelope, mqtt, mqtt_to_envelope, mx_to_envelope, names, sqs_to_envelope,
+    Route, Rules, SqsReceiver, SqsSender, Timestamp, amqp_to_envelope, bmq_to_envelope, envelope_to_amqp,
+    envelope_to_amqp091, envelope_to_asb, envelope_to_bmq, envelope_to_fila, envelope_to_mqtt,
+    envelope_to_mx, envelope_to_sqs, fila_to_envelope, mqtt, mqtt_to_envelope, mx_to_envelope, names,
 };
 use bytes::Bytes;
 use fila_codec::message::{DeliveredMessage, EnqueueMessage};
@@ -44,7 +43,14 @@ pub(super) fn new_id() -> Identity {
 pub fn bridge_map_any(data: &[u8]) {
     let mut u = Unstructured::new(data);
     let (Ok(route), Ok(received)) = (generate::route(&mut u), generate::received(&mut u)) else { return };
-    let Some(envelope) = receive(received, data.len().is_multiple_of(4)) else { return };
+    for rules in [Rules::Preserve, Rules::Gobridge] {
+        if let Some(envelope) = receive(received.clone(), rules, data.len().is_multiple_of(4)) {
+            carries(&route, envelope);
+        }
+    }
+}
+
+fn carries(route: &Route, envelope: Envelope) {
     let payload = envelope.payload.clone();
     let carried = match route.carry(envelope, NOW, new_id) {
         Ok(carried) => carried.envelope,
@@ -70,11 +76,11 @@ pub(super) fn sends(envelope: &Envelope) {
     sends_mx(envelope);
 }
 
-fn receive(received: Received, is_old_mqtt: bool) -> Option<Envelope> {
+fn receive(received: Received, rules: Rules, is_old_mqtt: bool) -> Option<Envelope> {
     let dropped = |poison: Poison| show_error(&poison);
     match received {
         Received::Sqs(message) => {
-            Some(sqs_to_envelope(message, &SqsReceiver { sns_unwrap: true }, NOW, new_id).value)
+            Some(rules.sqs_to_envelope(message, &SqsReceiver { sns_unwrap: true }, NOW, new_id).value)
         }
         Received::Mqtt(publish) => {
             let mut receiver = MqttReceiver::default();
@@ -82,16 +88,18 @@ fn receive(received: Received, is_old_mqtt: bool) -> Option<Envelope> {
                 receiver.protocol = MqttProtocol::V311;
                 receiver.content_hash = ContentHash::new("client", &["tcp://broker"]).ok();
             }
-            let got = mqtt_to_envelope(publish, &receiver, NOW, new_id);
+            let got = rules.mqtt_to_envelope(publish, &receiver, NOW, new_id);
             got.map_err(dropped).ok().map(|got| got.value)
         }
         Received::Amqp(message) => {
-            let got = amqp_to_envelope(message, &AmqpReceiver::default(), NOW, new_id);
+            let got = rules.amqp_to_envelope(message, &AmqpReceiver::default(), NOW, new_id);
             got.map_err(dropped).ok().map(|got| got.value)
         }
-        Received::Amqp091(message) => Some(amqp091_to_envelope(message, NOW, new_id).value),
-        Received::Asb(message) => Some(asb_to_envelope(message, &AsbReceiver::default(), NOW, new_id).value),
-        Received::Envelope(envelope) => Some(envelope),
+        Received::Amqp091(message) => Some(rules.amqp091_to_envelope(message, NOW, new_id).value),
+        Received::Asb(message) => {
+            Some(rules.asb_to_envelope(message, &AsbReceiver::default(), NOW, new_id).value)
+        }
+        Received::Envelope(envelope) => Some(envelope.with_rules(rules)),
     }
 }
 
@@ -158,7 +166,7 @@ fn sends_mqtt(envelope: &Envelope) {
 }
 
 fn sends_amqp(envelope: &Envelope) {
-    let sent = match envelope_to_amqp_at(envelope, &AmqpSender::default(), NOW) {
+    let sent = match envelope_to_amqp(envelope, &AmqpSender::default()) {
         Ok(sent) => sent.value,
         Err(error) => return fails(&error),
     };
@@ -182,16 +190,14 @@ fn sends_asb(envelope: &Envelope) {
 
 fn sends_fila(envelope: &Envelope) {
     let sender = FilaSender { default_queue: Some("queue".into()), ..FilaSender::default() };
-    for send in [envelope_to_fila, envelope_to_deployed_fila] {
-        let Mapped { value: sent, report } = match send(envelope, &sender) {
-            Ok(sent) => sent,
-            Err(error) => return fails(&error),
-        };
-        let delivery = sent.with_view(|EnqueueMessage { queue, headers, payload, .. }| {
-            DeliveredMessage { queue, headers, payload, ..DeliveredMessage::default() }.into()
-        });
-        comes_back(fila_to_envelope(delivery).value, envelope, &report);
-    }
+    let Mapped { value: sent, report } = match envelope_to_fila(envelope, &sender) {
+        Ok(sent) => sent,
+        Err(error) => return fails(&error),
+    };
+    let delivery = sent.with_view(|EnqueueMessage { queue, headers, payload, .. }| {
+        DeliveredMessage { queue, headers, payload, ..DeliveredMessage::default() }.into()
+    });
+    comes_back(fila_to_envelope(delivery).value, envelope, &report);
 }
 
 fn sends_bmq(envelope: &Envelope) {
@@ -335,13 +341,15 @@ pub fn bridge_mqtt_publish(data: &[u8]) {
     let bytes = Bytes::copy_from_slice(data);
     let read = alloc_count::at_most("reading a packet", bound(data.len()), || MqttPacket::decode(&bytes));
     match read {
-        Ok(packet) => {
+        Ok(mut packet) => {
             show(&packet);
+            // Brokers pass such a topic on, although MQTT forbids sending it.
+            packet.publish.response_topic.take_if(|topic| topic.is_empty() || topic.contains(['+', '#']));
             let again: Bytes = packet.encode().expect("what is read can be written").into();
             assert!(again.len() <= data.len(), "the shortest form is no longer");
             assert_eq!(MqttPacket::decode(&again).as_ref(), Ok(&packet));
             let got = mqtt_to_envelope(packet.publish, &MqttReceiver::default(), NOW, new_id);
-            sends_mqtt(&got.expect("poison is found before").value);
+            sends_mqtt(&got.expect("the default has no limits").value);
         }
         Err(error) => {
             show_error(&error);

@@ -55,7 +55,7 @@ fn proton_receives_our_messages() {
     assert_eq!(
         first,
         json!({
-            "durable": true, "ttl": 0.0, "id": "id-1", "address": null, "subject": "order.created", "reply_to": null,
+            "durable": true, "ttl": 3600.0, "id": "id-1", "address": null, "subject": "order.created", "reply_to": null,
             "correlation_id": null, "content_type": "None", "creation_time": 1_772_366_400.0,
             "expiry_time": 1_772_370_000.0, "group_id": "g", "group_sequence": 0,
             "properties": {
@@ -108,6 +108,7 @@ fn reads_messages_from_proton() {
         ("amqp10.group-id", "g".into()),
         ("amqp10.group-sequence", HeaderValue::Uint(5)),
         ("amqp10.message-id", "6f9619ff-8b86-d011-b42d-00cf4fc964ff".into()),
+        ("amqp10.priority", HeaderValue::Uint(9)),
         ("amqp10.reply-to", "back".into()),
         ("amqp10.reply-to-group-id", "rg".into()),
         ("amqp10.subject", "order.created".into()),

@@ -3,7 +3,7 @@
 use super::raw_mqtt::RawMqtt;
 use super::{NOW, awkward_messages, envelope, new_id};
 use bridge_codec::{
-    HeaderValue, MqttPacket, MqttProtocol, MqttPublish, MqttReceiver, MqttSender, envelope_to_mqtt,
+    HeaderValue, MqttPacket, MqttProtocol, MqttPublish, MqttReceiver, MqttSender, Route, envelope_to_mqtt,
     mqtt_to_envelope,
 };
 use codec_testkit::fixtures::to_hex;
@@ -60,7 +60,9 @@ fn paho_receives_our_publishes() {
             "topic": "plant/å/temp", "qos": 1, "retain": false, "payload": "32312e3520c2b043",
             "user_properties": [
                 ["mqtt.message-id", "id-1"], ["gobridge.subject", "order.created"], ["amqp10.group-id", "g"],
-                ["town", "Malmö"], ["traceparent", "00-4bf92f3577b34da6a3ce929d0e0e4736-00f067aa0ba902b7-01"],
+                ["count", "-42"], ["flag", "true"], ["ratio", "1.5"], ["town", "Malmö"],
+                ["traceparent", "00-4bf92f3577b34da6a3ce929d0e0e4736-00f067aa0ba902b7-01"],
+                ["when", "2026-03-01T12:00:00Z"],
             ],
             "correlation_data": "636f72722d31", "content_type": "text/plain", "response_topic": "back/here",
             "message_expiry_interval": 3600,
@@ -102,7 +104,7 @@ fn reads_publishes_from_paho() {
     // The broker encodes the same packet, but with the properties in another order.
     assert_eq!(MqttPacket::decode(&packet.encode().unwrap().into()).unwrap(), packet);
     let got = mqtt_to_envelope(packet.publish, &MqttReceiver::default(), NOW, new_id).unwrap().value;
-    assert_eq!(got.id().as_str(), "mqtt-bin:AP_-");
+    assert_eq!(got.id().as_str(), "fresh");
     assert_eq!((&*got.payload, got.subject()), (&[0, 255][..], Some("order.created")));
     assert_eq!(got.expires_at, Some(NOW.plus_seconds(60)));
     let expected = [
@@ -113,8 +115,10 @@ fn reads_publishes_from_paho() {
         ("mqtt.retained", false.into()),
         ("mqtt.topic", "in/å".into()),
         ("town", "Malmö".into()),
-        ("x-bridge.content-type", "text/plain".into()),
-        ("x-bridge.correlation-data", "AP_-".into()),
+        ("mqtt.content-type", "text/plain".into()),
+        ("mqtt.correlation-data", "mqtt-bin:AP_-".into()),
+        ("mqtt.message-id", "fresh".into()),
+        ("x-bridge.generated-id", "true".into()),
     ];
     assert_eq!(got.headers, expected.into_iter().collect());
 
@@ -122,6 +126,54 @@ fn reads_publishes_from_paho() {
     assert_eq!(bare.publish.topic, "in/2");
     let got = mqtt_to_envelope(bare.publish, &MqttReceiver::default(), NOW, new_id).unwrap().value;
     assert_eq!((got.id().as_str(), got.payload.len(), got.expires_at), ("fresh", 0, None));
+}
+
+#[test]
+#[ignore = "needs Mosquitto and Paho: cargo xtask test --only peers"]
+fn a_publish_from_paho_returns_to_paho_with_all_its_properties() {
+    let broker = broker();
+    let port = broker.port.to_string();
+    let mut peer = Running::start(&mut script("mqtt_peer.py", &["receive", &port, "out", "1"]));
+    let mut lines = peer.lines().lines().map(Result::unwrap);
+    assert_eq!(lines.next().as_deref(), Some("ready"));
+    let mut raw = RawMqtt::connect(broker.port);
+    raw.subscribe("in");
+    let mut user: Vec<_> = (0..129).map(|number| json!(["k", number.to_string()])).collect();
+    user.push(json!(["long", "v".repeat(300)]));
+    let properties = json!({ "ContentType": "text/plain", "CorrelationData": "00ff", "UserProperty": user });
+    let original =
+        json!({ "topic": "in", "qos": 0, "retain": false, "payload": "70", "properties": properties });
+    run(script("mqtt_peer.py", &["send", &port]), &[original]);
+
+    let publish = MqttPacket::decode(&raw.packet()).unwrap().publish;
+    let received = mqtt_to_envelope(publish, &MqttReceiver::default(), NOW, new_id).unwrap().value;
+    let carried = Route::default().carry(received, NOW, new_id).unwrap().envelope;
+    let sender = MqttSender { address: Some("out".into()), ..MqttSender::default() };
+    let copy = envelope_to_mqtt(&carried, &sender, NOW).unwrap().value;
+    raw.send(&MqttPacket { packet_id: NonZeroU16::new(1), ..copy.into() }.encode().unwrap());
+
+    let got: Value = serde_json::from_str(&lines.next().unwrap()).unwrap();
+    assert_eq!(got["user_properties"].as_array().unwrap()[1..], user);
+    assert_eq!([&got["content_type"], &got["correlation_data"]], ["text/plain", "00ff"]);
+    assert_eq!(got["qos"], 1);
+}
+
+/// This is why the sender leaves out such a property, even if it came from MQTT.
+#[test]
+#[ignore = "needs Mosquitto: cargo xtask test --only peers"]
+fn mosquitto_disconnects_a_client_for_a_line_feed_in_a_user_property() {
+    const PUBACK: u8 = 0x40;
+    const DISCONNECT: u8 = 0xE0;
+    let broker = broker();
+    let answer = |value: &str| {
+        let mut raw = RawMqtt::connect(broker.port);
+        let user_properties = vec![("k".into(), value.into())];
+        let publish = MqttPublish { topic: "t".into(), qos: 1, user_properties, ..MqttPublish::default() };
+        raw.send(&MqttPacket { packet_id: NonZeroU16::new(1), ..publish.into() }.encode().unwrap());
+        raw.next_type()
+    };
+    assert_eq!(answer("a b"), Some(PUBACK));
+    assert!(matches!(answer("a\nb"), None | Some(DISCONNECT)));
 }
 
 fn awkward_publishes(protocol: MqttProtocol) -> Vec<MqttPublish> {

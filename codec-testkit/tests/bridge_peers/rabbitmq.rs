@@ -3,8 +3,8 @@
 use super::{NOW, awkward_messages, envelope, new_id};
 use bridge_codec::{
     Amqp091Message, Amqp091Sender, AmqpHeader, AmqpMessage, AmqpReceiver, AmqpSections, AmqpSender,
-    AmqpValue, Envelope, amqp_to_envelope, amqp091_to_envelope, envelope_to_amqp, envelope_to_amqp_at,
-    envelope_to_amqp091,
+    AmqpValue, Envelope, MqttPublish, Route, Rules, amqp091_to_envelope, envelope_to_amqp,
+    envelope_to_amqp091, mqtt_to_envelope,
 };
 use codec_testkit::fixtures::to_hex;
 use codec_testkit::peers::process::{Running, free_port, program, run, script};
@@ -155,10 +155,13 @@ fn a_bridged_message_with_cc_does_not_return_to_its_source() {
 fn a_bridged_amqp_1_0_message_expires() {
     let header = Some(AmqpHeader { ttl: Some(200), ..AmqpHeader::default() });
     let original = AmqpMessage { header, ..AmqpMessage::default() };
-    let received = amqp_to_envelope(original, &AmqpReceiver::default(), NOW, new_id).unwrap().value;
+    let received =
+        Rules::Gobridge.amqp_to_envelope(original, &AmqpReceiver::default(), NOW, new_id).unwrap().value;
     let passed_on = envelope_to_amqp(&received, &AmqpSender::default()).unwrap().value;
-    let remaining =
-        envelope_to_amqp_at(&received, &AmqpSender::default(), NOW.plus_millis(50)).unwrap().value;
+    let publish = MqttPublish { message_expiry_interval: Some(1), ..MqttPublish::default() };
+    let received = mqtt_to_envelope(publish, &Default::default(), NOW, new_id).unwrap().value;
+    let carried = Route::default().carry(received, NOW.plus_millis(800), new_id).unwrap().envelope;
+    let remaining = envelope_to_amqp(&carried, &AmqpSender::default()).unwrap().value;
     let without_ttl = AmqpMessage { header: None, ..passed_on.clone() };
     let queues = ["passed-on", "remaining", "without-ttl"];
     let mut steps = Vec::new();

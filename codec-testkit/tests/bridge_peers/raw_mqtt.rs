@@ -52,6 +52,12 @@ impl RawMqtt {
         packet.into()
     }
 
+    /// Returns the first byte of the next packet, or `None` if the broker has closed the connection.
+    pub(crate) fn next_type(&mut self) -> Option<u8> {
+        let mut first = [0];
+        (self.0.read(&mut first).unwrap() == 1).then_some(first[0])
+    }
+
     fn read(&mut self, into: &mut Vec<u8>, count: usize) {
         let before = into.len();
         into.resize(before + count, 0);

@@ -5,7 +5,9 @@ use bridge_codec::sqs::api::{
     SqsBackstop, SqsDestination, read_error, read_receive_message, read_send_message,
     read_send_message_batch, receive_message, send_message, send_message_batch,
 };
-use bridge_codec::{Code, HeaderValue, SqsMessage, SqsReceiver, SqsSender, envelope_to_sqs, sqs_to_envelope};
+use bridge_codec::{
+    Code, HeaderValue, Route, SqsMessage, SqsReceiver, SqsSender, envelope_to_sqs, sqs_to_envelope,
+};
 use codec_testkit::peers::process::{Running, free_port, python, run, script};
 use serde_json::{Value, json};
 use std::io::{Read, Write};
@@ -153,6 +155,30 @@ fn reads_messages_from_boto3() {
     );
     let empty = server.post("ReceiveMessage", &receive_message(&server.fifo, 1, 0));
     assert_eq!(read_receive_message(&empty, &SqsBackstop::default()).unwrap().messages, []);
+}
+
+#[test]
+#[ignore = "needs moto and boto3: cargo xtask test --only peers"]
+fn a_message_keeps_its_group_between_fifo_queues() {
+    let server = server();
+    let original = json!({ "MessageBody": "p", "MessageGroupId": "order-7", "MessageDeduplicationId": "d" });
+    server.boto3("send", &[&server.fifo], &[original]);
+    let response = server.post("ReceiveMessage", &receive_message(&server.fifo, 1, 0));
+    let received = read_receive_message(&response, &SqsBackstop::default()).unwrap().messages.remove(0);
+    let received = sqs_to_envelope(received.message.unwrap(), &SqsReceiver::default(), NOW, new_id).value;
+    let mut carried = Route::default().carry(received, NOW, new_id).unwrap().envelope;
+    carried.headers.insert("largest", u64::MAX);
+
+    let request = json!({ "QueueName": "second.fifo", "Attributes": { "FifoQueue": "true" } });
+    let created: Value = serde_json::from_slice(&server.post("CreateQueue", &request.to_string())).unwrap();
+    let queue_url = created["QueueUrl"].as_str().unwrap();
+    let copy =
+        envelope_to_sqs(&carried, &SqsSender { queue_url: Some(queue_url.into()), ..SqsSender::default() });
+    let to = SqsDestination { queue_url, ..SqsDestination::default() };
+    read_send_message(&server.post("SendMessage", &send_message(&copy.unwrap().value, &to))).unwrap();
+    let got = server.boto3("receive", &[queue_url, "1"], &[]).remove(0);
+    assert_eq!(got["Attributes"]["MessageGroupId"], "order-7");
+    assert_eq!(got["MessageAttributes"]["largest"]["StringValue"], u64::MAX.to_string());
 }
 
 #[test]

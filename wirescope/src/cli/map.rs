@@ -1,10 +1,11 @@
 //! `wirescope map`.
 
-use super::args::MapArgs;
+use super::args::{MapArgs, RulesArg};
 use super::json_input::JsonInput;
 use super::{Failure, Outcome, invalid_json};
-use crate::map::{Settings, Side, case, expand, from_aws, map};
+use crate::map::{Settings, Side, case, expand, from_aws, map_with_text};
 use crate::text::plain::{Plain, write_json};
+use bridge_codec::{Code, Rules};
 use serde_json::{Value, json};
 use std::io::{self, BufWriter, Write};
 use std::path::Path;
@@ -24,9 +25,15 @@ fn run_messages(from: Side, to: Side, args: &MapArgs) -> Result<Outcome, Failure
         .map_err(|error| Failure::Usage(format!("--options: {}", invalid_json(&error))))?;
     let settings = Settings::read(&options, SystemTime::now().into())
         .map_err(|error| Failure::Usage(format!("--options: {error}")))?;
+    let mut settings = settings.with_rules(match args.rules {
+        RulesArg::Preserve => Rules::Preserve,
+        RulesArg::Gobridge => Rules::Gobridge,
+    });
     let mut out = Out::new(args);
     let mut outcome = Outcome::Clean;
-    for (number, message) in (1..).zip(JsonInput::open(&args.file)?) {
+    let mut input = JsonInput::open(&args.file)?;
+    for number in 1.. {
+        let Some(message) = input.next() else { break };
         // Results are matched with messages by their order, so none may be left out.
         let message = message?.1.map_err(|error| {
             let file = Plain(args.file.display());
@@ -34,16 +41,18 @@ fn run_messages(from: Side, to: Side, args: &MapArgs) -> Result<Outcome, Failure
         })?;
         let aws = if from == Side::Sqs { from_aws(&message) } else { None };
         for message in aws.unwrap_or_else(|| vec![Ok(message)]) {
-            match message.and_then(|message| map(from, to, &message, &settings)) {
+            match message.and_then(|message| map_with_text(from, to, &message, input.last_text(), &settings))
+            {
                 Ok(mapping) => {
                     if !mapping.arrives() {
                         outcome = Outcome::Malformed;
                     }
-                    let result = mapping.to_json();
-                    if to == Side::Mqtt && result["error"].to_string().contains("topic is missing") {
+                    let is_bad_topic =
+                        mapping.error().is_some_and(|error| error.code() == Code::InvalidTopic);
+                    if to == Side::Mqtt && is_bad_topic && !settings.has_address() {
                         say!(r#"message {number}: has no topic; add --options '{{"default_topic":"NAME"}}'"#);
                     }
-                    out.write(&result)?;
+                    out.write(&mapping.to_json())?;
                 }
                 Err(error) => {
                     say!("message {number}: {}", Plain(&error));
@@ -51,6 +60,7 @@ fn run_messages(from: Side, to: Side, args: &MapArgs) -> Result<Outcome, Failure
                     out.write(&json!({ "invalid": error.to_string() }))?;
                 }
             }
+            settings.next_message();
         }
     }
     out.finish()?;

@@ -6,7 +6,7 @@ use crate::fields::{FieldError, Fields};
 use bridge_codec::{
     Amqp091Sender, AmqpReceiver, AmqpSender, AsbReceiver, AsbSender, BmqSender, Code, ContentHash,
     DeliveryMode, FilaSender, Identity, Lifted, MapError, MqttProtocol, MqttReceiver, MqttSender, MxSender,
-    RejectedRule, RetryHeaders, Route, SqsReceiver, SqsSender, Timestamp, TraceContext, Unclassified,
+    RejectedRule, RetryHeaders, Route, Rules, SqsReceiver, SqsSender, Timestamp, TraceContext, Unclassified,
 };
 use serde_json::Value;
 
@@ -57,9 +57,15 @@ const NAMES: [&str; 43] = [
     "widen_numbers",
 ];
 
+/// The names of the rules.
+pub(super) const RULES: [(&str, Rules); 2] = [("preserve", Rules::Preserve), ("gobridge", Rules::Gobridge)];
+
 /// Settings for receiver, route and sender. `docs/mapping.md` lists them.
 #[derive(Clone, Debug)]
 pub struct Settings {
+    pub(super) rules: Rules,
+    /// The number of earlier messages, which keeps their new IDs apart.
+    earlier_messages: u64,
     pub(super) now: Timestamp,
     pub(super) send_now: Timestamp,
     id_source: Vec<Identity>,
@@ -82,8 +88,8 @@ pub struct Settings {
     mqtt_out: MqttSender,
     amqp_out: AmqpSender,
     pub(super) rejected: RejectedRule,
-    /// True if an AMQP 1.0 `ttl` is the time that is left.
-    pub(super) has_remaining_ttl: bool,
+    /// The rules for the `ttl` of AMQP 1.0, if an option chooses them.
+    pub(super) ttl_rules: Option<Rules>,
     pub(super) widens_numbers: bool,
 }
 
@@ -97,9 +103,32 @@ impl Settings {
         Fields::of(&options).and_then(|options| read(options, now)).map_err(InputError)
     }
 
+    /// Sets the rules of the mapping.
+    #[must_use]
+    pub fn with_rules(self, rules: Rules) -> Self {
+        Self { rules, ..self }
+    }
+
+    /// Moves on to the next message, so that its new IDs differ from those of the earlier ones. With gobridge's
+    /// rules, each message gets the same ones.
+    pub fn next_message(&mut self) {
+        self.earlier_messages += u64::from(self.rules == Rules::Preserve);
+    }
+
+    /// Returns true if an option gives the messages an address.
+    #[must_use]
+    pub fn has_address(&self) -> bool {
+        [&self.address, &self.address_template].into_iter().flatten().any(|text| !text.is_empty())
+    }
+
+    /// Sends MQTT messages at QoS 0.
+    pub(super) fn use_qos_0(&mut self) {
+        self.mqtt_out.qos = 0;
+    }
+
     /// Returns the source of new message IDs.
     pub(super) fn ids(&self) -> Ids {
-        Ids { source: self.id_source.clone().into_iter(), drawn: 0 }
+        Ids { source: self.id_source.clone().into_iter(), drawn: u128::from(self.earlier_messages) << 64 }
     }
 
     /// Returns the route for this kind of source. The option `source` takes precedence.
@@ -168,7 +197,7 @@ impl Settings {
 #[derive(Debug)]
 pub(super) struct Ids {
     source: std::vec::IntoIter<Identity>,
-    drawn: u64,
+    drawn: u128,
 }
 
 impl Ids {
@@ -199,6 +228,8 @@ fn read(options: Fields<'_>, now: Timestamp) -> Result<Settings, FieldError> {
     let client_id = text(options, "client_id")?.unwrap_or_default();
     let broker_urls = options.each("broker_urls", |url| Ok(expect_text(url)?.to_owned()))?;
     Ok(Settings {
+        rules: Rules::default(),
+        earlier_messages: 0,
         now,
         send_now: time("send_now", now)?,
         id_source: options.each("id_source", identity)?,
@@ -245,7 +276,7 @@ fn read(options: Fields<'_>, now: Timestamp) -> Result<Settings, FieldError> {
         mqtt_out: MqttSender {
             protocol,
             default_topic: text(options, "default_topic")?,
-            qos: options.number_or("qos", 0)?,
+            qos: options.number_or("qos", MqttSender::default().qos)?,
             retain: flag(options, "retain", false)?,
             max_packet_size: count(options, "max_packet_size")?,
             address: None,
@@ -260,7 +291,12 @@ fn read(options: Fields<'_>, now: Timestamp) -> Result<Settings, FieldError> {
             )?,
             address: None,
         },
-        has_remaining_ttl: choice(options, "amqp_ttl", &[("received", false), ("remaining", true)])?,
+        ttl_rules: options
+            .optional("amqp_ttl")
+            .map(|_| {
+                choice(options, "amqp_ttl", &[("received", Rules::Gobridge), ("remaining", Rules::Preserve)])
+            })
+            .transpose()?,
         widens_numbers: flag(options, "widen_numbers", false)?,
         rejected: choice(
             options,
@@ -321,7 +357,7 @@ fn flag(options: Fields<'_>, name: &str, default: bool) -> Result<bool, FieldErr
 }
 
 /// Reads an option that accepts one of several words. The first word is the default.
-fn choice<T: Copy>(options: Fields<'_>, name: &str, words: &[(&str, T)]) -> Result<T, FieldError> {
+pub(super) fn choice<T: Copy>(options: Fields<'_>, name: &str, words: &[(&str, T)]) -> Result<T, FieldError> {
     let word = options.optional(name).map(|_| options.text(name)).transpose()?;
     let found = match word {
         None => words.first(),

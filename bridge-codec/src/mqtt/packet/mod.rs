@@ -69,7 +69,7 @@ pub enum MqttPacketError {
         /// A description of the error.
         text: &'static str,
     },
-    /// The publish has too many properties, or an invalid Response Topic. Drop it and acknowledge it.
+    /// The publish has too many properties. Drop it and acknowledge it.
     Poison {
         /// The reason and the counter.
         poison: Poison,

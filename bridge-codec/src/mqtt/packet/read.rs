@@ -5,31 +5,31 @@ use bytes::Bytes;
 use core::num::NonZeroU16;
 use mqtt_protocol_core::mqtt::packet::{Property, v5_0::Publish};
 
-use super::scan::{Parts, malformed, scan};
+use super::scan::{malformed, scan};
 use super::{MqttPacket, MqttPacketError};
-use crate::mqtt::{MAX_METADATA, MqttPublish, limits::is_response_topic};
+use crate::mqtt::MqttPublish;
 use crate::{Counter, Poison, PoisonClass, Settle};
 use codec_common::invariant::certain;
+
+/// Bounds the memory of a packet, because a property takes far more of it than its two bytes or more on the wire.
+const MAX_PROPERTIES: usize = 65_535;
 
 impl MqttPacket {
     /// Reads exactly one packet, with its fixed header. The payload is a slice of `packet`.
     ///
-    /// User properties keep their order and repetitions.
+    /// User properties keep their order and repetitions. An invalid Response Topic is kept too: brokers pass it on, so
+    /// closing the connection would only bring the publish again.
     ///
     /// # Errors
     /// - [`MqttPacketError::Malformed`]: MQTT 5 calls the packet malformed or a protocol error.
-    /// - [`MqttPacketError::Poison`]: there are more than 128 user properties, or over 131,072 bytes of topic and
-    ///   properties, or the Response Topic is empty or has a wildcard. Brokers pass such a topic on, so closing the
-    ///   connection would only bring the publish again.
+    /// - [`MqttPacketError::Poison`]: there are more than 65,535 properties.
     pub fn decode(packet: &Bytes) -> Result<Self, MqttPacketError> {
         let parts = scan(packet)?;
         let packet_id = NonZeroU16::new(parts.packet_id);
-        let dropped = |class| {
+        if parts.properties > MAX_PROPERTIES {
+            let class = PoisonClass::UserProperties;
             let poison = Poison { class, settle: Settle::Acked, counter: Counter::MqttIngressPoisonDropped };
-            Err(MqttPacketError::Poison { poison, packet_id })
-        };
-        if let Some(class) = poison(&parts) {
-            return dropped(class);
+            return Err(MqttPacketError::Poison { poison, packet_id });
         }
         let head = certain(packet.get(parts.start..parts.payload));
         let (read, _) = Publish::parse(parts.flags, head.into())
@@ -50,9 +50,6 @@ impl MqttPacket {
         }
         if made.publish.topic.contains(['+', '#']) {
             return Err(malformed(parts.start, "the topic contains a wildcard"));
-        }
-        if !made.publish.response_topic.as_deref().is_none_or(is_response_topic) {
-            return dropped(PoisonClass::ResponseTopic);
         }
         Ok(made)
     }
@@ -79,12 +76,4 @@ impl MqttPacket {
         }
         Ok(())
     }
-}
-
-/// Returns the reason to drop the whole publish, if there is one. Its properties are then not collected.
-fn poison(parts: &Parts) -> Option<PoisonClass> {
-    if parts.too_many {
-        return Some(PoisonClass::UserProperties);
-    }
-    (parts.metadata > MAX_METADATA).then_some(PoisonClass::Metadata)
 }

@@ -1,7 +1,6 @@
 //! Finds the parts of a packet without allocating.
 
 use super::MqttPacketError;
-use crate::mqtt::user::MAX_USER_PROPERTIES;
 use codec_common::invariant::certain;
 
 /// The parts of a packet. Offsets count from its first byte.
@@ -15,10 +14,8 @@ pub(super) struct Parts {
     pub(super) payload: usize,
     /// The Packet Identifier, or 0 if there is none.
     pub(super) packet_id: u16,
-    /// The length of topic and properties.
-    pub(super) metadata: usize,
-    /// Whether there are too many user properties to convert the publish.
-    pub(super) too_many: bool,
+    /// The number of properties.
+    pub(super) properties: usize,
 }
 
 /// A cursor over a packet.
@@ -47,7 +44,7 @@ pub(super) fn scan(packet: &[u8]) -> Result<Parts, MqttPacketError> {
     if length != packet.len().saturating_sub(start) {
         return Err(malformed(1, "the remaining length does not match the packet"));
     }
-    let topic = cursor.run(Text::Yes)?;
+    cursor.run(Text::Yes)?;
     let id_offset = cursor.offset;
     let packet_id = if qos == 0 { 0 } else { cursor.short()? };
     if qos != 0 && packet_id == 0 {
@@ -60,20 +57,12 @@ pub(super) fn scan(packet: &[u8]) -> Result<Parts, MqttPacketError> {
         return Err(malformed(length_offset, "the properties are longer than the packet"));
     }
     let mut inside = Cursor { packet: certain(packet.get(..end)), offset: cursor.offset };
-    let mut users = 0_usize;
-    let mut metadata = topic.saturating_add(properties).saturating_add(13);
+    let mut properties = 0_usize;
     while inside.offset < end {
-        let start = inside.offset;
-        match inside.property()? {
-            Property::User => users = users.saturating_add(1),
-            // gobridge counts five bytes for each, whatever its length.
-            Property::SubscriptionIdentifier => {
-                metadata = metadata.saturating_add(5).saturating_sub(inside.offset.saturating_sub(start));
-            }
-            Property::Other => {}
-        }
+        inside.property()?;
+        properties = properties.saturating_add(1);
     }
-    Ok(Parts { flags, start, payload: end, packet_id, metadata, too_many: users > MAX_USER_PROPERTIES })
+    Ok(Parts { flags, start, payload: end, packet_id, properties })
 }
 
 /// Whether bytes must be text.
@@ -81,13 +70,6 @@ pub(super) fn scan(packet: &[u8]) -> Result<Parts, MqttPacketError> {
 enum Text {
     Yes,
     No,
-}
-
-/// A property, by how it is counted.
-enum Property {
-    User,
-    SubscriptionIdentifier,
-    Other,
 }
 
 impl Cursor<'_> {
@@ -115,8 +97,8 @@ impl Cursor<'_> {
         Err(malformed(start, "a variable byte integer is longer than four bytes"))
     }
 
-    /// Reads a length and skips as many bytes. Returns the length.
-    fn run(&mut self, text: Text) -> Result<usize, MqttPacketError> {
+    /// Reads a length and skips as many bytes.
+    fn run(&mut self, text: Text) -> Result<(), MqttPacketError> {
         let length = usize::from(self.short()?);
         let start = self.offset;
         let end = start.saturating_add(length);
@@ -130,11 +112,11 @@ impl Cursor<'_> {
             }
         }
         self.offset = end;
-        Ok(length)
+        Ok(())
     }
 
     /// Skips a property.
-    fn property(&mut self) -> Result<Property, MqttPacketError> {
+    fn property(&mut self) -> Result<(), MqttPacketError> {
         let start = self.offset;
         let fixed = match self.byte()? {
             0x01 => 1,
@@ -150,19 +132,19 @@ impl Cursor<'_> {
             }
             0x0B => {
                 self.integer()?;
-                return Ok(Property::SubscriptionIdentifier);
+                0
             }
             0x26 => {
                 self.run(Text::Yes)?;
                 self.run(Text::Yes)?;
-                return Ok(Property::User);
+                0
             }
             _ => return Err(malformed(start, "a PUBLISH cannot have this property")),
         };
         for _ in 0..fixed {
             self.byte()?;
         }
-        Ok(Property::Other)
+        Ok(())
     }
 }
 

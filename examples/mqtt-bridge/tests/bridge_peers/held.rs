@@ -4,6 +4,7 @@ use std::time::Duration;
 
 use bmq_codec::AckStatus;
 use bmq_codec::compression::Inflater;
+use bmq_codec::schema::StatusCategory;
 use bmq_codec::session::broker::{BrokerEvent, Input, Output, Settings, Unacknowledged, accept};
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::net::{TcpListener, TcpStream};
@@ -15,6 +16,9 @@ use crate::PATIENCE;
 const SILENCE: Duration = Duration::from_millis(300);
 
 pub struct HeldBroker {
+    listener: TcpListener,
+    /// The reason with which a login is refused, until that has happened.
+    refusal: Option<&'static str>,
     stream: TcpStream,
     input: Input,
     output: Output,
@@ -25,16 +29,30 @@ pub struct HeldBroker {
 impl HeldBroker {
     /// Waits until a client has opened its queue.
     pub async fn accept(listener: TcpListener) -> Self {
+        let mut broker = Self::connected(listener).await;
+        while !broker.is_open {
+            assert!(broker.read(PATIENCE).await, "no queue was opened");
+        }
+        broker
+    }
+
+    /// Closes the connection, and refuses the login on the next one.
+    pub async fn refuse_next_login(self, reason: &'static str) -> Self {
+        drop(self.stream);
+        let mut broker = Self { refusal: Some(reason), ..Self::connected(self.listener).await };
+        while broker.refusal.is_some() {
+            assert!(broker.read(PATIENCE).await, "no login arrived");
+        }
+        broker
+    }
+
+    async fn connected(listener: TcpListener) -> Self {
         let (stream, _) = timeout(PATIENCE, listener.accept()).await.unwrap().unwrap();
         let mut settings = Settings::new([9; 6]);
         // Nothing would answer a heartbeat while the test does other work.
         settings.max_missed_heartbeats = 0;
         let (input, output) = accept(settings, Duration::ZERO);
-        let mut broker = Self { stream, input, output, is_open: false, held: Vec::new() };
-        while !broker.is_open {
-            assert!(broker.read(PATIENCE).await, "no queue was opened");
-        }
-        broker
+        Self { listener, refusal: None, stream, input, output, is_open: false, held: Vec::new() }
     }
 
     /// Waits for all messages that the client sends without an answer. Then answers them, and returns their payloads.
@@ -70,7 +88,13 @@ impl HeldBroker {
         self.input.received(len, Duration::ZERO, &mut self.output);
         while let Some(event) = self.input.next(&mut self.output).unwrap() {
             match event {
-                BrokerEvent::Connect(request, _) => self.output.accept(request),
+                BrokerEvent::Connect(request, _) => match self.refusal.take() {
+                    Some(reason) => {
+                        self.output.refuse(request, StatusCategory::E_REFUSED, reason);
+                        break;
+                    }
+                    None => self.output.accept(request),
+                },
                 BrokerEvent::Open(request, _) => {
                     self.output.accept(request);
                     self.is_open = true;

@@ -26,7 +26,8 @@ async fn publish(port: u16, payloads: &[String]) {
     let (client, mut events) =
         AsyncClient::new(MqttOptions::new("sensor", "127.0.0.1", port), payloads.len());
     let user_properties = vec![("town".into(), "Malmö".into()), ("_odd".into(), "1".into())];
-    let properties = PublishProperties { user_properties, ..Default::default() };
+    let properties =
+        PublishProperties { user_properties, content_type: Some("text/plain".into()), ..Default::default() };
     for payload in payloads {
         client
             .publish_with_properties("t", QoS::AtLeastOnce, false, payload.clone(), properties.clone())
@@ -89,8 +90,7 @@ async fn a_message_that_was_not_stored_survives_the_end_of_the_bridge() {
     let (broker, mut log, bridge) = start(mqtt.port);
     assert_eq!(log.next().unwrap(), "subscribed");
     drop(broker);
-    publish(mqtt.port, &[String::new(), payloads[0].clone()]).await;
-    assert!(log.next().unwrap().starts_with("dropped"), "BlazingMQ has no empty messages");
+    publish(mqtt.port, &payloads[..1]).await;
     assert!(log.any(|line| line.contains("_odd")));
     // This is the time for an early acknowledgement.
     sleep(Duration::from_millis(300)).await;
@@ -108,6 +108,31 @@ async fn a_message_that_was_not_stored_survives_the_end_of_the_bridge() {
             (payload.len(), Some("Malmö".into()))
         );
     }
+}
+
+#[tokio::test]
+#[ignore = "needs Mosquitto: cargo xtask test --only peers"]
+async fn an_empty_message_and_the_content_type_reach_the_queue() {
+    let mqtt = mosquitto::broker();
+    let (broker, mut log, _bridge) = start(mqtt.port);
+    assert_eq!(log.next().unwrap(), "subscribed");
+    let mut consumer = bmq_tokio::connect(broker.bmq_address()).await.unwrap().consumer(URI).await.unwrap();
+    publish(mqtt.port, &[String::new(), "\0".into()]).await;
+    for mark in [Some(true.into()), None] {
+        let message = timeout(PATIENCE, consumer.receive()).await.unwrap().unwrap();
+        assert_eq!((&message.payload()[..], message.property("mqtt.empty-payload")), (&[0][..], mark));
+        assert_eq!(message.property("mqtt.content-type"), Some("text/plain".into()));
+    }
+}
+
+#[tokio::test]
+#[ignore = "needs Mosquitto: cargo xtask test --only peers"]
+async fn the_bridge_says_that_its_login_is_refused() {
+    let mqtt = mosquitto::broker();
+    let (broker, log, _bridge) = start_held(mqtt.port).await;
+    let _refusing = broker.refuse_next_login("not today").await;
+    let mut lines = std::iter::repeat_with(|| log.recv_timeout(PATIENCE).unwrap());
+    assert!(lines.any(|line| line.starts_with("waiting for BlazingMQ") && line.contains("not today")));
 }
 
 /// In a burst, Mosquitto 2.0.11 of Debian 12 exceeds the bridge's window. Version 2.0.20 does not cause this trouble.

@@ -1,7 +1,6 @@
 //! Compares the expected result of a case with the actual one.
 
-use crate::map::shapes::as_rfc3339;
-use bridge_codec::Timestamp;
+use crate::map::shapes::parse_time;
 use serde_json::{Map, Value};
 
 /// Lists of names and values whose order is not significant.
@@ -92,8 +91,7 @@ fn widened(value: &Value) -> Option<(&'static str, &Value)> {
 }
 
 fn is_same_time(expected: &str, actual: &str) -> bool {
-    Timestamp::from_rfc3339(&as_rfc3339(expected))
-        .is_some_and(|time| Timestamp::from_rfc3339(actual) == Some(time))
+    parse_time(expected).is_some_and(|time| parse_time(actual) == Some(time))
 }
 
 fn by_name(items: &[Value]) -> Vec<Value> {

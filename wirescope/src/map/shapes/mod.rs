@@ -12,26 +12,21 @@ pub(super) mod sqs;
 mod typed;
 
 use crate::fields::{FieldError, Fields, bytes};
+use crate::time::parse_instant;
 use bridge_codec::{Failure, Poison, Timestamp};
 use serde_json::{Value, json};
 
 /// Reads a time with a zone.
 pub(super) fn time(value: &Value) -> Result<Timestamp, FieldError> {
-    Timestamp::from_rfc3339(&as_rfc3339(expect_text(value)?)).ok_or_else(|| {
+    parse_time(expect_text(value)?).ok_or_else(|| {
         FieldError::new("", "must be an RFC 3339 time with a zone, such as 2026-01-31T12:00:00Z")
     })
 }
 
-/// Respells a time that has a space for its `T`, or an offset without a colon. Does not check the result.
-pub(super) fn as_rfc3339(text: &str) -> String {
-    let offset_at = text.rfind(['+', '-']).filter(|at| *at > "YYYY-MM-DD".len()).unwrap_or(text.len());
-    let (local, offset) = text.split_at(offset_at);
-    let local = local.trim_end().replace(' ', "T");
-    match offset.split_at_checked("+HH".len()) {
-        Some((hours, "")) => format!("{local}{hours}:00"),
-        Some((hours, minutes)) if !minutes.starts_with(':') => format!("{local}{hours}:{minutes}"),
-        _ => local + offset,
-    }
+/// Parses a time with a zone, and rounds it down to milliseconds.
+pub(super) fn parse_time(text: &str) -> Option<Timestamp> {
+    let (nanos, true) = parse_instant(text)? else { return None };
+    nanos.div_euclid(1_000_000).try_into().ok().map(Timestamp::from_millis)
 }
 
 pub(super) fn show_time(time: Timestamp) -> Value {
