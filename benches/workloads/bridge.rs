@@ -25,7 +25,7 @@ pub fn rows(table: &mut Table) {
     let to_mqtt = MqttSender { default_topic: Some("plant/7/temp".into()), ..MqttSender::default() };
     let mqtt = move || envelope_to_mqtt(black_box(envelope), &to_mqtt, NOW).unwrap().value;
     let sqs = move || envelope_to_sqs(black_box(envelope), &SqsSender::default()).unwrap().value;
-    let amqp = move || envelope_to_amqp(black_box(envelope), &AmqpSender::default()).unwrap().value;
+    let amqp = move || envelope_to_amqp(black_box(envelope), &AmqpSender::default(), NOW).unwrap().value;
     for (name, ours) in [
         ("MQTT", work(1, move || mqtt_to_envelope(mqtt(), &MqttReceiver::default(), NOW, id))),
         ("SQS", work(1, move || sqs_to_envelope(sqs(), &SqsReceiver::default(), NOW, id))),

@@ -75,7 +75,7 @@ proptest! {
 
     #[test]
     fn by_amqp(made in envelope()) {
-        let sent = envelope_to_amqp(&made, &AmqpSender::default()).unwrap().value;
+        let sent = envelope_to_amqp(&made, &AmqpSender::default(), NOW).unwrap().value;
         assert!(sent.application_properties.iter().flatten().all(|(_, value)| is_simple(value)));
         assert!(sent.properties.unwrap().content_type.is_none_or(|symbol| symbol.is_ascii()));
     }

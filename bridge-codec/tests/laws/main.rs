@@ -115,7 +115,7 @@ proptest! {
 
     #[test]
     fn amqp_sends_every_message(made in envelope()) {
-        let sent = envelope_to_amqp(&made, &AmqpSender::default()).unwrap();
+        let sent = envelope_to_amqp(&made, &AmqpSender::default(), NOW).unwrap();
         prop_assert_eq!(sent.value.body, Some(AmqpBody::Data(vec![made.payload.clone()])));
         let properties = sent.value.properties.unwrap();
         prop_assert_eq!(properties.subject.as_deref(), made.subject());
@@ -238,7 +238,7 @@ proptest! {
         prop_assert_eq!(got.as_ref().map(|got| got.payload.to_vec()), payload);
         let Some(got) = got else { return Ok(()) };
         let before = made.properties.unwrap_or_default();
-        let sent = envelope_to_amqp(&got, &AmqpSender::default()).unwrap().value;
+        let sent = envelope_to_amqp(&got, &AmqpSender::default(), NOW).unwrap().value;
         let after = sent.properties.unwrap();
         let subject = before.subject.filter(|subject| !subject.is_empty());
         prop_assert_eq!(after.subject, subject);
@@ -279,7 +279,7 @@ proptest! {
                 let sender = MqttSender { default_topic: Some("t".into()), ..MqttSender::default() };
                 envelope_to_mqtt(&carried.envelope, &sender, NOW).map(|sent| sent.value.payload)
             }
-            _ => envelope_to_amqp(&carried.envelope, &AmqpSender::default()).map(|sent| match sent.value.body {
+            _ => envelope_to_amqp(&carried.envelope, &AmqpSender::default(), NOW).map(|sent| match sent.value.body {
                 Some(AmqpBody::Data(mut sections)) => sections.remove(0),
                 other => panic!("{other:?}"),
             }),

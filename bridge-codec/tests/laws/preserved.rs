@@ -235,7 +235,7 @@ fn send(to: Transport, envelope: &Envelope) -> Result<Mapped<Values>, MapError> 
                 user.chain(named("mqtt", native)).collect()
             })
         }
-        Amqp => read(envelope_to_amqp(envelope, &AmqpSender::default())?, |sent| {
+        Amqp => read(envelope_to_amqp(envelope, &AmqpSender::default(), NOW)?, |sent| {
             let properties = sent.properties.unwrap();
             let correlation = match properties.correlation_id {
                 Some(AmqpId::String(id)) => Some(id),

@@ -104,7 +104,7 @@ proptest! {
         let Mapped { value: got, mut report } = amqp_to_envelope(made, &AmqpReceiver::default(), NOW, new_id).unwrap();
         let has_id = before.message_id.is_some();
         let Ok(carried) = route.carry(got, NOW, new_id) else { return Ok(()) };
-        let sent = envelope_to_amqp(&carried.envelope, &AmqpSender::default()).unwrap();
+        let sent = envelope_to_amqp(&carried.envelope, &AmqpSender::default(), NOW).unwrap();
         report.append(carried.report);
         let after = sent.value.properties.unwrap();
         // An application property with the name of such a header is reported too.
@@ -127,7 +127,7 @@ proptest! {
     #[test]
     fn for_amqp(made in envelope()) {
         let receive = |sent| Some(amqp_to_envelope(sent, &AmqpReceiver::default(), NOW, new_id).unwrap());
-        check_all(&made, |made| envelope_to_amqp(made, &AmqpSender::default()), receive);
+        check_all(&made, |made| envelope_to_amqp(made, &AmqpSender::default(), NOW), receive);
     }
 
     #[test]

@@ -7,7 +7,7 @@ use bridge_codec::{
 };
 
 fn send(envelope: &Envelope) -> Mapped<AmqpMessage> {
-    envelope_to_amqp(envelope, &AmqpSender::default()).unwrap()
+    envelope_to_amqp(envelope, &AmqpSender::default(), NOW).unwrap()
 }
 
 fn properties(headers: &[(&str, HeaderValue)]) -> AmqpProperties {
@@ -86,7 +86,7 @@ fn rejects_an_address_other_than_the_configured_one() {
             configured_address: configured.map(String::from),
             ..AmqpSender::default()
         };
-        let sent = envelope_to_amqp(&envelope(&[]), &sender);
+        let sent = envelope_to_amqp(&envelope(&[]), &sender, NOW);
         assert_eq!(
             sent.map_err(|error| error.code()).err(),
             (!is_sent).then_some(Code::InvalidTopic),
@@ -128,7 +128,7 @@ fn expiry_is_the_absolute_expiry_time() {
 #[test]
 fn durable_is_a_setting_of_the_sender() {
     let header = |durable| {
-        envelope_to_amqp(&envelope(&[]), &AmqpSender { durable, ..AmqpSender::default() })
+        envelope_to_amqp(&envelope(&[]), &AmqpSender { durable, ..AmqpSender::default() }, NOW)
             .unwrap()
             .value
             .header
@@ -175,7 +175,7 @@ fn other_reserved_headers_are_sent_only_if_configured() {
     let made = envelope(&[("x-bridge.session-id", text("s")), ("x-bridge.tenant-id", text("t"))]);
     let count = |unclassified| {
         let sender = AmqpSender { unclassified, ..AmqpSender::default() };
-        envelope_to_amqp(&made, &sender).unwrap().value.application_properties.unwrap().len()
+        envelope_to_amqp(&made, &sender, NOW).unwrap().value.application_properties.unwrap().len()
     };
     assert_eq!((count(Unclassified::Pass), count(Unclassified::Drop)), (2, 1));
 }

@@ -33,7 +33,7 @@ fn to_mqtt(envelope: &Envelope) -> MqttPublish {
 }
 
 fn to_amqp(envelope: &Envelope) -> (AmqpProperties, Vec<(String, AmqpValue)>) {
-    let message = envelope_to_amqp(envelope, &AmqpSender::default()).unwrap().value;
+    let message = envelope_to_amqp(envelope, &AmqpSender::default(), NOW).unwrap().value;
     (message.properties.unwrap(), message.application_properties.unwrap_or_default())
 }
 

@@ -166,7 +166,7 @@ fn sends_mqtt(envelope: &Envelope) {
 }
 
 fn sends_amqp(envelope: &Envelope) {
-    let sent = match envelope_to_amqp(envelope, &AmqpSender::default()) {
+    let sent = match envelope_to_amqp(envelope, &AmqpSender::default(), NOW) {
         Ok(sent) => sent.value,
         Err(error) => return fails(&error),
     };

@@ -29,7 +29,7 @@ fn raw(sections: &AmqpSections) -> Value {
 #[test]
 #[ignore = "needs Qpid Proton: cargo xtask test --only peers"]
 fn proton_receives_our_messages() {
-    let message = envelope_to_amqp(&envelope(), &AmqpSender::default()).unwrap().value;
+    let message = envelope_to_amqp(&envelope(), &AmqpSender::default(), NOW).unwrap().value;
     let sections = AmqpSections {
         message_annotations: Some(vec![(AmqpValue::Symbol("x-opt-hop".into()), AmqpValue::Int(-1))]),
         footer: Some(vec![(AmqpValue::Symbol("x-opt-hash".into()), AmqpValue::Binary(vec![1].into()))]),
@@ -141,7 +141,7 @@ fn reads_messages_from_proton() {
 #[test]
 #[ignore = "needs Qpid Proton: cargo xtask test --only peers"]
 fn proton_reads_awkward_messages() {
-    let sent = awkward_messages(|envelope, _| envelope_to_amqp(envelope, &AmqpSender::default()));
+    let sent = awkward_messages(|envelope, _| envelope_to_amqp(envelope, &AmqpSender::default(), NOW));
     let got = through_proton(&sent.iter().map(|message| raw(&message.clone().into())).collect::<Vec<_>>());
     for (sent, got) in sent.iter().zip(got) {
         assert_eq!(got.get("error"), None);

@@ -157,11 +157,11 @@ fn a_bridged_amqp_1_0_message_expires() {
     let original = AmqpMessage { header, ..AmqpMessage::default() };
     let received =
         Rules::Gobridge.amqp_to_envelope(original, &AmqpReceiver::default(), NOW, new_id).unwrap().value;
-    let passed_on = envelope_to_amqp(&received, &AmqpSender::default()).unwrap().value;
+    let passed_on = envelope_to_amqp(&received, &AmqpSender::default(), NOW).unwrap().value;
     let publish = MqttPublish { message_expiry_interval: Some(1), ..MqttPublish::default() };
     let received = mqtt_to_envelope(publish, &Default::default(), NOW, new_id).unwrap().value;
-    let carried = Route::default().carry(received, NOW.plus_millis(800), new_id).unwrap().envelope;
-    let remaining = envelope_to_amqp(&carried, &AmqpSender::default()).unwrap().value;
+    let carried = Route::default().carry(received, NOW, new_id).unwrap().envelope;
+    let remaining = envelope_to_amqp(&carried, &AmqpSender::default(), NOW.plus_millis(800)).unwrap().value;
     let without_ttl = AmqpMessage { header: None, ..passed_on.clone() };
     let queues = ["passed-on", "remaining", "without-ttl"];
     let mut steps = Vec::new();
