@@ -100,7 +100,8 @@ fn receive(from: Transport, wish: &Wish) -> (Mapped<Envelope>, Values) {
         headers.sort_by(|(one, _), (other, _)| one.cmp(other));
         headers.dedup_by(|(one, _), (other, _)| one == other);
     }
-    if !matches!(from, Amqp091 | Asb) {
+    // The other transports have no bytes, or their receiver converts them to text.
+    if !matches!(from, Sqs | Amqp091 | Asb | Bmq) {
         headers.retain(|(_, value)| !matches!(value, AmqpValue::Binary(_)));
     }
     let mut set = texts(&headers);
@@ -116,7 +117,10 @@ fn receive(from: Transport, wish: &Wish) -> (Mapped<Envelope>, Values) {
     ];
     let received = match from {
         Sqs => {
-            let attributes = as_text.map(|(name, text)| (name, SqsAttribute::string(text))).collect();
+            let attribute = |text: String| {
+                if text == BYTES { SqsAttribute::binary(vec![0, 255]) } else { SqsAttribute::string(text) }
+            };
+            let attributes = as_text.map(|(name, text)| (name, attribute(text))).collect();
             let message = SqsMessage { body: "p".into(), attributes, ..SqsMessage::default() };
             sqs_to_envelope(message, &SqsReceiver::default(), NOW, new_id)
         }
@@ -193,8 +197,14 @@ fn receive(from: Transport, wish: &Wish) -> (Mapped<Envelope>, Values) {
             ..FilaDelivery::default()
         }),
         Bmq => {
-            let properties =
-                as_text.map(|(name, text)| (name.into(), BmqValue::String(text.into()))).collect();
+            let value = |text: String| {
+                if text == BYTES {
+                    BmqValue::Binary(vec![0, 255].into())
+                } else {
+                    BmqValue::String(text.into())
+                }
+            };
+            let properties = as_text.map(|(name, text)| (name.into(), value(text))).collect();
             let message = BmqMessage { guid: Some([1; 16]), properties, payload: "p".into(), queue: None };
             bmq_to_envelope(message, NOW, new_id)
         }
@@ -310,21 +320,19 @@ fn has_no_room(to: Transport, name: &str, text: &str, set: &Values, sent: &Value
         };
         sent.len() == places && sent.iter().all(|(other, _)| matters(other))
     };
-    let is_over_63_bits = text.parse::<u64>().is_ok() && text.parse::<i64>().is_err();
     match to {
         Sqs => name.contains(' ') || text.is_empty() || text.contains('\u{FFFF}') || is_full(10),
         Mqtt => text == BYTES || text.contains(['\n', '\u{FFFF}']),
-        Amqp => false,
-        Amqp091 => is_over_63_bits,
+        Amqp | Amqp091 => false,
         Asb | Fila | Mx => text == BYTES,
-        Bmq => is_over_63_bits || is_full(255),
+        Bmq => is_full(255),
     }
 }
 
-fn check(from: Transport, to: Transport, wish: &Wish) {
+fn check(from: Transport, to: Transport, wish: &Wish, rules: Rules) {
     let (Mapped { value: envelope, mut report }, set) = receive(from, wish);
     let carried = Route::default().carry(envelope, NOW, new_id).unwrap();
-    let sent = send(to, &carried.envelope).unwrap();
+    let sent = send(to, &carried.envelope.with_rules(rules)).unwrap();
     report.append(carried.report);
     report.append(sent.report);
     let mut unmatched = sent.value.clone();
@@ -347,6 +355,19 @@ fn check(from: Transport, to: Transport, wish: &Wish) {
     assert_eq!(wrong, None, "{from:?} to {to:?}: the report names a value that has arrived");
 }
 
+#[test]
+#[should_panic(expected = r#"Asb to Mqtt: h = "7" has room"#)]
+fn the_check_notices_a_loss_of_gobridge() {
+    let wish = Wish {
+        headers: vec![("h".into(), AmqpValue::Long(7))],
+        content_type: "text/csv".into(),
+        correlation: "c".into(),
+        reply_to: "back".into(),
+        priority: 5,
+    };
+    check(Asb, Mqtt, &wish, Rules::Gobridge);
+}
+
 proptest! {
     #![proptest_config(ProptestConfig::with_cases(40))]
 
@@ -354,7 +375,7 @@ proptest! {
     fn between_all_pairs_of_transports(wish in wish()) {
         for from in TRANSPORTS {
             for to in TRANSPORTS {
-                check(from, to, &wish);
+                check(from, to, &wish, Rules::Preserve);
             }
         }
     }

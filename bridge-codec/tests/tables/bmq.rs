@@ -146,14 +146,15 @@ fn other_headers_are_properties_by_type() {
         ("b", BmqValue::Bool(false)),
         ("i", BmqValue::Int64(-1)),
         ("u", BmqValue::Int64(5)),
+        ("large", string("18446744073709551615")),
         ("f", string("0.5")),
         ("at", string("2026-03-01T12:00:00Z")),
         ("x", BmqValue::Binary(vec![1].into())),
     ] {
         assert_eq!(property(&sent.value, name), Some(value), "{name}");
     }
-    assert_eq!(sent.value.properties.len(), 8);
-    assert_eq!(sent.report.lost().len(), 6);
+    assert_eq!(sent.value.properties.len(), 9);
+    assert_eq!(sent.report.lost().len(), 5);
 }
 
 #[test]
