@@ -108,11 +108,11 @@ for (const [name, count, length] of BATCHES) {
   const messages = batch(count, length, (id, payload, index) => {
     return { message_id: id, queue: "orders", headers: headersOf(index), payload, fairness_key: "acme", ...counts, ...times };
   });
-  decodeRow(`fila decode Delivery, ${name}`, "fila", fila, { type: "Delivery", request_id: 5, messages }, (all) => all);
+  decodeRow(`fila decode Delivery, ${name}`, "fila", fila, { type: "Delivery", layout: "specified", request_id: 5, messages }, (all) => all);
 }
 for (const [name, count, length] of BATCHES) {
   const messages = batch(count, length, (_, payload, index) => ({ queue: "orders", headers: headersOf(index), payload }));
-  encodeRow(`fila encode Enqueue, ${name}`, "fila", fila, { type: "Enqueue", request_id: 5, messages });
+  encodeRow(`fila encode Enqueue, ${name}`, "fila", fila, { type: "Enqueue", layout: "specified", request_id: 5, messages });
 }
 const BODIES = [
   ["100 B of text", "x".repeat(100)],

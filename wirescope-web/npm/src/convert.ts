@@ -62,7 +62,7 @@ export function convertForLine(value: unknown, shape: Shape, at: Step): unknown 
 
 /**
  * Returns the JSON text of a message, or throws an error that names the member. The codecs check the rest.
- * `complete` may add defaults to the copy.
+ * `complete` may check the copy, and add defaults to it.
  */
 export function messageText(value: unknown, shape: Members, at: Step, complete?: (copy: Record<string, unknown>) => void): string {
   const walk = { isLine: false, isPlain: true };

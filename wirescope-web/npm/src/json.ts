@@ -12,8 +12,11 @@ export type Json = null | boolean | number | bigint | string | Json[] | { [name:
 /** A JSON object. */
 export type JsonObject = { [name: string]: Json };
 
-/** Finds texts that may contain an integer that a number cannot represent. */
-const LONG_DIGITS = /\d{16}/;
+/**
+ * Finds 16 digits that start neither a fraction nor a string, and so may be an integer that a number cannot represent.
+ * V8 searches up to 20 times as long for `\d{16}`.
+ */
+const LONG_DIGITS = /* @__PURE__ */ new RegExp(`[^\\d."]${"\\d".repeat(16)}`);
 
 /** Finds the start of a string or a number. */
 const START = /["\d-]/g;
@@ -22,8 +25,17 @@ const NUMBER = /-?\d+(?:\.\d+)?(?:[eE][+-]?\d+)?/y;
 
 /** Parses JSON text. */
 export function parse(text: string): Json {
+  return parseWith(text, (digits) => Number.isSafeInteger(Number(digits)));
+}
+
+/** Parses JSON text. An integer is a bigint only if a number would be written with other digits, so never in a text from JavaScript. */
+export function parseKeepingDigits(text: string): Json {
+  return parseWith(text, (digits) => digits.length < 16 || String(Number(digits)) === digits);
+}
+
+function parseWith(text: string, isNumber: (digits: string) => boolean): Json {
   const value = JSON.parse(text) as Json;
-  const quoted = LONG_DIGITS.test(text) ? quoteIntegers(text) : undefined;
+  const quoted = typeof value === "number" || LONG_DIGITS.test(text) ? quoteIntegers(text, isNumber) : undefined;
   return quoted === undefined ? value : withBigints(value, JSON.parse(quoted) as Json);
 }
 
@@ -58,8 +70,8 @@ function withDigits(this: object): unknown {
   return Object.fromEntries(Object.entries(this).map(([name, value]) => [name, digits(value)]));
 }
 
-/** Puts each integer that a number cannot represent in quotes. Returns undefined if there is none. */
-function quoteIntegers(text: string): string | undefined {
+/** Puts each integer that must not be a number in quotes. Returns undefined if there is none. */
+function quoteIntegers(text: string, isNumber: (digits: string) => boolean): string | undefined {
   const pieces = [];
   let copied = 0;
   let at = 0;
@@ -74,7 +86,7 @@ function quoteIntegers(text: string): string | undefined {
     NUMBER.lastIndex = start;
     const token = NUMBER.exec(text)?.[0] ?? "";
     at = start + Math.max(1, token.length);
-    if (token === "" || /[.eE]/.test(token) || Number.isSafeInteger(Number(token))) continue;
+    if (token === "" || /[.eE]/.test(token) || isNumber(token)) continue;
     pieces.push(text.slice(copied, start), `"${token}"`);
     copied = at;
   }

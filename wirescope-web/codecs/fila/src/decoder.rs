@@ -37,6 +37,9 @@ impl Kept {
     }
 }
 
+/// The index of the layout that applies until a stream has shown its own: that of real servers.
+const DEPLOYED: usize = 1;
+
 /// Decodes the frames of one call.
 pub(crate) struct Decoder {
     /// The index of the layout, if it is known.
@@ -56,17 +59,19 @@ impl Decode for Decoder {
     type Header = Fila;
 
     fn frame(&mut self, frame: Frame<'_>, tape: &mut Tape) {
-        self.reassembler.set_layout(Layout::ALL[self.layout.unwrap_or(0)]);
+        self.reassembler.set_layout(Layout::ALL[self.layout.unwrap_or(DEPLOYED)]);
         let operation = match self.reassembler.push(frame) {
             Ok(Some(operation)) => operation,
             Ok(None) => return,
             Err(error) => return tape.fault(&fault(&error)),
         };
         let opcode = operation.opcode();
-        if self.layout.is_none() {
-            self.layout = detect(opcode, operation.body());
+        let shown = self.layout.or_else(|| detect(opcode, operation.body()));
+        let index = shown.unwrap_or(DEPLOYED);
+        // Deployed servers also accept the specified `Handshake`. The client then continues in their layout.
+        if opcode != Opcode::HANDSHAKE || index == DEPLOYED {
+            self.layout = shown;
         }
-        let index = self.layout.unwrap_or(0);
         tape.attempt(|tape| {
             tape.put([ITEM, index as u32, opcode.0.into(), operation.request_id().0]);
             if let Some(row) = Layout::ALL[index].info(opcode) {
@@ -108,10 +113,8 @@ impl Decode for Decoder {
 #[cold]
 fn detect(opcode: Opcode, body: &[u8]) -> Option<usize> {
     let mut fitting = Layout::ALL.iter().enumerate().filter(|(_, layout)| layout.fits(opcode, body));
-    let (index, layout) = fitting.next()?;
-    // Deployed servers also accept the specified `Handshake`. The client then continues in their layout.
-    let is_proof = opcode != Opcode::HANDSHAKE || *layout != Layout::SPECIFIED;
-    (is_proof && fitting.next().is_none()).then_some(index)
+    let (index, _) = fitting.next()?;
+    fitting.next().is_none().then_some(index)
 }
 
 fn fault(error: &ReassemblyError) -> Fault {

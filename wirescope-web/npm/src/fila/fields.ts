@@ -74,7 +74,7 @@ export function entriesIn(map: unknown): unknown {
 export function onlyIn(layout: string, value: unknown, at: Step): void {
   if (value === undefined || value === null || value === "" || value === false || value === 0 || value === 0n) return;
   if (Array.isArray(value) ? value.length === 0 : isBytes(value) && value.byteLength === 0) return;
-  throw new MemberError(at, `only the ${layout} layout can carry this member; leave it out`);
+  throw new MemberError(at, `only the ${layout} layout can carry this member; leave it out, or set \`layout\``);
 }
 
 export function pairIn(pair: unknown, at: Step): readonly unknown[] {

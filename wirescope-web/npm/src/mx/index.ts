@@ -9,13 +9,14 @@ import type { Tape } from "../direct/tape.js";
 import type { Decoder, Limits, Malformed, OwnBytes, Source } from "../direct/types.js";
 import { Writer } from "../direct/writer.js";
 import { VERSION, type CommandName, type ErrorCode, type EventName } from "../generated/mx-names.js";
+import { parseKeepingDigits } from "../json.js";
 import { loader } from "../source.js";
 
 export type * from "../direct/types.js";
 export type { CommandName, ErrorCode, EventName };
 
-/** A JSON value as `JSON.parse` returns it. Like the broker, that rounds integers beyond 2^53. */
-export type Json = null | boolean | number | string | Json[] | JsonObject;
+/** A JSON value. An integer is a bigint if a number would change its digits. */
+export type Json = null | boolean | number | bigint | string | Json[] | JsonObject;
 
 /** A JSON object. */
 export type JsonObject = { [name: string]: Json };
@@ -81,7 +82,7 @@ class MessageDecoder extends StreamDecoder<Frame> {
   }
 
   protected read(tape: Tape, frames: Frame[]): void {
-    frames.push(JSON.parse(tape.text()) as Frame);
+    frames.push(parseKeepingDigits(tape.text()) as Frame);
   }
 }
 

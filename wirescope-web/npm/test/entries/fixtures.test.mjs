@@ -73,6 +73,33 @@ function found(frames) {
   });
 }
 
+/** Rounds bigints, as `JSON.parse` does. */
+function rounded(value) {
+  if (Array.isArray(value)) return value.map(rounded);
+  if (typeof value !== "object" || value === null) return typeof value === "bigint" ? Number(value) : value;
+  return Object.fromEntries(Object.entries(value).map(([name, member]) => [name, rounded(member)]));
+}
+
+/** Sets the layout that a Fila stream ends with. Until a stream shows its layout, the entry and the inspector assume different ones. */
+function withLayout(stream) {
+  if (stream.protocol !== "fila") return stream;
+  const isDeployed = inspector.fila.decode(stream.bytes).some(({ layout }) => layout === "deployed");
+  return { ...stream, options: { layout: isDeployed ? "deployed" : "specified" } };
+}
+
+/** Returns the bytes of a BlazingMQ line with the schema ids that the entry writes. */
+function withoutSchemas(line, bytes) {
+  if (!line.message.messages?.some(({ schemaId }) => schemaId > 1)) return bytes;
+  const messages = line.message.messages.map((message) => ({ ...message, schemaId: Math.min(message.schemaId, 1) }));
+  return inspector.bmq.encode({ ...line, message: { messages } });
+}
+
+/** Returns true if the official BlazingMQ broker would ignore an expression of a frame. */
+function hasIgnoredExpression({ control }) {
+  const subscriptions = control?.configureStream?.streamParameters.subscriptions ?? [];
+  return subscriptions.some(({ expression }) => expression.text !== "" && expression.version !== "E_VERSION_1");
+}
+
 /** Returns true if Fila's specification forbids the request id of a frame. The deployed layout has no rules. */
 function hasForbiddenId({ type, layout, request_id: id }) {
   if (layout !== "specified" || typeof type === "number" || type === "Error" || type === "Disconnect") return false;
@@ -83,13 +110,13 @@ function hasForbiddenId({ type, layout, request_id: id }) {
 for (const protocol of ["bmq", "fila", "mx"]) {
   const codec = await (await import(`broker-codecs/${protocol}`)).load();
   const own = streams.filter((stream) => stream.protocol === protocol);
-  const comparable = (frames) => (protocol === "mx" ? frames : normal(plain(frames)));
+  const comparable = (frames) => (protocol === "mx" ? rounded(frames) : normal(plain(frames)));
   // The comparisons are recursive, and slow for long streams.
   const isModest = ({ bytes }) => bytes.length < 100_000 && !bytes.includes("[".repeat(500));
 
   test(`${protocol}: frames and errors are those of the inspector`, () => {
     assert.ok(own.length > 50, `${own.length} streams`);
-    for (const stream of own) {
+    for (const stream of own.map(withLayout)) {
       const [frames, lines] = [found(decode(codec, stream.bytes, stream.options)), expected(stream)];
       if (isModest(stream) || protocol !== "mx") assert.deepEqual(comparable(frames), comparable(lines), stream.name);
       else assert.deepEqual(frames.map(({ type }) => type), lines.map(({ type }) => type), stream.name);
@@ -117,11 +144,31 @@ for (const protocol of ["bmq", "fila", "mx"]) {
           assert.throws(() => codec.encode(frame), /request_id/, name);
           continue;
         }
+        if (hasIgnoredExpression(frame)) {
+          // Only the generator writes these, and no recorded client.
+          assert.equal(name, "released/bmq");
+          assert.throws(() => codec.encode(frame), /E_VERSION_1/, name);
+          continue;
+        }
         assert.equal(fault, undefined, name);
-        assert.equal(plain(codec.encode(frame, options)), plain(original), `${name} at ${line.offset}`);
+        assert.equal(plain(codec.encode(frame, options)), plain(protocol === "bmq" ? withoutSchemas(line, original) : original), `${name} at ${line.offset}`);
         count++;
       }
     }
     assert.ok(count > 25, `${count} frames`);
   });
 }
+
+test("fila: a stream from its handshake on needs no layout", async () => {
+  const fila = await (await import("broker-codecs/fila")).load();
+  let count = 0;
+  for (const { name, bytes, options } of streams.filter(({ protocol }) => protocol === "fila").map(withLayout)) {
+    const [first, ...rest] = decode(fila, bytes, options);
+    if (!/^Handshake/.test(first?.type) || rest.length === 0) continue;
+    // A message that both layouts share may have either name.
+    const unnamed = (frames) => frames.map((frame) => ({ ...frame, layout: undefined }));
+    assert.deepEqual(unnamed(decode(fila, bytes).slice(1)), unnamed(rest), name);
+    count++;
+  }
+  assert.ok(count > 3, `${count} streams`);
+});

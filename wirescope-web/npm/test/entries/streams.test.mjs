@@ -127,6 +127,15 @@ test("Fila joins any number of frames, up to any maxMessage", async () => {
   assert.deepEqual(read(frames(130 << 20, 1 << 20), { maxMessage: 131 << 20 }), ["Enqueue"]);
 });
 
+test("the unfinished messages of a Fila decoder have at most twice maxMessage", () => {
+  const decoder = fila.decoder({ maxMessage: 4000 });
+  const begin = (request_id) => {
+    const frames = fila.encode({ type: "Enqueue", request_id, messages: [{ queue: "q", payload: filled(3900, 0) }] }, { maxFrame: 3900 });
+    return decoder.feed(frames.subarray(0, 3904)).map((frame) => frame.error.reason);
+  };
+  assert.deepEqual([1, 2, 3].map(begin), [[], [], ["buffer_full"]]);
+});
+
 test("chunks can be any bytes, and nothing else", () => {
   const event = push({ payload: filled(4, 1) });
   const shared = new Uint8Array(new SharedArrayBuffer(event.length));

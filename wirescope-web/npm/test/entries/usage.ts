@@ -20,7 +20,7 @@ const enqueue = fila.encode({ type: "Enqueue", request_id: 1, messages: [{ queue
 const heartbeat = mx.encode({ type: "COMMAND", command: "HEARTBEAT", requestId: "1", payload: {} });
 
 export const seen: unknown[] = [inspector.bmq.decode(confirm ?? payload)[0]?.type];
-for (const frame of fila.decoder({ layout: "specified" }).feed(enqueue)) {
+for (const frame of fila.decoder({ layout: "deployed" }).feed(enqueue)) {
   if (frame.type === "Enqueue") seen.push(frame.messages[0]?.queue.toUpperCase());
   if (frame.type !== "malformed") fila.encode(frame);
 }
@@ -35,7 +35,7 @@ export function wrong(): void {
   // @ts-expect-error: the member is `uri`
   bmq.encode({ type: "CONTROL", control: { rId: 1, openQueue: { handleParameters: { url: "bmq://a/b" } } } });
   // @ts-expect-error: the deployed layout has no such message
-  fila.encode({ type: "Credit", layout: "deployed", request_id: 1, additional_credit: 1 });
+  fila.encode({ type: "Credit", request_id: 1, additional_credit: 1 });
   // @ts-expect-error: a command has a request id
   mx.encode({ type: "COMMAND", command: "ACK", payload: {} });
 }

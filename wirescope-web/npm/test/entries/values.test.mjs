@@ -16,7 +16,7 @@ const GUID = "40000000000000711162E23AD5B4A14A";
 const payload = Uint8Array.of(1, 2, 3, 4);
 
 const put = (more, options) => bmq.encode({ type: "PUT", messages: [{ queueId: 1, guid: GUID, payload, ...more }] }, options);
-const enqueue = (more) => fila.encode({ type: "Enqueue", request_id: 1, messages: [{ queue: "orders", payload, ...more }] });
+const enqueue = (more) => fila.encode({ type: "Enqueue", layout: "specified", request_id: 1, messages: [{ queue: "orders", payload, ...more }] });
 const control = (control) => bmq.encode({ type: "CONTROL", control });
 const publish = (message) => mx.encode({ type: "COMMAND", command: "PUBLISH", requestId: "1", payload: { message } });
 const property = (type, value) => put({ properties: [{ name: "p", type, value }] });
@@ -81,8 +81,8 @@ test("wrong values are refused with their member", () => {
     [() => enqueue({ headers: new Set() }), /headers: must be an array, not Set/],
     [() => enqueue({ delayMs: 5 }), /did you mean delay_ms/],
     [() => fila.encode({ type: "Ping", requestId: 1 }), /did you mean request_id/],
-    [() => fila.encode({ type: "Handshake", request_id: 1, protocol_version: 1, client_capabilities: 0 }), /must be 0 for a handshake/],
-    [() => fila.encode({ type: "Credit", layout: "deployed", request_id: 1 }), /type: .* deployed layout/],
+    [() => fila.encode({ type: "Handshake", layout: "specified", request_id: 1, protocol_version: 1, client_capabilities: 0 }), /must be 0 for a handshake/],
+    [() => fila.encode({ type: "Credit", request_id: 1 }), /type: .* deployed layout/],
     [() => publish(Buffer.from("hi")), /^payload.message: JSON has no bytes/],
     [() => publish([new Map()]), /^payload.message\[0\]: must be JSON, not Map/],
     [() => publish(NaN), /^payload.message: NaN is not JSON/],
@@ -213,8 +213,52 @@ test("a number beyond 2^53 in a control message keeps its exact value, and other
   assert.deepEqual(inspector.fila.encode({ ...head, message }), fila.encode({ ...head, ...message }));
 });
 
+test("Fila's codec means the deployed layout by default, and a line the specified one", () => {
+  const message = { key_id: "k", permissions: [{ kind: "produce", pattern: "*" }] };
+  const head = { type: "SetAcl", request_id: 1 };
+  const [deployed, specified] = ["deployed", "specified"].map((layout) => fila.encode({ ...head, ...message, layout }));
+  assert.notDeepEqual(deployed, specified);
+  assert.deepEqual(fila.encode({ ...head, ...message }), deployed);
+  assert.deepEqual(inspector.fila.encode({ ...head, message }), specified);
+
+  const ping = fila.encode({ type: "Ping", request_id: 1 });
+  const hello = fila.encode({ type: "Handshake", layout: "specified", request_id: 0, protocol_version: 1, client_capabilities: 1 });
+  const layouts = (...frames) => decode(fila, Buffer.concat(frames)).map(({ layout }) => layout);
+  assert.deepEqual(layouts(ping, specified, ping), ["deployed", "specified", "specified"]);
+  assert.deepEqual(layouts(hello, ping, deployed), ["specified", "deployed", "deployed"]);
+});
+
+test("a received schema id is not passed on, except by the inspector", () => {
+  const properties = [{ name: "p", type: "INT32", value: 1 }];
+  assert.deepEqual([0, 1, 2, 65_535].map((schemaId) => first(bmq, put({ properties, schemaId })).messages[0].schemaId), [0, 1, 1, 1]);
+  const received = put({ properties }).with(41, 6);
+  assert.equal(first(bmq, received).messages[0].schemaId, 6);
+  assert.deepEqual(bmq.encode(first(bmq, received)), put({ properties }));
+  assert.deepEqual(inspector.bmq.encode(inspector.bmq.decode(received)), received);
+});
+
+test("an expression needs its version, unless it is empty", () => {
+  const configure = (expression) => control({ rId: 1, configureStream: { streamParameters: { subscriptions: [{}, { expression }] } } });
+  const message = /^control.configureStream.streamParameters.subscriptions\[1\].expression.version: must be "E_VERSION_1"/;
+  for (const version of [undefined, "E_UNDEFINED", 0]) {
+    for (const text of ["x > 1", Buffer.from("x > 1")]) assert.throws(() => configure({ version, text }), { name: "TypeError", message });
+    for (const text of ["", new Uint8Array(), undefined]) assert.deepEqual(configure({ version, text }), configure({}));
+  }
+  assert.deepEqual(configure({ version: 1, text: "x > 1" }), configure({ version: "E_VERSION_1", text: "x > 1" }));
+});
+
+test("MessageX keeps the digits of integers, and has bigints only where a number would change them", () => {
+  const changed = [1541815603606036481n, -9007199254740993n, 2n ** 60n, 10n ** 21n, 10n ** 400n];
+  const kept = [1541815603606036500, 2 ** 53, -(2 ** 60), 1e21, 0.1234567890123456, 7, "1541815603606036481"];
+  const bytes = publish({ changed, kept });
+  assert.deepEqual(first(mx, bytes).payload.message, { changed, kept });
+  assert.deepEqual(mx.encode(first(mx, bytes)), bytes);
+  assert.equal(JSON.stringify(first(mx, publish(kept))), Buffer.from(publish(kept)).toString("utf8", 4));
+  assert.equal(JSON.stringify(first(mx, publish(changed[0])).payload), '{"message":"1541815603606036481"}');
+});
+
 test("a Fila member of the other layout must be empty", () => {
-  const deployed = (more) => fila.encode({ type: "Enqueue", layout: "deployed", request_id: 1, messages: [{ queue: "q", payload, ...more }] });
+  const deployed = (more) => fila.encode({ type: "Enqueue", request_id: 1, messages: [{ queue: "q", payload, ...more }] });
   assert.deepEqual(deployed({ delay_ms: 0, weight: null, fairness_key: "", idempotency_key: undefined, note: 1 }), deployed());
   assert.throws(() => deployed({ delay_ms: 60_000 }), /^TypeError: messages\[0\].delay_ms: only the specified layout/);
   const create = (more) => fila.encode({ type: "CreateQueue", layout: "deployed", request_id: 1, name: "q", visibility_timeout_ms: 1, ...more });
@@ -263,7 +307,7 @@ test("compressed messages are zlib streams, and the inspector reads them in both
 });
 
 test("Fila splits a message that is longer than the peer accepts", () => {
-  const frame = { type: "Enqueue", request_id: 1, messages: [{ queue: "orders", payload: new Uint8Array(200).fill(7) }] };
+  const frame = { type: "Enqueue", layout: "specified", request_id: 1, messages: [{ queue: "orders", payload: new Uint8Array(200).fill(7) }] };
   const lines = inspector.fila.decode(fila.encode(frame, { maxFrame: 64 }));
   assert.deepEqual(lines.map(({ length }) => length), [68, 68, 68, 58]);
   assert.deepEqual(lines.at(-1).message, inspector.fila.decode(fila.encode(frame))[0].message);
