@@ -122,8 +122,12 @@ impl Files {
                 Reader::Dump(Box::new(Dump::new(self.direction, chosen.is_some())))
             }
             Ok(_) => self.raw(cx),
-            // The user expects a stream, which may begin with any bytes.
-            Err(why) if cx.options.protocol.is_some() || cx.options.resync || cx.options.from_offset > 0 => {
+            // The user expects a stream, which may begin with any bytes. But an archive would give plausible, wrong frames.
+            Err(why)
+                if cx.options.from_offset > 0
+                    || (cx.options.protocol.is_some() || cx.options.resync)
+                        && format::other_kind(&head).is_none() =>
+            {
                 self.note(NoteKind::Format, &why, cx);
                 self.raw(cx)
             }

@@ -7,6 +7,9 @@ use crate::{Format, Options};
 /// The number of bytes that show whether an input is text.
 const ENOUGH: usize = 1024;
 
+/// The number of bytes of text that are searched for a dump, if they may also be the payload of a frame.
+const MAX_PREAMBLE: usize = 1 << 20;
+
 const PCAPNG: [u8; 4] = [0x0A, 0x0D, 0x0D, 0x0A];
 
 /// The first bytes of a pcap file in both byte orders: for microseconds, for nanoseconds, and for a variant
@@ -24,6 +27,14 @@ const PACKED: [(usize, &[u8], &str); 9] = [
     (0, b"\x1F\x8B\x08", "compressed with gzip"),
     (0, b"\x28\xB5\x2F\xFD", "compressed with zstd"),
     (0, b"\x50\x2A\x4D\x18", "compressed with pzstd"),
+];
+
+/// Files that people attach next to a capture: their magic bytes, and their name.
+const UNRELATED: [(&[u8], &str); 4] = [
+    (b"\x89PNG\r\n", "a picture (PNG)"),
+    (b"\xFF\xD8\xFF", "a picture (JPEG)"),
+    (b"GIF8", "a picture (GIF)"),
+    (b"%PDF-", "a PDF document"),
 ];
 
 /// Captures that Wireshark can convert: their magic bytes, and the program that writes them.
@@ -47,6 +58,33 @@ pub(super) fn capture(head: &[u8]) -> Option<Format> {
     if magic == PCAPNG { Some(Format::PcapNg) } else { is_pcap.then_some(Format::Pcap) }
 }
 
+/// Returns the format of a file from its first 1,024 bytes, or from all bytes of a shorter one.
+///
+/// Any text counts as [`Format::HexDump`]. A [`Session`](crate::Session) reports at its end if it has no known form.
+///
+/// ```
+/// assert_eq!(wirescope::identify(b"PK\x03\x04\0\0").unwrap_err(), "the input is a zip archive; unpack it first");
+/// ```
+///
+/// # Errors
+/// If the file is of a known kind that cannot be read. The text says what it is, as the note of a session does.
+pub fn identify(head: &[u8]) -> Result<Format, String> {
+    detect(head, &Options::default(), true).unwrap_or(Ok(Format::Raw))
+}
+
+/// Describes a file that has the magic bytes of another format.
+pub(super) fn other_kind(head: &[u8]) -> Option<String> {
+    let is_at = |at: usize, magic| head.get(at..).is_some_and(|rest: &[u8]| rest.starts_with(magic));
+    if let Some((.., name)) = PACKED.iter().find(|(at, magic, _)| is_at(*at, magic)) {
+        return Some(format!("the input is {name}; unpack it first"));
+    }
+    if let Some((_, name)) = FOREIGN.iter().find(|(magic, _)| is_at(0, magic)) {
+        return Some(format!("the input is a capture of {name}; convert it with `editcap -F pcapng IN OUT`"));
+    }
+    let (_, name) = UNRELATED.iter().find(|(magic, _)| is_at(0, magic))?;
+    Some(format!("the input is {name}, not a capture"))
+}
+
 /// Returns the format of an input that starts with `head`, or why it cannot be read. Returns `None` if more bytes are
 /// needed. With `end`, there are no more.
 pub(super) fn detect(head: &[u8], options: &Options, end: bool) -> Option<Result<Format, String>> {
@@ -59,6 +97,7 @@ pub(super) fn detect(head: &[u8], options: &Options, end: bool) -> Option<Result
     if encoding::is_utf16(head) {
         return Some(Err(encoding::NO_MARK.into()));
     }
+    let all = head;
     let (head, is_enough) = (&head[..head.len().min(ENOUGH)], end || head.len() >= ENOUGH);
     let text = Normalizer::default().feed(head, false);
     let text = if head.len() < encoding::HEAD { head } else { &text };
@@ -72,15 +111,8 @@ pub(super) fn detect(head: &[u8], options: &Options, end: bool) -> Option<Result
     } else if !is_enough {
         return None;
     }
-    if let Some((.., name)) =
-        PACKED.iter().find(|(at, magic, _)| head.get(*at..).is_some_and(|rest| rest.starts_with(magic)))
-    {
-        return Some(Err(format!("the input is {name}; unpack it first")));
-    }
-    if let Some((_, name)) = FOREIGN.iter().find(|(magic, _)| head.starts_with(magic)) {
-        return Some(Err(format!(
-            "the input is a capture of {name}; convert it with `editcap -F pcapng IN OUT`"
-        )));
+    if let Some(kind) = other_kind(head) {
+        return Some(Err(kind));
     }
     // Without a byte order mark, the version of pcap follows a magic number that has grown.
     let has_grown =
@@ -102,13 +134,20 @@ pub(super) fn detect(head: &[u8], options: &Options, end: bool) -> Option<Result
             capture again without a terminal (no -t for docker, kubectl or ssh) and without 2>&1"
             .into()));
     }
-    // With these options, a stream may begin inside a payload of text.
-    let may_be_payload = options.resync || options.from_offset > 0;
-    Some(Ok(if is_text(text) && (!may_be_payload || dump::has_bytes(text)) {
-        Format::HexDump
-    } else {
-        Format::Raw
-    }))
+    if !is_text(text) {
+        return Some(Ok(Format::Raw));
+    }
+    // With these options, a stream may begin inside a payload of text. The length of its next frame has a zero.
+    if (options.resync || options.from_offset > 0) && !has_mark && !dump::has_bytes(text) {
+        let searched = &all[..all.len().min(MAX_PREAMBLE)];
+        let is_long = searched.len() == MAX_PREAMBLE;
+        if memchr::memchr(0, searched).is_some() || is_long && !dump::has_bytes(searched) {
+            return Some(Ok(Format::Raw));
+        } else if !end && !is_long {
+            return None;
+        }
+    }
+    Some(Ok(Format::HexDump))
 }
 
 /// Returns true for text. A few bytes may be in an old encoding.

@@ -1,6 +1,7 @@
 //! Reads any input, from its bytes to frames: `files` detects the format, `capture` and `dump` unpack it, a
 //! `connection` detects the protocol, and a `stream` splits one direction into frames.
 
+mod audit;
 pub(crate) mod capture;
 pub(crate) mod connection;
 mod context;
@@ -12,7 +13,9 @@ mod format;
 mod session;
 pub(crate) mod stream;
 
+pub use audit::{Audit, Ignored};
 pub(crate) use context::{Context, Event, Shared};
 pub use dissect::{Dissection, Frame, dissect};
+pub use format::identify;
 pub use session::{Given, Session};
 pub use stream::Stream;

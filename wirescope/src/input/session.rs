@@ -89,6 +89,11 @@ impl Session {
         self.read(chunk, &mut |event| event.give(give));
     }
 
+    /// Ends one of several files that are read one after the other. Connections of a capture may continue in the next file.
+    pub fn next_file(&mut self, give: &mut dyn FnMut(Given)) {
+        self.end_file(&mut |event| event.give(give));
+    }
+
     /// Ends the input.
     pub fn finish(&mut self, give: &mut dyn FnMut(Given)) {
         self.end(&mut |event| event.give(give));
@@ -98,8 +103,6 @@ impl Session {
         self.files.read(chunk, &mut self.shared.context(receive));
     }
 
-    /// Ends one of several files. Connections of a capture may continue in the next file.
-    #[cfg(feature = "cli")]
     pub(crate) fn end_file(&mut self, receive: &mut dyn FnMut(Event<'_>)) {
         self.files.end_file(&mut self.shared.context(receive));
     }

@@ -48,3 +48,28 @@ fn continues_after_an_invalid_item_of_an_array() {
     assert_eq!(done.err, "wirescope: line 3: invalid JSON: expected `,` or `}` at line 5 column 5\n");
     assert!(run(&["encode"], format!("[{LINE},")).err.contains("the array does not end"));
 }
+
+#[test]
+fn names_other_files_whatever_the_options() {
+    let tar = [&b"a.pcap"[..], &[0; 251], b"ustar", &[0; 250], &HEARTBEAT.repeat(100)].concat();
+    let png = [&b"\x89PNG\r\n\x1A\n"[..], &[0; 100]].concat();
+    for (file, name) in [(&tar, "a tar archive"), (&png, "a picture (PNG)")] {
+        let text = wirescope::identify(file).unwrap_err();
+        for options in
+            [&["-"][..], &["-", "--resync"], &["-", "--protocol", "bmq"], &["everyday/clean.pcap", "-"]]
+        {
+            let done = run(options, file);
+            assert!(done.status == 2 && done.err.contains(&text) && text.contains(name), "{}", done.err);
+        }
+    }
+    assert_eq!(run(&["-", "--resync", "--format", "raw"], &tar).text().matches("HEARTBEAT").count(), 100);
+}
+
+#[test]
+fn tells_a_log_from_a_payload_of_text_with_resync() {
+    let text = "the service has started\n".repeat(100);
+    let read = |rest: &[u8]| run(&["-", "--resync"], [text.as_bytes(), rest].concat());
+    assert!(read(b"").err.contains("text in an unknown form"));
+    assert_eq!(read(b"00000000: 0000 0008 4b02 0000  ....K...\n").text().matches("HEARTBEAT").count(), 1);
+    assert_eq!(read(&HEARTBEAT.repeat(3)).text().matches("HEARTBEAT").count(), 3);
+}

@@ -82,7 +82,7 @@ fn other(value: &Value) -> Result<String, FieldError> {
 fn raw(fields: Fields<'_>, name: &str) -> Result<Option<RawBuf>, FieldError> {
     let text_name = format!("{name}Text");
     let (name, text) = match (fields.0.get(name), fields.0.get(&text_name)) {
-        (Some(value), _) => (name, value.to_string()),
+        (Some(value), _) => (name, super::numbers::to_json(value)),
         (None, Some(_)) => (text_name.as_str(), fields.text(&text_name)?.to_owned()),
         (None, None) => return Ok(None),
     };
