@@ -95,6 +95,9 @@ fn value(text: &[u8]) -> Option<(&[u8], usize)> {
     let Some(string) = rest.strip_prefix(quote) else { return Some((rest, until(rest, b",}\\\n"))) };
     let before = |at: usize| string[..at].iter().rev().take_while(|byte| **byte == b'\\').count();
     let end = memchr::memchr_iter(b'"', string).find(|at| before(*at) % (2 * quote.len()) == escapes);
+    // A backslash can also be written as `\u005c`, which hides that the quote after it is escaped. So can the parts of that escape.
+    let is_ascii = |at: usize| matches!(string.get(at + 4), Some(b'3'..=b'7'));
+    let end = end.filter(|end| !memchr::memmem::find_iter(&string[..*end], br"\u00").any(is_ascii));
     Some((string, end.map_or(string.len(), |end| end - escapes)))
 }
 
@@ -102,6 +105,18 @@ fn value(text: &[u8]) -> Option<(&[u8], usize)> {
 mod tests {
     use super::*;
     use serde_json::json;
+
+    #[test]
+    fn a_backslash_in_any_spelling_does_not_end_a_value() {
+        for backslash in [r"\\", r"\u005c", r"\u005C"] {
+            let text = format!(r#"{{"text":"{{\"password\":\"X{backslash}\"X\"}}"}}"#);
+            assert!(!mask(text.as_bytes()).unwrap().contains(&b'X'), "{text}");
+        }
+        assert_eq!(
+            mask(br#"{"token":"\u00f6","a":"\u005c"}"#).unwrap(),
+            br#"{"token":"******","a":"\u005c"}"#
+        );
+    }
 
     #[test]
     fn masks_values_at_any_level_of_escaping() {
