@@ -217,7 +217,7 @@ fn generates_the_requested_dialect_encoding_and_continuation() {
 #[test]
 fn decode_and_encode_read_the_generated_output() {
     for protocol in ["bmq", "fila", "mx"] {
-        let gen_args = ["gen", "--protocol", protocol, "--seed", "9"];
+        let gen_args = ["gen", "--protocol", protocol, "--seed", "9", "--layout", "specified"];
         let bytes = wirescope(&gen_args);
         assert_eq!(bytes.status.code(), Some(0), "{protocol}");
         let mut decode = Command::cargo_bin("wirescope").unwrap();
@@ -238,12 +238,22 @@ fn decode_and_encode_read_the_generated_output() {
 #[test]
 #[ignore = "slow: cargo xtask test --only long"]
 fn slow_detects_the_protocol_of_every_single_type() {
-    let listed = String::from_utf8(wirescope(&["gen", "--list"]).stdout).unwrap();
+    let listed = String::from_utf8(wirescope(&["gen", "--list", "--layout", "specified"]).stdout).unwrap();
     let expected: usize = Protocol::ALL.iter().map(|protocol| types(*protocol).len()).sum();
     assert_eq!(listed.lines().count(), expected);
     for line in listed.lines() {
         let (protocol, name) = line.split_once(' ').unwrap();
-        let bytes = wirescope(&["gen", "--protocol", protocol, "--type", name, "--count", "2"]);
+        let bytes = wirescope(&[
+            "gen",
+            "--protocol",
+            protocol,
+            "--type",
+            name,
+            "--count",
+            "2",
+            "--layout",
+            "specified",
+        ]);
         assert_eq!(bytes.status.code(), Some(0), "{line}");
         let mut decode = Command::cargo_bin("wirescope").unwrap();
         let decoded = decode.args(["decode", "-"]).write_stdin(bytes.stdout).output().unwrap();
@@ -283,6 +293,13 @@ fn writes_files_and_rejects_wrong_usage() {
     assert_eq!(std::fs::read(&file).unwrap(), wirescope(&args).stdout);
     for (args, text) in [
         (&["gen", "--protocol", "fila", "--type", "Nothing"][..], "fila has no type \"Nothing\""),
+        (&["gen", "--protocol", "fila", "--type", "GetRoutes"], "it needs --layout specified"),
+        (&["gen", "--protocol", "mx", "--split", "-"], "needs a folder"),
+        (&["gen", "--protocol", "fila", "--type", "ListQueuesResult", "--items", "70000"], "cannot be 70000"),
+        (
+            &["gen", "--protocol", "bmq", "--type", "put", "--items", "100000", "--properties", "40"],
+            "over the limit",
+        ),
         (&["gen", "--protocol", "auto"], "gen needs a protocol"),
         (&["gen", "--protocol", "mx", "--items", "3"], "mx has no items"),
         (&["gen", "--protocol", "bmq", "--max-frame", "100"], "bmq has no frames that are continued"),
@@ -324,4 +341,66 @@ fn slow_generates_only_messages_that_are_read_by_default() {
     let text = String::from_utf8(refused.stderr).unwrap();
     assert_eq!(refused.status.code(), Some(2));
     assert!(text.contains("16000000000 bytes, over the limit of 62914560"), "{text}");
+}
+
+#[test]
+fn writes_the_layout_that_the_server_of_fila_reads() {
+    let frames = |options: &[&str]| wirescope(&[&["gen", "--protocol", "fila"], options].concat()).stdout;
+    assert!(
+        frames(&[]) == frames(&["--layout", "deployed"]) && frames(&[]) != frames(&["--layout", "specified"])
+    );
+    assert_eq!(crate::program::run(&["-"], frames(&[])).status, 0);
+}
+
+#[test]
+fn a_dash_is_standard_output() {
+    let folder = tempfile::tempdir().unwrap();
+    let done = crate::program::run_in(folder.path(), &["gen", "--protocol", "mx", "-o", "-"], b"");
+    assert_eq!(done.out, wirescope(&["gen", "--protocol", "mx"]).stdout);
+    assert_eq!(folder.path().read_dir().unwrap().count(), 0);
+}
+
+#[test]
+#[cfg(unix)]
+fn appends_to_a_file_that_the_shell_has_opened() {
+    let file = tempfile::NamedTempFile::new().unwrap();
+    let script =
+        r#""$0" gen --protocol mx -o /dev/fd/1 >> "$1" && "$0" gen --protocol mx -o /dev/fd/3 3>> "$1""#;
+    std::fs::write(&file, "old").unwrap();
+    Command::new("sh")
+        .args(["-c", script, env!("CARGO_BIN_EXE_wirescope")])
+        .arg(file.path())
+        .assert()
+        .success();
+    let frames = wirescope(&["gen", "--protocol", "mx"]).stdout;
+    assert_eq!(std::fs::read(&file).unwrap(), [&b"old"[..], &frames, &frames].concat());
+}
+
+#[test]
+fn long_lists_have_the_wanted_length_and_different_ids() {
+    for (protocol, name, list, id) in [
+        (Protocol::Bmq, "PUT", "messages", Some("guid")),
+        (Protocol::Bmq, "ACK", "messages", Some("guid")),
+        (Protocol::Bmq, "RECOVERY", "messages", None),
+        (Protocol::Fila, "Delivery", "messages", Some("message_id")),
+        (Protocol::Fila, "AckResult", "results", None),
+        (Protocol::Fila, "GetStatsResult", "per_key_stats", None),
+        (Protocol::Fila, "GetThrottleStatsResult", "buckets", None),
+    ] {
+        let mut wanted = Wanted::default();
+        wanted.items = Some(2345);
+        wanted.realistic = true;
+        let [line] = &lines(protocol, &stream(protocol, name, 1, 1, &wanted), name)[..] else {
+            panic!("{name}")
+        };
+        let items = line.json["message"][list].as_array().unwrap();
+        assert_eq!(items.len(), 2345, "{name}");
+        if let Some(id) = id {
+            assert_eq!(
+                items.iter().map(|item| item[id].as_str()).collect::<BTreeSet<_>>().len(),
+                2345,
+                "{name}"
+            );
+        }
+    }
 }

@@ -66,7 +66,7 @@ impl Proxy {
             .unwrap();
         let mut notes = BufReader::new(child.stderr.take().unwrap());
         let mut line = String::new();
-        notes.read_line(&mut line).unwrap();
+        while !line.contains("listening on ") && notes.read_line(&mut line).unwrap() > 0 {}
         let address = line.split("listening on ").nth(1).and_then(|rest| rest.split(',').next());
         Self { address: address.expect(&line).to_owned(), child, notes }
     }
@@ -297,4 +297,51 @@ fn the_capture_shows_which_side_closed_first() {
     rows.sort_by_key(|row| row["conn"].as_u64());
     let ends: Vec<_> = rows.iter().map(|row| row["end"].as_str().unwrap()).collect();
     assert_eq!(ends, ["closed by client", "closed by server"].repeat(CONNECTIONS / 2));
+}
+
+#[test]
+fn writes_a_private_capture_and_keeps_the_old_ones() {
+    let folder = tempfile::tempdir().unwrap();
+    let path = |name| folder.path().join(name);
+    std::fs::write(path("a.pcapng"), "old").unwrap();
+    for _ in 0..2 {
+        let (address, _server) = server(Vec::new());
+        let proxy = Proxy::start(&address, &["--limit", "1", "--write", path("a.pcapng").to_str().unwrap()]);
+        proxy.exchange(&session().0);
+        proxy.output();
+    }
+    assert_eq!(std::fs::read(path("a.1.pcapng")).unwrap(), b"old");
+    for name in ["a.2.pcapng", "a.pcapng"] {
+        assert!(run(&["-"], std::fs::read(path(name)).unwrap()).text().contains("clientIdentity"));
+        #[cfg(unix)]
+        assert_eq!(std::os::unix::fs::MetadataExt::mode(&path(name).metadata().unwrap()) & 0o077, 0);
+    }
+}
+
+#[test]
+fn writes_only_the_capture_to_standard_output() {
+    let (address, _server) = server(Vec::new());
+    let mut proxy = Proxy::start(&address, &["--limit", "1", "--write", "-"]);
+    proxy.exchange(&session().0);
+    let mut capture = Vec::new();
+    proxy.child.stdout.take().unwrap().read_to_end(&mut capture).unwrap();
+    let done = run(&["-"], capture);
+    assert!(done.status == 0 && done.text().contains("clientIdentity"), "{}", done.err);
+}
+
+#[test]
+#[cfg(unix)]
+fn writes_a_pipe_in_place() {
+    let folder = tempfile::tempdir().unwrap();
+    let pipe = folder.path().join("pipe");
+    Command::new("mkfifo").arg(&pipe).assert().success();
+    let read = thread::spawn({
+        let pipe = pipe.clone();
+        move || std::fs::read(pipe).unwrap()
+    });
+    let (address, _server) = server(Vec::new());
+    let proxy = Proxy::start(&address, &["--limit", "1", "--write", pipe.to_str().unwrap()]);
+    assert_eq!(folder.path().read_dir().unwrap().count(), 1);
+    proxy.exchange(&session().0);
+    assert!(run(&["-"], read.join().unwrap()).text().contains("clientIdentity"));
 }
