@@ -88,7 +88,11 @@ fn merges_captures_by_time_and_reads_the_dumps_of_socat_and_tcpdump() {
     let cases: Vec<Value> = serde_json::from_slice(&read_testdata("operators/cases.json")).unwrap();
     assert_eq!(cases.len(), 18);
     for case in &cases {
-        let done = run(&case["args"]);
+        let mut done = run(&case["args"]);
+        // A lost frame changes the status, even if the selected ones are the same.
+        if case["args"].to_string().contains("lost-from-") {
+            assert_eq!(std::mem::take(&mut done.status), 1);
+        }
         let is_same = case.get("same_as").map(|args| result(&run(args), &Value::Null));
         let is_same = is_same.is_some_and(|clean| !clean.is_empty() && result(&done, &Value::Null) == clean);
         let pattern =

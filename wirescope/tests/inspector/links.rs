@@ -56,3 +56,44 @@ fn names_what_skipped_packets_contain() {
     let many = list_with(|number| vec![0x70, number as u8]).err;
     assert!(many.contains("1 with Ethernet type 0x7007, and ") && !many.contains("0x7008"), "{many}");
 }
+
+/// Returns the connections of the frames of two clients with the same addresses. Their packets have these link headers,
+/// and start at these sequence numbers.
+fn conns_in(networks: [(&[u8], u32); 2], has_start: bool) -> Vec<u64> {
+    use codec_testkit::packets::{Capture, Peer, SYN};
+    let mut file = Capture::of_link(1, &[]).bytes;
+    for step in usize::from(!has_start)..4 {
+        for (header, first) in networks {
+            let mut capture = Capture::of_link(1, &[&[2; ADDRESSES][..], header].concat());
+            let mut client = Peer::client(0, first);
+            if step == 0 {
+                capture.push(&client, 0, SYN, &[]);
+            } else {
+                client.begin();
+                capture.push(&client, 8 * (step - 1), 0, &[0, 0, 0, 8, 0x4B, 2, 0, 0]);
+            }
+            file.extend(&capture.bytes[24..]);
+        }
+    }
+    let done = run(&["--json", "-"], file);
+    assert_eq!(done.status, 0, "{}", done.err);
+    let mut conns: Vec<_> = done.lines().iter().map(|line| line["conn"].as_u64().unwrap()).collect();
+    conns.sort_unstable();
+    conns
+}
+
+#[test]
+fn tells_networks_with_the_same_addresses_apart() {
+    let vlan = |id| vec![0x81, 0, 0, id, 8, 0];
+    let vxlan = |id| {
+        let udp = [0, 1, 0x12, 0xB5, 0, 0, 0, 0, 8, 0, 0, 0, 0, 0, id, 0];
+        [&[8, 0, 0x45, 0, 0, 0, 0, 0, 0, 0, 64, 17][..], &[0; 10], &udp, &[2; ADDRESSES], &[8, 0]].concat()
+    };
+    for (one, other) in [(vlan(1), vlan(2)), (vec![8, 0], vlan(2)), (vxlan(1), vxlan(2))] {
+        for has_start in [true, false] {
+            assert_eq!(conns_in([(&one, 1000), (&other, 1 << 29)], has_start), [0, 0, 0, 1, 1, 1]);
+            // A router passes the same packets through both.
+            assert_eq!(conns_in([(&one, 1000), (&other, 1000)], has_start), [0, 0, 0]);
+        }
+    }
+}

@@ -43,6 +43,7 @@ mod shell;
 mod small_scenes;
 mod spans;
 mod stats;
+mod status;
 mod terminal;
 mod texts;
 mod translated;

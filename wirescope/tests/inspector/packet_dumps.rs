@@ -7,7 +7,23 @@ use wirescope::protocol::Protocol;
 use wirescope::{Options, dissect, hex};
 
 /// Packets with which the capture of a quiet network begins: a name, the Ethernet type, and the bytes after it.
-const ANNOUNCEMENTS: [(&str, &str, &str); 6] = [
+const ANNOUNCEMENTS: [(&str, &str, &str); 10] = [
+    (
+        "OSPF",
+        "0800",
+        "45c0002c 00010000 01590000 c0000201 e0000005 02010018 c0000201 00000000 00000000 00000000 00000000",
+    ),
+    (
+        "STP",
+        "0026",
+        "424203 0000 0000 00 8000020000000001 00000000 8000020000000001 8001 0000 1400 0200 0f00",
+    ),
+    ("LLDP", "88cc", "0207 04020000000001 0403 053131 0602 0078 0000"),
+    (
+        "DHCPv6",
+        "86dd",
+        "60000000 000c1101 fe800000000000000000000000000001 ff020000000000000000000000010002 02220223 000c0000 01000001",
+    ),
     ("ARP", "0806", "0001 0800 0604 0001 020000000001 c0000201 000000000000 c0000202"),
     ("IGMP 2", "0800", "46c00020 00004000 01020000 c0000201 effffffa 94040000 16000000 effffffa"),
     (
@@ -65,6 +81,8 @@ fn reads_packets_whatever_the_first_one_announces() {
             let first = [header(kind), bytes(packet)].concat();
             let text = tables([first].into_iter().chain(confirmed(&header("0800"))));
             assert_eq!(fates(&record(text.as_bytes()).0), "1 confirmed/1", "{name} {has_header}");
+            let done = crate::program::run(&["-"], text);
+            assert_eq!(done.status, 0, "{name}: {}", done.err);
         }
     }
 }
@@ -132,4 +150,24 @@ fn reads_a_truncated_packet_whose_link_header_looks_like_ipv6() {
             assert_eq!(frames, 5, "{link_header} {length}");
         }
     }
+}
+
+#[test]
+fn a_log_whose_first_bytes_only_begin_like_a_packet_is_a_stream() {
+    let frame = bytes_of(mx_job().start.last().unwrap());
+    let text = tables([bytes("45000fff 00004000 4006").repeat(8), frame.clone(), frame]);
+    let done = crate::program::run(&["-", "--resync"], text);
+    assert_eq!(done.text().matches("MESSAGE_DELIVERED").count(), 2, "{}", done.err);
+}
+
+#[test]
+fn a_time_that_steps_back_over_midnight_keeps_its_day() {
+    let clocks =
+        ["23:59:59.8", "00:00:00.1", "23:59:59.9"].into_iter().chain(std::iter::repeat("00:00:00.2"));
+    let text: String = clocks
+        .zip(confirmed(&[]))
+        .map(|(clock, packet)| format!("{clock} IP a > b\n{}", tables([packet])))
+        .collect();
+    let lines = crate::program::run(&["--json", "-"], text).lines();
+    assert_eq!(lines.last().unwrap()["time"], "1970-01-02T00:00:00.200000000Z");
 }

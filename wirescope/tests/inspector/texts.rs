@@ -73,3 +73,45 @@ fn tells_a_log_from_a_payload_of_text_with_resync() {
     assert_eq!(read(b"00000000: 0000 0008 4b02 0000  ....K...\n").text().matches("HEARTBEAT").count(), 1);
     assert_eq!(read(&HEARTBEAT.repeat(3)).text().matches("HEARTBEAT").count(), 3);
 }
+
+/// Returns a BlazingMQ event of an unknown type with a body of this length, and its dump.
+fn dumped(len: usize) -> String {
+    let header = [&(8 + len as u32).to_be_bytes()[..], &HEARTBEAT[4..]].concat();
+    wirescope::hex::dump(&[header, b"\"a\\n".repeat(len / 4)].concat(), 0)
+}
+
+#[track_caller]
+fn assert_lengths(log: String, lengths: &[usize]) {
+    let done = run(&["--json", "-"], log);
+    let found: Vec<_> =
+        done.lines().iter().map(|line| line["length"].as_u64().unwrap() as usize - 8).collect();
+    assert_eq!((done.status, &found[..]), (0, lengths), "{}", done.err);
+}
+
+#[test]
+fn reads_long_records_of_a_log() {
+    let lengths = [4, 240_000, 12];
+    let log = |record: fn(String) -> String| lengths.map(|len| record(dumped(len)) + "\n").concat();
+    for log in [
+        log(|dump| serde_json::json!({ "msg": dump }).to_string()),
+        log(|dump| format!("sent\n{dump}").replace('\n', "#012")),
+    ] {
+        assert!(log.len() > 1 << 20);
+        assert_lengths(log, &lengths);
+    }
+}
+
+#[test]
+fn reads_a_log_with_one_row_in_each_record() {
+    let lengths = [12, 0, 100];
+    let records: [fn(&str) -> String; 4] = [
+        |row| serde_json::json!({ "id": "0123abcd", "msg": row, "trace": "00ff00ff" }).to_string(),
+        |row| serde_json::json!({ "msg": format!("rx {row}") }).to_string(),
+        |row| serde_json::json!(row).to_string(),
+        |row| format!("level=info msg={row:?} peer=\"1\""),
+    ];
+    for record in records {
+        let rows = lengths.map(|len| format!("sent\n{}", dumped(len))).concat();
+        assert_lengths(rows.lines().map(|row| record(row) + "\n").collect(), &lengths);
+    }
+}

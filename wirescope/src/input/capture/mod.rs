@@ -7,6 +7,7 @@ mod fragments;
 mod half;
 mod link;
 mod merge;
+mod networks;
 mod order;
 mod packet;
 mod periods;
@@ -60,8 +61,9 @@ impl Capture {
         }
     }
 
-    /// Reads a packet that is not from a file.
-    pub(super) fn ip_packet(&mut self, data: &[u8], time: Option<Time>, cx: &mut Context<'_>) {
+    /// Reads a packet that is not from a file. `None` stands for one of another protocol than IP.
+    pub(super) fn ip_packet(&mut self, data: Option<&[u8]>, time: Option<Time>, cx: &mut Context<'_>) {
+        let Some(data) = data else { return self.tracker.skip(skipped::Skipped::Unknown) };
         self.tracker.packet(0, &file::Packet { time, link: RAW_IP.into(), data, is_cut: false }, cx);
     }
 

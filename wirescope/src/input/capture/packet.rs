@@ -1,7 +1,7 @@
 //! Finds TCP segments in packets: link layer, IP, tunnels, TCP.
 
 use super::file::Packet;
-use super::link::{self, Layer};
+use super::link::{self, Layer, Network};
 use super::skipped::Skipped;
 use super::tunnel;
 use std::net::{IpAddr, SocketAddr};
@@ -73,26 +73,35 @@ mod protocol {
 
 /// Finds the TCP segment in a packet.
 pub(super) fn parse<'a>(packet: &Packet<'a>) -> Content<'a> {
-    inside(link::payload(packet.link, packet.data), 0).unwrap_or(Content::Unreadable)
+    parse_in(packet, &mut Network::default())
+}
+
+/// Like [`parse`], and also finds the network of the segment.
+pub(super) fn parse_in<'a>(packet: &Packet<'a>, network: &mut Network) -> Content<'a> {
+    inside(link::payload(packet.link, packet.data, network), 0, network).unwrap_or(Content::Unreadable)
 }
 
 /// Finds the TCP segment in the payload of a reassembled packet.
-pub(super) fn reassembled((from, to, _, protocol): FragmentId, payload: &[u8]) -> Content<'_> {
-    transport([from, to], protocol, payload, 0, 0).unwrap_or(Content::Unreadable)
+pub(super) fn reassembled<'a>(
+    (from, to, _, protocol): FragmentId,
+    payload: &'a [u8],
+    network: &mut Network,
+) -> Content<'a> {
+    transport([from, to], protocol, payload, 0, 0, network).unwrap_or(Content::Unreadable)
 }
 
 /// Parses the payload of a link layer or a tunnel. `depth` is the number of tunnels around it.
-fn inside(layer: Option<Layer<'_>>, depth: usize) -> Option<Content<'_>> {
+fn inside<'a>(layer: Option<Layer<'a>>, depth: usize, network: &mut Network) -> Option<Content<'a>> {
     match layer? {
         Layer::Ip(_) if depth > MAX_TUNNELS => Some(Content::TooDeep),
-        Layer::Ip(packet) => internet(packet, depth),
+        Layer::Ip(packet) => internet(packet, depth, network),
         Layer::Other(skipped) => Some(Content::Other(skipped)),
         Layer::UnknownLink => Some(Content::UnknownLink),
     }
 }
 
 /// Parses an IP packet. Returns `None` if it is malformed.
-fn internet(bytes: &[u8], depth: usize) -> Option<Content<'_>> {
+fn internet<'a>(bytes: &'a [u8], depth: usize, network: &mut Network) -> Option<Content<'a>> {
     let (from, to, mut next, header_len, len, mut part) = match bytes.first()? >> 4 {
         4 => {
             let header = bytes.first_chunk::<20>()?;
@@ -140,23 +149,24 @@ fn internet(bytes: &[u8], depth: usize) -> Option<Content<'_>> {
         let fragment = Fragment { id: (from, to, id, next), offset, more, payload };
         return (cut == 0).then_some(Content::Fragment(fragment));
     }
-    match transport([from, to], next, payload, cut, depth)? {
+    match transport([from, to], next, payload, cut, depth, network)? {
         // The rest of the segment was captured, but lies beyond the length that its tunnel states.
         Content::Segment(segment) if (1..=bytes.len() - end).contains(&segment.cut) => None,
         content => Some(content),
     }
 }
 
-fn transport(
+fn transport<'a>(
     [from, to]: [IpAddr; 2],
     protocol: u8,
-    payload: &[u8],
+    payload: &'a [u8],
     cut: usize,
     depth: usize,
-) -> Option<Content<'_>> {
+    network: &mut Network,
+) -> Option<Content<'a>> {
     match protocol {
         protocol::TCP => segment(from, to, payload, cut).map(Content::Segment),
-        _ => inside(tunnel::payload(protocol, payload), depth + 1),
+        _ => inside(tunnel::payload(protocol, payload, network), depth + 1, network),
     }
 }
 

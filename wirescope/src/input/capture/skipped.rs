@@ -24,6 +24,8 @@ pub(super) enum Skipped {
     Ip(u8),
     /// The port of a UDP service.
     Udp(u16),
+    /// A table of a dump, which does not name its link layer.
+    Unknown,
 }
 
 impl Skipped {
@@ -47,6 +49,7 @@ impl fmt::Display for Skipped {
             Self::Ip(protocol) => write!(f, "IP protocol {protocol}"),
             Self::Udp(TZSP) => f.write_str("TZSP"),
             Self::Udp(port) => write!(f, "UDP port {port}"),
+            Self::Unknown => f.write_str("other contents"),
         }
     }
 }

@@ -52,7 +52,7 @@ impl Source {
                     // The bytes of a capture that begins before the previous one look like retransmissions.
                     if std::mem::take(&mut self.follows_header) {
                         if packet.time.is_some() && packet.time < self.start {
-                            cx.note(Note::new(NoteKind::Order, OLDER));
+                            cx.note(Note::new(NoteKind::Malformed, OLDER));
                         }
                         self.start = packet.time;
                     }

@@ -129,5 +129,8 @@ pub(super) fn packet_time(line: &str, previous: Option<Time>) -> Option<Time> {
     }
     let previous = previous.map_or(0, |time| time.0);
     let time = (previous - previous % DAY).checked_add(Time::parse_any(&format!("1970-01-01T{first}"))?.0)?;
+    // Packets of several queues are slightly out of order, also at midnight.
+    let time =
+        time.checked_sub(DAY).filter(|earlier| previous.abs_diff(*earlier) < 60 * SECOND).unwrap_or(time);
     Some(Time(if previous.saturating_sub(time) > DAY / 2 { time.checked_add(DAY)? } else { time }))
 }
