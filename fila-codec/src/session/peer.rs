@@ -19,8 +19,8 @@ pub(super) struct Peer {
     /// The maximum length of a frame for the peer.
     pub max_frame: MaxFrame,
     pub has_credit: bool,
-    /// A node of such a cluster confirms a whole batch but keeps only its first item, strands a message after a `Nack`, and drops its
-    /// consumers without a sign.
+    /// A node of such a cluster confirms a whole batch but keeps only its first item, strands a message after a `Nack`, answers a
+    /// successful `Ack` with an error code, and drops its consumers without a sign.
     pub is_deployed_cluster: bool,
 }
 

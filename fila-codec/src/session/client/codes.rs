@@ -110,6 +110,17 @@ impl Output {
     }
 }
 
+/// Replaces `MessageNotFound` by `Ok` in the `AckResult` of a deployed cluster, which has one item.
+///
+/// The leader deletes the message and its lease when it replicates the `Ack`, and only then looks for that lease.
+pub(super) fn correct_cluster_ack(result: &mut Stored) {
+    if let Some(code) = result.body.get_mut(AckResult::COUNT_LEN)
+        && ErrorCode(*code) == ErrorCode::MessageNotFound
+    {
+        *code = ErrorCode::Ok.0;
+    }
+}
+
 fn single_error(expected: Expected, result: &Stored) -> Option<Stored> {
     let code = result.operation().error_code()?;
     if code.is_ok() || (code == ErrorCode::QueueAlreadyExists && expected == Expected::Queue) {
