@@ -7,7 +7,7 @@ pub(crate) mod connection;
 mod context;
 mod detect;
 mod dissect;
-mod dump;
+pub(crate) mod dump;
 mod files;
 mod format;
 mod session;

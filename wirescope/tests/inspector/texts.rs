@@ -102,9 +102,17 @@ fn reads_long_records_of_a_log() {
 }
 
 #[test]
+fn reads_each_dump_of_a_record() {
+    let record =
+        serde_json::json!({ "error": "failed\n  at main", "sent": dumped(20), "received": dumped(40) });
+    assert_lengths(format!("{record}\n{}\n", serde_json::json!({ "msg": dumped(60) })), &[20, 40, 60]);
+}
+
+#[test]
 fn reads_a_log_with_one_row_in_each_record() {
     let lengths = [12, 0, 100];
-    let records: [fn(&str) -> String; 4] = [
+    let records: [fn(&str) -> String; 5] = [
+        |row| serde_json::json!({ "msg": format!("\x1b[1m{row}\x1b[0m") }).to_string(),
         |row| serde_json::json!({ "id": "0123abcd", "msg": row, "trace": "00ff00ff" }).to_string(),
         |row| serde_json::json!({ "msg": format!("rx {row}") }).to_string(),
         |row| serde_json::json!(row).to_string(),
