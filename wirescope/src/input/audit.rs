@@ -2,7 +2,7 @@
 
 use super::{Event, Stream};
 use crate::fields::equal;
-use crate::protocol::{Protocol, fila};
+use crate::protocol::{self, Protocol, fila};
 use crate::sink::Sink;
 use crate::{Dialect, Options, hex};
 use serde_json::{Map, Value};
@@ -76,8 +76,8 @@ pub struct Audit {
 #[derive(Clone, Copy, PartialEq)]
 enum Source {
     Members,
-    /// `raw`, which the encoder has compared with `message`.
-    Raw,
+    /// `raw`, or the `body` of a part of a Fila operation. The encoder has compared them with `message`.
+    Checked,
     /// `bytes`. The other members depend on the options for reading, so only different values count.
     Bytes,
 }
@@ -87,21 +87,27 @@ impl Audit {
     pub fn ignored(&mut self, line: &Map<String, Value>, frame: &[u8]) -> Vec<Ignored> {
         let protocol = line.get("protocol").and_then(Value::as_str).and_then(Protocol::from_name);
         let Some(protocol) = protocol else { return Vec::new() };
-        // The encoder compares the parts of a Fila operation with its message.
-        if protocol == Protocol::Fila && line.contains_key("body") || !line.contains_key("message") {
+        let is_part = protocol == Protocol::Fila && line.contains_key("body");
+        if !is_part && !line.contains_key("message") {
             return Vec::new();
         }
-        let source = match line.get("raw").and_then(Value::as_str) {
-            _ if line.contains_key("bytes") => Source::Bytes,
-            Some(raw) if hex::decode(raw).is_some_and(|raw| raw == frame) => Source::Raw,
-            _ => Source::Members,
-        };
+        let is_raw =
+            line.get("raw").and_then(Value::as_str).and_then(hex::decode).is_some_and(|raw| raw == frame);
         let mut form = Vec::with_capacity(512);
+        form.push(u8::from(is_raw));
         let has_form =
-            source == Source::Members && line.iter().all(|(name, value)| add_form(name, value, &mut form));
+            !line.contains_key("bytes") && line.iter().all(|(name, value)| add_form(name, value, &mut form));
         if has_form && self.forms.contains(&form) {
             return Vec::new();
         }
+        let source = if line.contains_key("bytes") {
+            Source::Bytes
+        } else if is_part || is_raw && protocol::decodes_to(protocol, frame, line) {
+            // Equal bytes alone do not show that `raw` was used: a line with a misspelt member is built anew.
+            Source::Checked
+        } else {
+            Source::Members
+        };
         let mut ignored = compare(line, source, protocol, None, frame);
         // Some messages can be read in both dialects, so the one that the line names decides.
         if let Some(dialect) = named_dialect(line).filter(|_| !ignored.is_empty()) {
@@ -139,8 +145,11 @@ fn compare(
         seen: DESCRIPTIONS.into(),
         ignored: Vec::new(),
     };
-    if source == Source::Raw {
+    if source == Source::Checked {
         comparison.seen.extend(["type", "message"]);
+        if protocol == Protocol::Fila {
+            comparison.seen.extend(["opcode", "flags", "request_id", "body", "trailing"]);
+        }
         comparison.end();
         return comparison.ignored;
     }
