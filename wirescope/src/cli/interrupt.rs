@@ -34,7 +34,8 @@ pub(super) fn watch(grace: Duration, stop: impl FnOnce() + Send + 'static) -> io
         while !is_requested() {
             thread::sleep(POLL);
         }
-        stop();
+        // It may wait for the same output.
+        _ = thread::Builder::new().spawn(stop);
         thread::sleep(grace);
         say!("interrupted; the output was behind, and is incomplete");
         std::process::exit(130);

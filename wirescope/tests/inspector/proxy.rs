@@ -345,3 +345,19 @@ fn writes_a_pipe_in_place() {
     proxy.exchange(&session().0);
     assert!(run(&["-"], read.join().unwrap()).text().contains("clientIdentity"));
 }
+
+#[test]
+#[cfg(unix)]
+fn ends_at_a_signal_although_nobody_reads_the_capture() {
+    let (address, _server) = server(Vec::new());
+    let mut proxy = Proxy::start(&address, &["--write", "-"]);
+    let mut client = TcpStream::connect(&proxy.address).unwrap();
+    client.set_write_timeout(Some(Duration::from_millis(200))).unwrap();
+    while client.write_all(&[b'x'; 1 << 16]).is_ok() {}
+    crate::program::interrupt(&proxy.child);
+    let start = Instant::now();
+    while proxy.child.try_wait().unwrap().is_none() {
+        assert!(start.elapsed() < DEADLINE, "the proxy does not end");
+        thread::sleep(Duration::from_millis(50));
+    }
+}
