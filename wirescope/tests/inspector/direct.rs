@@ -1,6 +1,7 @@
 //! The program shows most frames without making a line, which is faster. The result must be the same as that of the library's
 //! lines.
 
+use crate::generate::specified;
 use assert_cmd::Command;
 use codec_testkit::fixtures::testdata;
 use codec_testkit::mx;
@@ -8,7 +9,7 @@ use serde_json::{Map, Value};
 use std::collections::HashMap;
 use std::fs;
 use wirescope::filter::Selection;
-use wirescope::generate::{Generator, Wanted};
+use wirescope::generate::Generator;
 use wirescope::pairing::Pairing;
 use wirescope::protocol::Protocol;
 use wirescope::stats::Stats;
@@ -104,7 +105,7 @@ fn slow_shows_recorded_frames_like_their_lines() {
 #[test]
 fn shows_generated_frames_of_every_type_like_their_lines() {
     for protocol in Protocol::ALL {
-        let mut generator = Generator::new(*protocol, "all", 3, &Wanted::default()).unwrap();
+        let mut generator = Generator::new(*protocol, "all", 3, &specified()).unwrap();
         let frames: Vec<u8> = (0..3 * generator.turn()).flat_map(|_| generator.frame().unwrap()).collect();
         check(&frames, protocol.name());
     }
@@ -114,7 +115,7 @@ fn shows_generated_frames_of_every_type_like_their_lines() {
 #[ignore = "slow: cargo xtask test --only long"]
 fn slow_shows_damaged_frames_like_their_lines() {
     for protocol in Protocol::ALL {
-        let mut generator = Generator::new(*protocol, "all", 5, &Wanted::default()).unwrap();
+        let mut generator = Generator::new(*protocol, "all", 5, &specified()).unwrap();
         let frames: Vec<_> = (0..generator.turn().max(60)).map(|_| generator.frame().unwrap()).collect();
         for round in 0..8 {
             // Another byte after the length is changed in each frame, in another way.
@@ -184,7 +185,7 @@ fn selects_the_same_frames_by_queue_as_the_library() {
         value.as_array().into_iter().flatten().for_each(|item| names(item, all));
     }
     for protocol in [Protocol::Bmq, Protocol::Fila] {
-        let mut generator = Generator::new(protocol, "all", 3, &Wanted::default()).unwrap();
+        let mut generator = Generator::new(protocol, "all", 3, &specified()).unwrap();
         let input: Vec<u8> = (0..5 * generator.turn()).flat_map(|_| generator.frame().unwrap()).collect();
         let (lines, mut selection) = (lines(&input), Selection::default());
         lines.iter().for_each(|line| names(&line.json["message"], &mut selection.queues));

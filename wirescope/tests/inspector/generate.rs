@@ -3,9 +3,9 @@
 use assert_cmd::Command;
 use serde_json::Value;
 use std::collections::BTreeSet;
-use wirescope::generate::{Generator, Wanted, types};
+use wirescope::generate::{Generator, Wanted, types, types_in};
 use wirescope::protocol::Protocol;
-use wirescope::{Line, Options, Stream};
+use wirescope::{Layout, Line, Options, Stream};
 
 fn wirescope(args: &[&str]) -> std::process::Output {
     Command::cargo_bin("wirescope").unwrap().args(args).output().unwrap()
@@ -30,6 +30,13 @@ pub(crate) fn lines(protocol: Protocol, bytes: &[u8], context: &str) -> Vec<Line
     lines
 }
 
+/// Returns no requirements, except for the layout of Fila that has all types.
+pub(crate) fn specified() -> Wanted {
+    let mut wanted = Wanted::default();
+    wanted.layout = Layout::SPECIFIED;
+    wanted
+}
+
 pub(crate) fn stream(protocol: Protocol, name: &str, seed: u64, count: usize, wanted: &Wanted) -> Vec<u8> {
     let mut generator = Generator::new(protocol, name, seed, wanted).unwrap();
     (0..count).flat_map(|_| generator.frame().unwrap()).collect()
@@ -37,7 +44,7 @@ pub(crate) fn stream(protocol: Protocol, name: &str, seed: u64, count: usize, wa
 
 #[test]
 fn type_names_can_be_in_upper_or_lower_case() {
-    let frames = |protocol, name| stream(protocol, name, 1, 4, &Wanted::default());
+    let frames = |protocol, name| stream(protocol, name, 1, 4, &specified());
     for (protocol, name, other) in [
         (Protocol::Bmq, "PUT", "put"),
         (Protocol::Bmq, "CONTROL.openQueue", "control.openqueue"),
@@ -46,16 +53,16 @@ fn type_names_can_be_in_upper_or_lower_case() {
     ] {
         assert_eq!(frames(protocol, name), frames(protocol, other), "{name}");
     }
-    assert!(Generator::new(Protocol::Bmq, "PU", 1, &Wanted::default()).is_err());
+    assert!(Generator::new(Protocol::Bmq, "PU", 1, &specified()).is_err());
 }
 
 #[test]
 fn every_generated_frame_has_the_requested_type() {
     for protocol in Protocol::ALL {
-        for name in types(*protocol) {
+        for name in types_in(*protocol, Layout::SPECIFIED) {
             for seed in 0..3 {
                 let context = format!("{protocol} {name} {seed}");
-                let bytes = stream(*protocol, &name, seed, 4, &Wanted::default());
+                let bytes = stream(*protocol, &name, seed, 4, &specified());
                 let lines = lines(*protocol, &bytes, &context);
                 assert_eq!(lines.len(), 4, "{context}");
                 for line in lines {
@@ -93,7 +100,7 @@ fn lists_all_types_of_the_tables() {
     }
     let heads: BTreeSet<&str> = names.iter().filter_map(|name| name.split('.').next()).collect();
     assert_eq!(heads.len(), bmq_codec::EventType::ALL.len());
-    assert_eq!(types(Protocol::Fila).len(), 61);
+    assert_eq!(types_in(Protocol::Fila, Layout::SPECIFIED).len(), 61);
     assert_eq!(types(Protocol::Mx), ["COMMAND", "RESPONSE", "EVENT"]);
 }
 
@@ -104,7 +111,7 @@ fn the_same_seed_gives_the_same_bytes_everywhere() {
         let count = Generator::new(protocol, "all", 7, wanted).unwrap().turn();
         bmq_codec::crc32c(&stream(protocol, "all", 7, count, wanted))
     };
-    let plain = Wanted::default();
+    let plain = specified();
     let found = [crc(Protocol::Bmq, &plain), crc(Protocol::Fila, &plain), crc(Protocol::Mx, &plain)];
     assert_eq!(found, [0xDC3D_9407, 0x4B6F_7059, 0x2895_3350], "{found:#X?}");
     assert_ne!(
@@ -115,7 +122,7 @@ fn the_same_seed_gives_the_same_bytes_everywhere() {
 
 #[test]
 fn generates_the_requested_sizes_and_counts() {
-    let mut wanted = Wanted::default();
+    let mut wanted = specified();
     (wanted.payload, wanted.items, wanted.properties) = (Some(100), Some(5), Some(3));
     for name in ["PUT", "PUSH"] {
         for line in lines(Protocol::Bmq, &stream(Protocol::Bmq, name, 3, 5, &wanted), name) {
@@ -131,7 +138,7 @@ fn generates_the_requested_sizes_and_counts() {
     for line in lines(Protocol::Bmq, &stream(Protocol::Bmq, "PUT", 3, 5, &wanted), "zlib") {
         assert_eq!(line.json["message"]["messages"][0]["properties"], serde_json::json!([]));
     }
-    let mut wanted = Wanted::default();
+    let mut wanted = specified();
     (wanted.payload, wanted.items) = (Some(33), Some(2));
     for name in ["Enqueue", "Delivery", "AckResult", "ListQueuesResult"] {
         for line in lines(Protocol::Fila, &stream(Protocol::Fila, name, 3, 5, &wanted), name) {
@@ -142,7 +149,7 @@ fn generates_the_requested_sizes_and_counts() {
             }
         }
     }
-    let mut wanted = Wanted::default();
+    let mut wanted = specified();
     wanted.payload = Some(64);
     for line in lines(Protocol::Mx, &stream(Protocol::Mx, "COMMAND", 3, 5, &wanted), "mx") {
         assert_eq!(line.json["message"]["payload"].to_string().len(), 64);
@@ -151,7 +158,7 @@ fn generates_the_requested_sizes_and_counts() {
 
 #[test]
 fn compresses_payloads_of_a_given_size_from_1_kib() {
-    let mut wanted = Wanted::default();
+    let mut wanted = specified();
     for (is_realistic, is_compressed, size, compression) in [
         (true, true, 1024, "ZLIB"),
         (false, true, 4096, "ZLIB"),
@@ -171,7 +178,7 @@ fn compresses_payloads_of_a_given_size_from_1_kib() {
 
 #[test]
 fn sizes_and_counts_apply_to_the_dialect_of_the_node_sdk() {
-    let mut wanted = Wanted::default();
+    let mut wanted = specified();
     wanted.dialect = bmq_codec::Dialect::NodeSdk;
     (wanted.payload, wanted.items, wanted.properties) = (Some(100), Some(2), Some(3));
     for line in lines(Protocol::Bmq, &stream(Protocol::Bmq, "PUT", 1, 20, &wanted), "node") {
@@ -187,7 +194,7 @@ fn sizes_and_counts_apply_to_the_dialect_of_the_node_sdk() {
 
 #[test]
 fn generates_the_requested_dialect_encoding_and_continuation() {
-    let mut wanted = Wanted::default();
+    let mut wanted = specified();
     wanted.dialect = bmq_codec::Dialect::NodeSdk;
     let found: BTreeSet<String> = lines(Protocol::Bmq, &stream(Protocol::Bmq, "PUT", 1, 20, &wanted), "node")
         .iter()
@@ -196,7 +203,7 @@ fn generates_the_requested_dialect_encoding_and_continuation() {
         .collect();
     assert!(found.contains("node-sdk") && !found.contains("official"), "{found:?}");
 
-    let mut wanted = Wanted::default();
+    let mut wanted = specified();
     wanted.encoding = bmq_codec::EncodingType::JSON;
     for name in
         types(Protocol::Bmq).iter().filter(|name| name.starts_with("CONTROL.") || name.starts_with("AUTH"))
@@ -206,7 +213,7 @@ fn generates_the_requested_dialect_encoding_and_continuation() {
         }
     }
 
-    let mut wanted = Wanted::default();
+    let mut wanted = specified();
     wanted.max_frame = Some(40);
     let lines = lines(Protocol::Fila, &stream(Protocol::Fila, "GetStatsResult", 1, 3, &wanted), "cut");
     assert!(lines.len() > 6);
@@ -239,7 +246,8 @@ fn decode_and_encode_read_the_generated_output() {
 #[ignore = "slow: cargo xtask test --only long"]
 fn slow_detects_the_protocol_of_every_single_type() {
     let listed = String::from_utf8(wirescope(&["gen", "--list", "--layout", "specified"]).stdout).unwrap();
-    let expected: usize = Protocol::ALL.iter().map(|protocol| types(*protocol).len()).sum();
+    let expected: usize =
+        Protocol::ALL.iter().map(|protocol| types_in(*protocol, Layout::SPECIFIED).len()).sum();
     assert_eq!(listed.lines().count(), expected);
     for line in listed.lines() {
         let (protocol, name) = line.split_once(' ').unwrap();
@@ -350,6 +358,10 @@ fn writes_the_layout_that_the_server_of_fila_reads() {
         frames(&[]) == frames(&["--layout", "deployed"]) && frames(&[]) != frames(&["--layout", "specified"])
     );
     assert_eq!(crate::program::run(&["-"], frames(&[])).status, 0);
+    assert_eq!(
+        frames(&["--seed", "3"]),
+        stream(Protocol::Fila, "all", 3, types(Protocol::Fila).len(), &Wanted::default())
+    );
 }
 
 #[test]
@@ -387,7 +399,7 @@ fn long_lists_have_the_wanted_length_and_different_ids() {
         (Protocol::Fila, "GetStatsResult", "per_key_stats", None),
         (Protocol::Fila, "GetThrottleStatsResult", "buckets", None),
     ] {
-        let mut wanted = Wanted::default();
+        let mut wanted = specified();
         wanted.items = Some(2345);
         wanted.realistic = true;
         let [line] = &lines(protocol, &stream(protocol, name, 1, 1, &wanted), name)[..] else {
