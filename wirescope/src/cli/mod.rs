@@ -16,7 +16,6 @@ mod json_input;
 mod man;
 mod map;
 mod messages;
-mod names;
 mod output;
 mod proxy;
 mod replace;
@@ -119,6 +118,13 @@ fn with_command(mut args: Vec<OsString>) -> Vec<OsString> {
         args.insert(at, "list".into());
     }
     args
+}
+
+/// Returns the command whose name is most similar to this one.
+fn similar_command(name: &str) -> Option<String> {
+    let program = Cli::command();
+    crate::filter::names::nearest(name, program.get_subcommands().map(clap::Command::get_name))
+        .map(str::to_owned)
 }
 
 /// Runs `wirescope schema`.

@@ -1,14 +1,12 @@
 //! The names that filters accept, and suggestions for misspelt ones.
 
-use super::args::Cli;
-use crate::filter::fields::FIELDS;
-use crate::filter::{Check, Comparison, Expr, Value as Wanted};
+use super::fields::FIELDS;
+use super::{Check, Comparison, Expr, Value as Wanted};
 use bmq_codec::{OptionType, PropertyType};
-use clap::CommandFactory as _;
 use mx_codec::names::{COMMANDS, HEARTBEAT};
 
 /// Returns an error if no frame and no control message has this type.
-pub(super) fn check_type(name: &str) -> Result<(), String> {
+pub(crate) fn check_type(name: &str) -> Result<(), String> {
     let is_frame =
         |name: &&str| OptionType::from_name(name).is_none() && PropertyType::from_name(name).is_none();
     let types = || FIELDS["type"].names.iter().map(|name| name.text).filter(is_frame);
@@ -22,7 +20,7 @@ pub(super) fn check_type(name: &str) -> Result<(), String> {
 }
 
 /// Returns advice if the name of a type is that of a MessageX command.
-pub(super) fn mx_advice(name: &str) -> Option<String> {
+pub(crate) fn mx_advice(name: &str) -> Option<String> {
     // The MessageX broker refuses HEARTBEAT, so that name more likely means BlazingMQ's heartbeats.
     let command = COMMANDS.iter().find(|known| known.eq_ignore_ascii_case(name) && **known != HEARTBEAT)?;
     Some(format!("all MessageX commands have the type COMMAND, so try --where 'command = {command}'"))
@@ -55,14 +53,8 @@ fn unknown<'n>(what: &str, name: &str, known: impl Iterator<Item = &'n str>) -> 
     format!("unknown {what} `{name}`{advice}")
 }
 
-/// Returns the subcommand whose name is most similar to this one.
-pub(super) fn command(name: &str) -> Option<String> {
-    let program = Cli::command();
-    nearest(name, program.get_subcommands().map(clap::Command::get_name)).map(str::to_owned)
-}
-
 /// Returns the known name that is most similar to `name`, or `None` if all differ too much.
-fn nearest<'n>(name: &str, known: impl Iterator<Item = &'n str>) -> Option<&'n str> {
+pub(crate) fn nearest<'n>(name: &str, known: impl Iterator<Item = &'n str>) -> Option<&'n str> {
     let name = name.to_lowercase();
     let distance = |known: &&str| strsim::damerau_levenshtein(&name, &known.to_lowercase());
     let most = name.chars().count() / 3 + 1;
@@ -76,6 +68,7 @@ fn nearest<'n>(name: &str, known: impl Iterator<Item = &'n str>) -> Option<&'n s
 }
 
 #[cfg(test)]
+#[cfg(feature = "generate")]
 mod tests {
     use super::*;
     use crate::filter::Filter;
@@ -128,7 +121,7 @@ mod tests {
 
     #[test]
     fn suggests_the_nearest_name() {
-        let check = |text: &str| check(Filter::parse(text).unwrap().expr());
+        let check = |text: &str| Filter::checked(text).map(drop);
         assert_eq!(check("payload exists && type = put && openQueue exists"), Ok(()));
         assert_eq!(check("! paylod exists"), Err("unknown field `paylod`; did you mean `payload`?".into()));
         assert_eq!(check("a exists"), Err("unknown field `a`".into()));
@@ -136,6 +129,5 @@ mod tests {
         assert_eq!(check_type("openqueue"), Ok(()));
         assert_eq!(check_type("63"), Ok(()));
         assert_eq!(check_type("xyzxyz"), Err("unknown type `xyzxyz`".into()));
-        assert_eq!(command("stat").as_deref(), Some("stats"));
     }
 }
