@@ -46,6 +46,13 @@ impl QueueId {
     }
 }
 
+impl ConsumerId {
+    /// Returns the consumers of a list with their positions.
+    pub(super) fn all(list: &[Consumer]) -> impl Iterator<Item = (Self, &Consumer)> {
+        (0..).map(Self).zip(list)
+    }
+}
+
 impl ClientId {
     /// Returns its position, for a list with one item for each client.
     pub(super) const fn position(self) -> usize {

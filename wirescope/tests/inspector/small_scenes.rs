@@ -148,16 +148,27 @@ fn a_settlement_after_the_end_of_the_server_settles_nothing() {
 fn other_settlements_at_the_end_of_a_connection_count() {
     for Job { protocol, start, confirmation } in jobs() {
         let started = || Scene::new(&start);
-        let request = &confirmation[..1];
         for (about, scene) in [
             ("no end", started().send(&confirmation)),
             ("before a FIN", started().send(&confirmation).flags(SERVER, FIN)),
             ("before a reset", started().send(&confirmation).flags(SERVER, RST)),
-            ("before a FIN, without a result", started().send(request).flags(SERVER, FIN)),
             ("after a stray reset", started().flags(SERVER, RST).send(&confirmation)),
-            ("the client leaves", started().send(request).flags(CLIENT, FIN)),
         ] {
             assert_eq!(scene.fates(), "1 confirmed/1", "{protocol}: {about}");
+        }
+    }
+}
+
+#[test]
+fn a_settlement_without_a_result_is_unknown() {
+    for Job { protocol, start, confirmation } in [mx_job(), fila_job()] {
+        for (side, end) in [(SERVER, FIN), (SERVER, RST), (CLIENT, FIN)] {
+            let scene = Scene::new(&start).send(&confirmation[..1]).flags(side, end);
+            assert_eq!(scene.fates(), "1 unknown/1", "{protocol} {side} {end}");
+            let hangs = Scene::connect(scene.capture, 1).send(&start).file_after_silence();
+            let stuck: Vec<_> =
+                clients(&hangs).iter().map(|row| row["consumers"][0]["stuck"].clone()).collect();
+            assert_eq!(stuck, [0, 1], "{protocol} {side} {end}");
         }
     }
 }
@@ -171,6 +182,14 @@ fn clients_says_that_a_capture_without_heartbeats_can_hide_a_hang() {
         assert_eq!(notes(&["clients"], scene.file()).contains(TOO_RECENT), protocol != "bmq", "{protocol}");
         assert_eq!(notes(&["clients", "--quiet"], scene.file()), "", "{protocol}");
         assert!(!notes(&["messages"], scene.file()).contains("too recent"), "{protocol}");
+    }
+}
+
+#[test]
+fn the_line_about_recent_messages_concerns_only_the_selected_rows() {
+    let scene = Scene::connect(Scene::new(&fila_job().start).capture, 1).send(&fila_start(0)[..4]);
+    for (conn, is_expected) in [("0", true), ("1", false)] {
+        assert_eq!(notes(&["clients", "--conn", conn], scene.file()).contains(TOO_RECENT), is_expected);
     }
 }
 
