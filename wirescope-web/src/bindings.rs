@@ -285,6 +285,11 @@ impl JsCapture {
         self.0.merge(files);
     }
 
+    /// Reads the next bytes of a merged file in a first pass.
+    pub fn survey(&mut self, file: usize, chunk: &[u8]) {
+        self.0.survey(file, chunk);
+    }
+
     /// Returns the merged file whose next bytes are needed.
     #[wasm_bindgen(js_name = wantedFile)]
     #[must_use]

@@ -95,6 +95,11 @@ impl Capture {
         self.session = Session::merging(&self.options, files);
     }
 
+    /// Reads the next bytes of a merged file in a first pass, as [`Session::survey`] does.
+    pub fn survey(&mut self, file: usize, chunk: &[u8]) {
+        self.session.survey(file, chunk);
+    }
+
     /// Returns the merged file whose next bytes are needed, or `None` if all have ended.
     #[must_use]
     pub fn wanted_file(&self) -> Option<usize> {

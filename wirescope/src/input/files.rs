@@ -48,6 +48,12 @@ impl Files {
         if let Reader::Merge(merge) = &self.reader { merge.wanted() } else { None }
     }
 
+    pub(super) fn survey(&mut self, file: usize, chunk: &[u8], cx: &mut Context<'_>) {
+        if let Reader::Merge(merge) = &mut self.reader {
+            merge.survey(file, chunk, cx);
+        }
+    }
+
     pub(super) fn read(&mut self, chunk: &[u8], cx: &mut Context<'_>) {
         match &mut self.reader {
             Reader::Unknown(head) => {

@@ -77,6 +77,16 @@ impl Session {
         Self { files: Files::merged(starts), ..Self::new(options) }
     }
 
+    /// Reads the next bytes of a file of a [merging](Self::merging) session in a first pass. Pass all files to this before
+    /// you feed any, each followed by no bytes.
+    ///
+    /// If two files contain a connection under different addresses (NAT), the session then reads only the longer copy.
+    /// Without this pass, its frames appear twice.
+    pub fn survey(&mut self, file: usize, chunk: &[u8]) {
+        // The second pass has the same notes.
+        self.files.survey(file, chunk, &mut self.shared.context(&mut |_| {}));
+    }
+
     /// Returns the index of the file whose next bytes a [merging](Self::merging) session needs, or `None` if all
     /// files have ended.
     #[must_use]

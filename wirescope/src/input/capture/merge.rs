@@ -3,11 +3,13 @@
 use super::ahead::Ahead;
 use super::source::Source;
 use super::tracker::Tracker;
+use super::twins::Survey;
 use crate::input::{Context, format};
+use crate::text::plain::count;
 use crate::time::Time;
 use crate::{Note, NoteKind};
 use std::cmp::Reverse;
-use std::collections::BinaryHeap;
+use std::collections::{BinaryHeap, HashMap};
 
 /// Several captures. Only one at a time needs more bytes.
 pub(crate) struct Merge {
@@ -16,6 +18,8 @@ pub(crate) struct Merge {
     files: Vec<File>,
     /// The files that have not ended, by the time of their next packet.
     due: BinaryHeap<Reverse<(Time, usize)>>,
+    /// The first pass and its open files, until the second one begins.
+    survey: Option<(Survey, HashMap<usize, File>)>,
 }
 
 enum File {
@@ -31,7 +35,32 @@ impl Merge {
     pub(crate) fn new(starts: &[Time]) -> Self {
         let files = starts.iter().map(|_| File::Unread(Vec::new())).collect();
         let due = starts.iter().enumerate().map(|(file, start)| Reverse((*start, file))).collect();
-        Self { ahead: Ahead::default(), tracker: Tracker::default(), files, due }
+        Self {
+            ahead: Ahead::default(),
+            tracker: Tracker::default(),
+            files,
+            due,
+            survey: Some(Default::default()),
+        }
+    }
+
+    /// Reads the next bytes of a file in the first pass. No bytes mean that it has ended.
+    pub(crate) fn survey(&mut self, index: usize, chunk: &[u8], cx: &mut Context<'_>) {
+        let Some((survey, files)) = &mut self.survey else { return };
+        let file = files.entry(index).or_insert(File::Unread(Vec::new()));
+        file.push(chunk, cx);
+        if let File::Open(source) = file {
+            source.read(Time(u64::MAX), &mut |packet, _| survey.packet(index, packet), cx);
+        }
+    }
+
+    fn skip_twins(&mut self, survey: Survey, cx: &mut Context<'_>) {
+        self.tracker.twins = survey.twins();
+        if let twins @ 1.. = self.tracker.twins.len() {
+            let copies = count(twins as u64, "copy of a connection", "copies of connections");
+            let text = format!("skipped {copies} that another file contains with other addresses (NAT)");
+            cx.note(Note::new(NoteKind::Format, text));
+        }
     }
 
     /// Returns the file whose bytes are needed next.
@@ -43,6 +72,9 @@ impl Merge {
     pub(crate) fn feed(&mut self, chunk: &[u8], cx: &mut Context<'_>) {
         let Some(index) = self.wanted() else { return };
         cx.file(index);
+        if let Some((survey, _)) = self.survey.take() {
+            self.skip_twins(survey, cx);
+        }
         self.files[index].push(chunk, cx);
         if chunk.is_empty() {
             self.due.pop();

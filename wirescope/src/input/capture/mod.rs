@@ -18,6 +18,7 @@ mod source;
 mod tcp;
 mod tracker;
 mod tunnel;
+mod twins;
 #[cfg(feature = "cli")]
 mod write;
 
