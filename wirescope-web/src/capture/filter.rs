@@ -16,9 +16,9 @@ impl Test {
     /// # Errors
     /// Returns the position of the error, and the expected input.
     pub fn parse(text: &str) -> Result<Self, Failure> {
-        let filter = Filter::parse(text).map_err(|error| error.to_string())?;
+        let filter = Filter::checked(text)?;
         let sieve = Sieve::of(filter.expr());
-        filter.mistake().map(str::to_owned).map_or_else(|| Ok(Self(filter, sieve)), Err)
+        Ok(Self(filter, sieve))
     }
 }
 

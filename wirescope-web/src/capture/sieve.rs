@@ -26,11 +26,17 @@ impl Sieve {
                         u64::try_from(*offset).ok().map(|offset| Self::Offset(offset as f64))
                     }
                     ("guid", [], Value::Text(id)) => hex::decode(id).map(|id| Self::Id(Protocol::Bmq, id)),
-                    // Text that looks like a GUID is compared in either case.
-                    (.., Value::Text(id)) if hex::decode(id).is_some_and(|id| id.len() == 16) => None,
+                    // A UUID matches without its dashes too.
+                    ("message_id", [], Value::Text(id))
+                        if hex::decode(id).is_some_and(|id| id.len() == 16) =>
+                    {
+                        None
+                    }
                     ("message_id", [], Value::Text(id)) => {
                         // One layout has ids as text, and the other as the bytes of a UUID.
-                        let forms = [Some(id.as_bytes().to_vec()), hex::decode(&id.replace('-', ""))];
+                        let lower = id.to_ascii_lowercase().into_bytes();
+                        let forms =
+                            [Some(id.as_bytes().to_vec()), Some(lower), hex::decode(&id.replace('-', ""))];
                         let forms = forms.into_iter().flatten().map(|id| Self::Id(Protocol::Fila, id));
                         Some(Self::Any(forms.collect()))
                     }

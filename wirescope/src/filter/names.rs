@@ -3,7 +3,6 @@
 use super::fields::FIELDS;
 use super::{Check, Comparison, Expr, Value as Wanted};
 use bmq_codec::{OptionType, PropertyType};
-use mx_codec::names::{COMMANDS, HEARTBEAT};
 
 /// Returns an error if no frame and no control message has this type.
 pub(crate) fn check_type(name: &str) -> Result<(), String> {
@@ -13,17 +12,7 @@ pub(crate) fn check_type(name: &str) -> Result<(), String> {
     if name.parse::<u8>().is_ok() || types().any(|known| known.eq_ignore_ascii_case(name)) {
         return Ok(());
     }
-    if let Some(advice) = mx_advice(name) {
-        return Err(format!("unknown type `{name}`; {advice}"));
-    }
     Err(unknown("type", name, types()))
-}
-
-/// Returns advice if the name of a type is that of a MessageX command.
-pub(crate) fn mx_advice(name: &str) -> Option<String> {
-    // The MessageX broker refuses HEARTBEAT, so that name more likely means BlazingMQ's heartbeats.
-    let command = COMMANDS.iter().find(|known| known.eq_ignore_ascii_case(name) && **known != HEARTBEAT)?;
-    Some(format!("all MessageX commands have the type COMMAND, so try --where 'command = {command}'"))
 }
 
 /// Returns an error if an expression contains an unknown field or type.

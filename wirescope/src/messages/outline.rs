@@ -64,7 +64,8 @@ impl Session {
             match event {
                 Event::Frame(frame) => give(Ok(outline(frame, pairing))),
                 Event::Note(note) => give(Err(note)),
-                Event::Link(_) | Event::Periods(_) | Event::File(_) => {}
+                Event::Link(link) => pairing.link(&link),
+                Event::Periods(_) | Event::File(_) => {}
             }
             if let Some(note) = note {
                 give(Err(note));

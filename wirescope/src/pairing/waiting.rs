@@ -24,6 +24,9 @@ pub(super) struct Party {
     pub(super) is_answer: bool,
     /// True for a request that needs no answer, and for an answer that needs no request.
     pub(super) is_optional: bool,
+    /// False if a filter has left it out of the summary.
+    #[cfg_attr(not(feature = "stats"), expect(dead_code, reason = "only the summary counts"))]
+    pub(super) is_counted: bool,
     pub(super) offset: u64,
     pub(super) time: Option<Time>,
 }
@@ -117,7 +120,8 @@ mod tests {
         Key { conn: 1, asker: Direction::ClientToServer, id: Id::Control(number) }
     }
 
-    const PARTY: Party = Party { kind: 0, is_answer: false, is_optional: false, offset: 0, time: None };
+    const PARTY: Party =
+        Party { kind: 0, is_answer: false, is_optional: false, is_counted: true, offset: 0, time: None };
 
     #[test]
     fn returns_entries_in_order_of_arrival() {

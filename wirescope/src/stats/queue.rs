@@ -116,6 +116,11 @@ impl Rows {
         }
     }
 
+    /// Forgets the queue ids of a connection that has ended.
+    pub(super) fn forget(&mut self, conn: u64) {
+        self.numbers.forget(conn);
+    }
+
     /// Returns the index of the entry for a queue id. Creates it if there is space.
     fn numbered(&mut self, conn: Option<u64>, number: u64) -> Option<usize> {
         let index = match self.numbers.get(conn, number) {

@@ -4,7 +4,6 @@ pub(crate) mod encoding;
 pub mod hex;
 pub(crate) mod names;
 pub(crate) mod plain;
-#[cfg(feature = "cli")]
 pub(crate) mod size;
 #[cfg(feature = "stats")]
 pub(crate) mod table;

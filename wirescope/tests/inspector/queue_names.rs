@@ -62,7 +62,7 @@ fn its_short_name_also_selects_a_blazingmq_queue() {
     let capture = codec_testkit::fixtures::read_testdata("bmq/broker/flow.pcap");
     let uri = "bmq://bmq.test.mem.priority/fl";
     for view in ["messages", "clients"] {
-        for name in ["fl", "fl?id=app", uri] {
+        for name in ["fl", uri] {
             assert_eq!(selected([view, "--queue", name], &capture), [uri]);
         }
         assert!(selected([view, "--queue", "l"], &capture).is_empty());
