@@ -144,6 +144,13 @@ fn a_search_sees_json_as_it_was_sent_and_as_it_is_shown() {
 }
 
 #[test]
+fn a_path_enters_one_string_for_each_step() {
+    let inner = json!({"id": 7}).to_string();
+    let payloads = [json!({"order": inner}), json!({"order": [inner]})].map(|payload| payload.to_string());
+    check(&payloads.each_ref().map(String::as_str), &[(".order.id = 7", &[0]), (".order[].id = 7", &[1])]);
+}
+
+#[test]
 fn the_id_of_a_message_matches_in_any_case_with_or_without_dashes() {
     let payload = hex::encode(format!(r#"{{"message_id":"{UUID}"}}"#).as_bytes());
     let input = capture(&[fila_delivery(UUID, &payload), fila_delivery("a-B", "00")]);
