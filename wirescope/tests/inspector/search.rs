@@ -216,6 +216,20 @@ fn an_app_id_selects_only_its_application() {
 }
 
 #[test]
+fn applications_that_share_a_connection_are_told_apart() {
+    // Each has 4 control messages. One PUSH goes to both, and only foo confirms it.
+    for (queues, controls, pushes, confirms) in [
+        (&["--queue=two?id=foo"][..], 4, 1, 1),
+        (&["--queue=two?id=bar"], 4, 1, 0),
+        (&["--queue=two?id=bar", "--queue=two"], 10, 1, 1),
+    ] {
+        let rows = run(&[&["decode", "--json", "bmq/broker/two-apps.pcap"], queues].concat(), "").lines();
+        let count = |kind| rows.iter().filter(|row| row["type"] == kind).count();
+        assert_eq!(["CONTROL", "PUSH", "CONFIRM"].map(count), [controls, pushes, confirms], "{queues:?}");
+    }
+}
+
+#[test]
 fn the_file_and_the_exchange_of_a_row_can_be_searched() {
     let files = ["bmq/cpp/cpp-produce-one.c2b.bin", "bmq/cpp/cpp-props-new.c2b.bin"];
     let rows = run(&["decode", "--json", "--where", "file contains props", files[0], files[1]], "").lines();
