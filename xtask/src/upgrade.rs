@@ -21,6 +21,7 @@ const RELEASE: &str = "64fa9ae14542a6590f14c6cab865e83a0440864f";
 /// An example that runs until a signal gets one after `STOP` seconds.
 const PRELUDE: &str = r#"
 wirescope() { [ "$1" != proxy ] || set -- "$@" --help; command wirescope "$@" || [ $? = 1 ]; }
+has_flags() { local all=$(wirescope completions bash); for flag; do grep -q -- "--$flag[ )]" <<<"$all" || { echo "no --$flag" >&2; exit 1; }; done; }
 example() { timeout ${STOP:+--preserve-status} "${STOP:-60}" "$EXAMPLES/$@"; }
 served() { STOP=3 example "$@" & for _ in {1..20}; do (: </dev/tcp/${FREE/://}) 2>/dev/null && break; sleep 0.1; done; }
 "#;
@@ -138,6 +139,7 @@ impl Release {
 
         let mut results = Vec::new();
         let mut scripts = 0;
+        let mut shows_wirescope = false;
         for block in blocks(&text) {
             let name = format!("{file}:{}", block.line);
             let is_changed = !today.contains(&block.text);
@@ -145,6 +147,7 @@ impl Release {
             match block.language.split(',').next() {
                 // These take no time, and other steps run only those whose output is shown.
                 Some("sh") if block.text.contains("wirescope ") && !block.text.contains("cargo ") => {
+                    shows_wirescope = true;
                     results.push((name, shell(&format!("HOME=$PWD\n{}", block.text))));
                 }
                 Some("js") if is_changed && file.contains("npm/") => {
@@ -152,7 +155,8 @@ impl Release {
                 }
                 // The blocks of the guide are one crate.
                 Some("rust") if is_changed && file == guide::PAGE => {
-                    return Ok(vec![(file.into(), guide::run(ws, &text))]);
+                    results.push((file.into(), guide::run(ws, &text)));
+                    break;
                 }
                 Some("rust") if is_changed => {
                     write(
@@ -163,6 +167,11 @@ impl Release {
                 }
                 _ => {}
             }
+        }
+        if shows_wirescope {
+            let flags = text.split("`--").skip(1).filter_map(|rest| rest.split([' ', '`', '=']).next());
+            let script = flags.fold("has_flags".to_owned(), |script, flag| format!("{script} '{flag}'"));
+            results.push((format!("{file}:flags"), shell(&script)));
         }
         Ok(results)
     }
