@@ -16,7 +16,8 @@ pub(super) fn is_large(start: &[u8], end: &[u8]) -> bool {
         return false;
     }
     let len = start.len().wrapping_sub(end.len());
-    len >= MAX_EXACT.len() && start.get(..len).and_then(large_digits).is_some()
+    // Times in microseconds are common, and have 16 digits.
+    matches!((len, start), (17.., _) | (16, [b'9', ..])) && start.get(..len).and_then(large_digits).is_some()
 }
 
 /// Returns the digits of an integer beyond ±2^53.
