@@ -111,7 +111,20 @@ impl Drop for Program {
 
 /// Checks that all code of the guide compiles without a warning, and that its programs print the shown output.
 pub(crate) fn check(ws: &Workspace) -> Result<()> {
-    run(ws, &fs::read_to_string(ws.root.join(PAGE))?)
+    run(ws, &fs::read_to_string(ws.root.join(PAGE))?)?;
+    check_refusal(&ws.target.join("packages/debug"))
+}
+
+/// Checks that the built clients fail if the server refuses their messages. `run` also gets the last release's guide, whose clients do not.
+fn check_refusal(programs: &Path) -> Result<()> {
+    let address = free_address()?;
+    let mut server = Program::start(&programs.join("full"), &address)?;
+    server.expect_output(&format!("listening on {address}"))?;
+    for name in ["client", "patient"] {
+        let status = Command::new(programs.join(name)).arg(&address).output()?.status;
+        ensure!(status.code() == Some(1), "{name} ends with {status} after a refusal");
+    }
+    Ok(())
 }
 
 /// Returns an address whose port the system never assigns, so that it stays free while a server is down.
@@ -189,6 +202,9 @@ fn write_crate(ws: &Workspace, blocks: &[Block], folder: &Path) -> Result<()> {
     let smol = &smol.context("the guide has no loop for smol")?.text;
     write(&folder.join("src/bin/on_smol.rs"), &format!("{smol}{ON_SMOL}"))?;
     write(&folder.join("src/bin/filtered.rs"), FILTERED)?;
+    // The same server, without room for a message.
+    let server = fs::read_to_string(folder.join("src/bin/server.rs"))?;
+    write(&folder.join("src/bin/full.rs"), &server.replace("AckStatus::SUCCESS", "AckStatus::LIMIT_BYTES"))?;
     let library = folder.join("src/lib.rs");
     write(&library, &(fs::read_to_string(&library)? + &modules))
 }
