@@ -6,22 +6,19 @@
 use super::grammar;
 
 /// 2^53, up to which an `f64` has all integers.
+#[cfg(feature = "serde")]
 const MAX_EXACT: &[u8] = b"9007199254740992";
 
-/// Returns true if the checked scalar between `start` and `end` is an integer beyond ±2^53.
+/// Returns false if the digits between `start` and `end` are below 2^53. The scanner asks this for each number, so it is only an estimate.
 #[inline]
-pub(super) fn is_large(start: &[u8], end: &[u8]) -> bool {
-    // Only sessions ask for the result.
-    if !cfg!(feature = "serde") {
-        return false;
-    }
+pub(super) fn may_be_large(start: &[u8], end: &[u8]) -> bool {
     let len = start.len().wrapping_sub(end.len());
-    // Times in microseconds are common, and have 16 digits.
-    matches!((len, start), (17.., _) | (16, [b'9', ..])) && start.get(..len).and_then(large_digits).is_some()
+    // Only sessions need the result. Times in microseconds are common, and have 16 digits.
+    cfg!(feature = "serde") && len >= 16 && (len > 16 || matches!(start, [b'9', ..]))
 }
 
 /// Returns the digits of an integer beyond ±2^53.
-#[inline(never)]
+#[cfg(feature = "serde")]
 fn large_digits(scalar: &[u8]) -> Option<&[u8]> {
     let ([b'-', digits @ ..] | digits) = scalar;
     (digits.iter().all(u8::is_ascii_digit) && (digits.len(), digits) > (MAX_EXACT.len(), MAX_EXACT))
@@ -36,7 +33,7 @@ pub(crate) fn has_changing_integer(mut json: &[u8]) -> bool {
         json = match first {
             b'"' => grammar::string(tail).map_or(tail, |(end, _)| end),
             b'-' | b'0'..=b'9' => {
-                let end = grammar::scalar(start).map_or(tail, |(end, _)| end);
+                let end = grammar::scalar(start, &mut false).map_or(tail, |(end, _)| end);
                 let number = start.get(..start.len().wrapping_sub(end.len()));
                 if number.and_then(large_digits).is_some_and(|digits| !is_kept(digits)) {
                     return true;
