@@ -70,3 +70,27 @@ fn handles_the_signals_that_end_it() {
         assert_eq!(process.wait().unwrap().code(), Some(0), "{signal}");
     }
 }
+
+/// A test harness may keep the log's pipe open, and read it only after the end.
+#[cfg(unix)]
+#[test]
+fn ends_at_a_signal_while_its_log_is_full() {
+    use std::net::TcpStream;
+    use std::os::fd::OwnedFd;
+    use std::os::unix::net::UnixStream;
+
+    let (_unread, mut log) = UnixStream::pair().unwrap();
+    log.set_nonblocking(true).unwrap();
+    while log.write(&[0; 64]).is_ok() {}
+    log.set_nonblocking(false).unwrap();
+    let mut command = command(&["--mx", "127.0.0.1:0"]);
+    let mut process = command.stdout(Stdio::piped()).stderr(OwnedFd::from(log)).spawn().unwrap();
+    let line = BufReader::new(process.stdout.take().unwrap()).lines().next().unwrap().unwrap();
+    // The broker closes this connection, and then logs why.
+    let mut stream = TcpStream::connect(line.rsplit(' ').next().unwrap()).unwrap();
+    stream.write_all(b"GET / HTTP/1.1\r\n\r\n").unwrap();
+    stream.shutdown(std::net::Shutdown::Write).unwrap();
+    _ = stream.read_to_end(&mut Vec::new());
+    Command::new("sh").args(["-c", &format!("kill {}", process.id())]).status().unwrap();
+    assert_eq!(process.wait().unwrap().code(), Some(0));
+}
