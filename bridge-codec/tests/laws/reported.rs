@@ -17,6 +17,17 @@ fn names(report: &Report, names: &[&str]) -> bool {
     report.lost().iter().any(|lost| names.contains(&lost.name.as_str()))
 }
 
+/// Returns true if another header has the same value for the same native property, so either can replace the other.
+fn has_twin(headers: &Headers, name: &str, value: &HeaderValue) -> bool {
+    let is_twin = |other: &str| {
+        other != name
+            && ["content-type", "correlation"]
+                .iter()
+                .any(|purpose| name.contains(purpose) && other.contains(purpose))
+    };
+    headers.iter().any(|(other, known)| is_twin(other) && known == value)
+}
+
 /// Checks the reports of a sender and of its receiver. Returns the received envelope with both reports.
 fn check<M: Debug>(
     made: &Envelope,
@@ -30,7 +41,10 @@ fn check<M: Debug>(
     }
     // A header is lost if the message is the same without it. Comparing text makes NaN equal to itself.
     let message = format!("{:?}", sent.value);
-    for (name, _) in made.headers.iter().filter(|(name, _)| !parts.contains(name)) {
+    for (name, value) in made.headers.iter() {
+        if parts.contains(&name) || has_twin(&made.headers, name, value) {
+            continue;
+        }
         let mut without = made.clone();
         without.headers.remove(name);
         let is_lost = send(&without).is_ok_and(|other| format!("{:?}", other.value) == message);
@@ -120,8 +134,12 @@ proptest! {
     fn for_mqtt(made in envelope(), protocol in prop_oneof![Just(MqttProtocol::V5), Just(MqttProtocol::V311)]) {
         let sender = MqttSender { protocol, address: Some("t".into()), ..MqttSender::default() };
         let receiver = MqttReceiver { protocol, ..MqttReceiver::default() };
-        let receive = |sent| mqtt_to_envelope(sent, &receiver, NOW, new_id).ok();
-        check_all(&made, |made| envelope_to_mqtt(made, &sender, NOW), receive);
+        // The text of a publish shows only the length of its Correlation Data.
+        let send = |made: &Envelope| {
+            let Mapped { value, report } = envelope_to_mqtt(made, &sender, NOW)?;
+            Ok(Mapped { value: (value.correlation_data.as_deref().map(<[u8]>::to_vec), value), report })
+        };
+        check_all(&made, send, |(_, sent)| mqtt_to_envelope(sent, &receiver, NOW, new_id).ok());
     }
 
     #[test]
