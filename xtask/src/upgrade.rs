@@ -120,10 +120,8 @@ impl Release {
     /// Runs the programs in one file of the release. Returns their names and results.
     fn run(&self, ws: &Workspace, file: &str, prelude: &str) -> Result<Vec<(String, Result<()>)>> {
         let is_example = file.contains("examples/") && file.ends_with(".rs") && !file.contains("tests/");
-        if !is_example
-            && !file.ends_with("README.md")
-            && !(file.starts_with("docs/") && file.ends_with(".md"))
-        {
+        let is_page = file.ends_with("README.md") || file.starts_with("docs/") && file.ends_with(".md");
+        if !is_example && !is_page {
             return Ok(Vec::new());
         }
         let text = ws.cmd("git show").arg(format!("{RELEASE}:{file}")).output()?;
