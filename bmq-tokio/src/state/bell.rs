@@ -1,20 +1,15 @@
 //! How handles wake the driver.
 //!
-//! Waking another thread costs as much as ten short messages. So after a write, a driver on its own thread promises another turn
-//! after [`GATHERING`]. Until then, a post or a confirmation that more calls will probably follow only notes that the bell is owed.
-//! A call that is about to wait rings it, so nobody waits for bytes that are held back.
+//! While the driver has promised a turn (see `pace`), a post or a confirmation only notes that the bell is owed. A call that is about
+//! to wait rings it, so nobody waits for bytes that are held back.
 
 use std::process;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Mutex, MutexGuard, TryLockError};
-use std::time::Duration;
 
 use tokio::sync::Notify;
 
 use crate::Error;
-
-/// The time for which posts and confirmations can gather. tokio's timers add up to a millisecond.
-pub(crate) const GATHERING: Duration = Duration::from_millis(1);
 
 pub(crate) struct Bell {
     rung: Notify,
