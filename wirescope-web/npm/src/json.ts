@@ -13,10 +13,10 @@ export type Json = null | boolean | number | bigint | string | Json[] | { [name:
 export type JsonObject = { [name: string]: Json };
 
 /**
- * Finds 16 digits that start neither a fraction nor a string, and so may be an integer that a number cannot represent.
+ * Finds 16 or more digits that start neither a fraction nor a string, and so may be an integer that a number cannot represent.
  * V8 searches up to 20 times as long for `\d{16}`.
  */
-const LONG_DIGITS = /* @__PURE__ */ new RegExp(`[^\\d."]${"\\d".repeat(16)}`);
+const LONG_DIGITS = /* @__PURE__ */ new RegExp(`[^\\d."]${"\\d".repeat(16)}\\d*`, "g");
 
 /** Finds the start of a string or a number. */
 const START = /["\d-]/g;
@@ -30,13 +30,22 @@ export function parse(text: string): Json {
 
 /** Parses JSON text. An integer is a bigint only if a number would be written with other digits, so never in a text from JavaScript. */
 export function parseKeepingDigits(text: string): Json {
-  return parseWith(text, (digits) => digits.length < 16 || String(Number(digits)) === digits);
+  return parseWith(text, (digits) => Number.isSafeInteger(Number(digits)) || String(Number(digits)) === digits);
 }
 
 function parseWith(text: string, isNumber: (digits: string) => boolean): Json {
   const value = JSON.parse(text) as Json;
-  const quoted = typeof value === "number" || LONG_DIGITS.test(text) ? quoteIntegers(text, isNumber) : undefined;
+  const quoted = typeof value === "number" || mayHaveBigint(text, isNumber) ? quoteIntegers(text, isNumber) : undefined;
   return quoted === undefined ? value : withBigints(value, JSON.parse(quoted) as Json);
+}
+
+/** Spares a text the slow search if its long integers are all numbers, such as times in microseconds. */
+function mayHaveBigint(text: string, isNumber: (digits: string) => boolean): boolean {
+  LONG_DIGITS.lastIndex = 0;
+  for (let found = LONG_DIGITS.exec(text); found !== null; found = LONG_DIGITS.exec(text)) {
+    if (!isNumber(found[0].slice(1))) return true;
+  }
+  return false;
 }
 
 /**

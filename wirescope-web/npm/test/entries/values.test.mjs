@@ -254,6 +254,10 @@ test("MessageX keeps the digits of integers, and has bigints only where a number
   const bytes = publish({ changed, kept });
   assert.deepEqual(first(mx, bytes).payload.message, { changed, kept });
   assert.deepEqual(mx.encode(first(mx, bytes)), bytes);
+  // Long numbers must not hide a later bigint, and one frame must not affect the search in the next.
+  for (const message of [[1767000000123456, ...kept, changed[0]], [changed[1]]]) {
+    assert.deepEqual(first(mx, publish(message)).payload.message, message);
+  }
   assert.equal(JSON.stringify(first(mx, publish(kept))), Buffer.from(publish(kept)).toString("utf8", 4));
   assert.equal(JSON.stringify(first(mx, publish(changed[0])).payload), '{"message":"1541815603606036481"}');
 });
