@@ -100,8 +100,7 @@ fn receive(from: Transport, wish: &Wish) -> (Mapped<Envelope>, Values) {
         headers.sort_by(|(one, _), (other, _)| one.cmp(other));
         headers.dedup_by(|(one, _), (other, _)| one == other);
     }
-    // The other transports have no bytes, or their receiver converts them to text.
-    if !matches!(from, Sqs | Amqp091 | Asb | Bmq) {
+    if matches!(from, Mqtt | Fila | Mx) {
         headers.retain(|(_, value)| !matches!(value, AmqpValue::Binary(_)));
     }
     let mut set = texts(&headers);
@@ -330,7 +329,13 @@ fn has_no_room(to: Transport, name: &str, text: &str, set: &Values, sent: &Value
 }
 
 fn check(from: Transport, to: Transport, wish: &Wish, rules: Rules) {
-    let (Mapped { value: envelope, mut report }, set) = receive(from, wish);
+    let (Mapped { value: envelope, mut report }, mut set) = receive(from, wish);
+    // Bytes from AMQP 1.0 reach a destination without bytes as hexadecimal text.
+    if from == Amqp && matches!(to, Mqtt | Asb | Fila | Mx) {
+        for (_, text) in set.iter_mut().filter(|(_, text)| text == BYTES) {
+            *text = "00ff".into();
+        }
+    }
     let carried = Route::default().carry(envelope, NOW, new_id).unwrap();
     let sent = send(to, &carried.envelope.with_rules(rules)).unwrap();
     report.append(carried.report);
