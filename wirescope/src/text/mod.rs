@@ -1,7 +1,8 @@
-//! Text that does not depend on a protocol: encodings, hexadecimal digits, sizes, times, and escapes for terminals.
+//! Text that does not depend on a protocol: encodings, hexadecimal digits, JSON, sizes, times, and escapes for terminals.
 
 pub(crate) mod encoding;
 pub mod hex;
+pub(crate) mod json;
 pub(crate) mod names;
 pub(crate) mod plain;
 pub(crate) mod size;

@@ -144,6 +144,14 @@ fn a_search_sees_json_as_it_was_sent_and_as_it_is_shown() {
 }
 
 #[test]
+fn a_search_resolves_the_escapes_of_a_payload_that_is_one_string() {
+    let [bmq, fila, _] = published(&[r#""K\u00f6ln""#, r#""K\u00f6ln"#, r#""Bonn""#], &[]);
+    for (input, _) in [bmq, fila] {
+        assert_eq!(found("messages", r#"payload contains "Köln""#, &input), [0]);
+    }
+}
+
+#[test]
 fn a_path_enters_one_string_for_each_step() {
     let inner = json!({"id": 7}).to_string();
     let payloads = [json!({"order": inner}), json!({"order": [inner]})].map(|payload| payload.to_string());

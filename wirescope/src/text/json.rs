@@ -6,8 +6,9 @@ use mx_codec::json::Raw;
 use serde_json::Value;
 use std::borrow::Cow;
 
-/// The only member of an object that [`parse`] returns for a number. It has the number's text.
-pub(super) const SPELLING: &str = "\0";
+/// The only member of an object that stands for a number, and has its text. serde_json uses this name for the same purpose, so
+/// the `payload` of a decoded line never has it.
+pub(crate) const SPELLING: &str = "$serde_json::private::Number";
 
 /// The deepest level that is indented, so that the output stays in proportion to the input.
 const DEEPEST: usize = 32;
@@ -30,8 +31,12 @@ fn container(bytes: &[u8]) -> Option<&str> {
 }
 
 /// Parses an object or an array. A number that a parser might round, or write in another way, keeps its [`SPELLING`].
-pub(super) fn parse(bytes: &[u8]) -> Option<Value> {
-    let json = container(bytes)?;
+pub(crate) fn parse(bytes: &[u8]) -> Option<Value> {
+    serde_json::from_str(&wrap_numbers(container(bytes)?, is_kept)).ok()
+}
+
+/// Replaces each number that is not kept by an object with its [`SPELLING`].
+pub(crate) fn wrap_numbers(json: &str, is_kept: fn(&str) -> bool) -> Cow<'_, str> {
     let mut changed = String::new();
     let mut copied = 0;
     let mut at = 0;
@@ -46,15 +51,12 @@ pub(super) fn parse(bytes: &[u8]) -> Option<Value> {
             .count();
         let number = &json[at..at + len];
         if !is_kept(number) {
-            changed.extend([&json[copied..at], r#"{"\u0000":""#, number, r#""}"#]);
+            changed.extend([&json[copied..at], "{\"", SPELLING, "\":\"", number, "\"}"]);
             copied = at + len;
         }
         at += len;
     }
-    if copied > 0 {
-        changed.push_str(&json[copied..]);
-    }
-    serde_json::from_str(if copied > 0 { &changed } else { json }).ok()
+    if copied > 0 { (changed + &json[copied..]).into() } else { json.into() }
 }
 
 /// Returns true for a number that a parser is sure to write as it is. A float has 15 exact digits.
@@ -71,7 +73,7 @@ fn is_punctuation(char: char) -> bool {
 }
 
 /// Returns false if no other spelling of the bytes contains a text. This is much faster than making them.
-pub(super) fn may_spell(bytes: &[u8], text: &str) -> bool {
+pub(crate) fn may_spell(bytes: &[u8], text: &str) -> bool {
     let has_word = |word: &str| memmem::find(bytes, word.as_bytes()).is_some();
     memchr(b'\\', bytes).is_some()
         || text.contains(is_punctuation) && text.split(is_punctuation).all(has_word)
@@ -79,7 +81,11 @@ pub(super) fn may_spell(bytes: &[u8], text: &str) -> bool {
 
 /// Returns true if the bytes are JSON, and a test holds for another spelling: as a row or `--verbose` shows it, or with
 /// its escapes resolved. `wanted` is the text or the pattern of the test.
-pub(super) fn any_spelling(bytes: &[u8], wanted: &str, holds: &dyn Fn(&[u8]) -> bool) -> bool {
+pub(crate) fn any_spelling(bytes: &[u8], wanted: &str, holds: &dyn Fn(&[u8]) -> bool) -> bool {
+    if bytes.starts_with(b"\"") {
+        let text = serde_json::from_slice::<String>(bytes);
+        return text.is_ok_and(|text| holds(format!("\"{text}\"").as_bytes()));
+    }
     let Some(json) = container(bytes) else { return false };
     let has_escapes = memchr(b'\\', bytes).is_some();
     let holds = |text: &str| {
