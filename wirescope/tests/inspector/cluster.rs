@@ -77,11 +77,10 @@ fn a_summary_counts_each_status() {
 #[test]
 fn a_limit_that_is_reached_names_its_option() {
     for option in ["--max-pending", "--max-fields", "--max-frame"] {
-        assert!(
-            run(&["stats", option, "1", "cluster/cluster-fsm.pcap"], "").err.contains(option),
-            "{option}"
-        );
+        let done = run(&["stats", option, "1", "cluster/cluster-fsm.pcap"], "");
+        assert!(done.status == 1 && done.err.contains(option), "{option}: {}", done.err);
     }
+    assert_eq!(run(&["decode", "--max-pending", "1", "cluster/cluster-fsm.pcap"], "").status, 0);
 }
 
 #[test]
