@@ -10,9 +10,17 @@ use serde_json::Value;
 pub(super) struct Apps {
     sub_queues: Numbers<bool>,
     subscriptions: Numbers<bool>,
+    /// The queue ids that an unwanted application uses.
+    shared: Numbers<()>,
 }
 
 impl Apps {
+    /// Returns true if a message of a frame may be for an unwanted application. Only its line can tell, which is slow to make.
+    pub(super) fn may_exclude(&self, facts: &Facts) -> bool {
+        let mut ids = facts.items.iter().filter_map(|item| item.queue_id());
+        ids.any(|id| self.shared.get(facts.origin.conn, id).is_some())
+    }
+
     /// Returns true if a BlazingMQ frame is known to concern only unwanted applications. `is_wanted` gets a queue id and an
     /// app id. Pass all frames in order, so that the ids are known.
     pub(super) fn excludes(
@@ -29,7 +37,11 @@ impl Apps {
         let (Some(queue), Some(Value::String(app))) = (find(message, "qId"), find(message, "appId")) else {
             return false;
         };
-        let is_wanted = is_wanted(queue.as_u64().unwrap_or(0), app);
+        let queue_id = queue.as_u64().unwrap_or(0);
+        let is_wanted = is_wanted(queue_id, app);
+        if !is_wanted {
+            self.shared.set(conn, queue_id, ());
+        }
         if let Some(id) = find(message, "subId") {
             self.sub_queues.set(conn, key(queue, id), is_wanted);
             // The subscription of this older request has the id of its sub-queue.
@@ -60,6 +72,7 @@ impl Apps {
     pub(super) fn forget(&mut self, conn: u64) {
         self.sub_queues.forget(conn);
         self.subscriptions.forget(conn);
+        self.shared.forget(conn);
     }
 }
 
