@@ -27,7 +27,8 @@ fn ledger_of(capture: &[u8]) -> Ledger {
 }
 
 fn ask(name: &str, payload: Value) -> Vec<Frame> {
-    vec![command("r", name, payload), response("r", json!({}))]
+    // This member refuses only a PUBLISH.
+    vec![command("r", name, payload), response("r", json!({"routedQueues": 0}))]
 }
 
 /// Declares an exchange, and binds queues whose names are numbers.
