@@ -66,7 +66,7 @@ impl Proxy {
             .unwrap();
         let mut notes = BufReader::new(child.stderr.take().unwrap());
         let mut line = String::new();
-        while !line.contains("listening on ") && notes.read_line(&mut line).unwrap() > 0 {}
+        notes.read_line(&mut line).unwrap();
         let address = line.split("listening on ").nth(1).and_then(|rest| rest.split(',').next());
         Self { address: address.expect(&line).to_owned(), child, notes }
     }
