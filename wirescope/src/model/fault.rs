@@ -26,7 +26,12 @@ impl Fault {
 
     /// Returns true if the end of the frame is missing.
     pub(crate) fn is_truncation(&self) -> bool {
-        self.reason == "gap" || self.reason == "eof_in_frame" && self.is_fatal
+        Self::truncates(&self.reason, self.is_fatal)
+    }
+
+    /// Like [`is_truncation`](Self::is_truncation), for the members of a line's error.
+    pub(crate) fn truncates(reason: &str, is_fatal: bool) -> bool {
+        reason == "gap" || reason == "eof_in_frame" && is_fatal
     }
 
     pub(crate) fn json(&self) -> Value {
