@@ -16,6 +16,8 @@ pub(super) struct Files {
     reader: Reader,
     /// The captures so far, whose connections may continue in the next file.
     captures: Option<Box<Capture>>,
+    /// The start of another pass, after a merge has ended.
+    next_merge: Option<Box<Merge>>,
 }
 
 enum Reader {
@@ -32,7 +34,13 @@ enum Reader {
 
 impl Files {
     pub(super) fn new(direction: Option<Direction>) -> Self {
-        Self { direction, is_in_dump: false, reader: Reader::Unknown(Vec::new()), captures: None }
+        Self {
+            direction,
+            is_in_dump: false,
+            reader: Reader::Unknown(Vec::new()),
+            captures: None,
+            next_merge: None,
+        }
     }
 
     pub(super) fn in_dump(direction: Option<Direction>) -> Self {
@@ -41,6 +49,17 @@ impl Files {
 
     pub(super) fn merged(starts: &[Time]) -> Self {
         Self { reader: Reader::Merge(Box::new(Merge::new(starts))), ..Self::new(None) }
+    }
+
+    /// Returns a reader for another pass over the same input.
+    pub(super) fn again(&self) -> Self {
+        let merge =
+            if let Reader::Merge(merge) = &self.reader { Some(merge) } else { self.next_merge.as_ref() };
+        let mut files = Self::new(self.direction);
+        if let Some(merge) = merge {
+            files.reader = Reader::Merge(Box::new(merge.again()));
+        }
+        files
     }
 
     /// Returns the merged file whose bytes are needed next.
@@ -88,7 +107,10 @@ impl Files {
             Reader::Unknown(_) => self.note(NoteKind::Format, "the input is empty", cx),
             Reader::Raw(mut connection, _) => connection.finish(cx),
             Reader::Capture(capture) => self.captures.insert(capture).end_file(cx),
-            Reader::Merge(mut merge) => merge.finish(cx),
+            Reader::Merge(mut merge) => {
+                merge.finish(cx);
+                self.next_merge = Some(Box::new(merge.again()));
+            }
             Reader::Dump(mut dump) => {
                 let Some(stream) = dump.finish(cx) else { return };
                 self.reader = self.raw(cx);

@@ -14,6 +14,7 @@ mod session;
 pub(crate) mod stream;
 
 pub use audit::{Audit, Ignored};
+pub use capture::Saver;
 pub(crate) use context::{Context, Event, Shared};
 pub use dissect::{Dissection, Frame, dissect};
 pub use format::identify;

@@ -1,7 +1,7 @@
 //! The public way to read an input.
 
 use super::files::Files;
-use super::{Event, Shared};
+use super::{Event, Saver, Shared};
 use crate::time::Time;
 use crate::{Direction, Line, Note, Options};
 
@@ -107,6 +107,29 @@ impl Session {
     /// Ends the input.
     pub fn finish(&mut self, give: &mut dyn FnMut(Given)) {
         self.end(&mut |event| event.give(give));
+    }
+
+    /// Returns a session that [saves](Self::save) the input of this one. It needs no [survey](Self::survey).
+    #[doc(hidden)]
+    #[must_use]
+    pub fn again(&self) -> Self {
+        Self { files: self.files.again(), ..Self::new(&self.shared.options) }
+    }
+
+    /// Reads the next bytes, or without a chunk ends the input, and returns the next bytes of the saved file.
+    ///
+    /// # Errors
+    /// If the input is not the one that the saver's frames are from.
+    #[doc(hidden)]
+    pub fn save(&mut self, chunk: Option<&[u8]>, saver: &mut Saver) -> Result<Vec<u8>, &'static str> {
+        let mut ignore = |_: Event<'_>| {};
+        let mut cx = self.shared.context(&mut ignore);
+        cx.saver = Some(saver);
+        match chunk {
+            Some(chunk) => self.files.read(chunk, &mut cx),
+            None => self.files.finish(&mut cx),
+        }
+        saver.take(chunk.is_none())
     }
 
     pub(crate) fn read(&mut self, chunk: &[u8], receive: &mut dyn FnMut(Event<'_>)) {

@@ -4,7 +4,7 @@ use super::ahead::Ahead;
 use super::source::Source;
 use super::tracker::Tracker;
 use super::twins::Survey;
-use crate::input::{Context, format};
+use crate::input::{Context, Event, Session, format};
 use crate::text::plain::count;
 use crate::time::Time;
 use crate::{Note, NoteKind};
@@ -26,6 +26,8 @@ enum File {
     /// The first bytes, until they show the format.
     Unread(Vec<u8>),
     Open(Source),
+    /// A file of another kind. It is read alone until that shows what it is.
+    Other(Box<Session>),
     Skipped,
 }
 
@@ -42,6 +44,14 @@ impl Merge {
             due,
             survey: Some(Default::default()),
         }
+    }
+
+    /// Returns a merge for another pass over the same files, which skips the same copies of connections.
+    pub(crate) fn again(&self) -> Self {
+        let mut merge = Self::new(&vec![Time(0); self.files.len()]);
+        merge.survey = None;
+        merge.tracker.twins.clone_from(&self.tracker.twins);
+        merge
     }
 
     /// Reads the next bytes of a file in the first pass. No bytes mean that it has ended.
@@ -113,7 +123,16 @@ impl File {
                     source.push(head);
                     *self = Self::Open(source);
                 } else if head.len() >= 4 || chunk.is_empty() {
-                    let text = "skipped a file that is not a pcap or pcapng file; open it alone";
+                    let head = std::mem::take(head);
+                    *self = Self::Other(Box::new(Session::new(cx.options)));
+                    self.push(&head, cx);
+                    if chunk.is_empty() {
+                        self.push(chunk, cx);
+                    }
+                }
+            }
+            Self::Other(session) => {
+                if let Some(text) = why_skipped(session, chunk) {
                     cx.note(Note::new(NoteKind::Unrecognised, text));
                     *self = Self::Skipped;
                 }
@@ -121,4 +140,24 @@ impl File {
             Self::Skipped => {}
         }
     }
+}
+
+/// Reads the next bytes of a file that cannot be merged, and returns the reason as soon as it is known.
+fn why_skipped(session: &mut Session, chunk: &[u8]) -> Option<String> {
+    let mut is_readable = false;
+    let mut refusal = None;
+    let mut receive = |event: Event<'_>| match event {
+        Event::Note(note) if note.kind == NoteKind::Unrecognised => refusal = Some(note.text),
+        Event::Frame(_) => is_readable = true,
+        _ => {}
+    };
+    if chunk.is_empty() {
+        session.end(&mut receive);
+    } else {
+        session.read(chunk, &mut receive);
+    }
+    if refusal.is_none() && (is_readable || chunk.is_empty()) {
+        return Some("skipped a file that is not a pcap or pcapng file; open it alone".into());
+    }
+    refusal
 }

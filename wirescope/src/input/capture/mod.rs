@@ -13,13 +13,14 @@ mod packet;
 mod periods;
 mod pieces;
 mod redirects;
+mod save;
 mod skipped;
 mod source;
+mod splice;
 mod tcp;
 mod tracker;
 mod tunnel;
 mod twins;
-#[cfg(feature = "cli")]
 mod write;
 
 use super::Context;
@@ -30,10 +31,11 @@ pub(crate) use file::first_time;
 pub(crate) use merge::Merge;
 #[cfg(feature = "cli")]
 pub(crate) use packet::Segment;
+pub use save::Saver;
 use source::Source;
 use tracker::Tracker;
 #[cfg(feature = "cli")]
-pub(crate) use write::{CaptureWriter, Conversation};
+pub(crate) use write::{CaptureWriter, Conversation, MadeUp, Start};
 
 /// The link type of packets that start with their IP header.
 const RAW_IP: u16 = 101;
