@@ -1,6 +1,6 @@
 //! Functions and classes for JavaScript, exported with wasm-bindgen.
 
-use crate::capture::{Capture, Test};
+use crate::capture::{Capture, Saver, Test};
 use crate::codec::{self, Decoder, Encoder};
 use wasm_bindgen::JsError;
 use wasm_bindgen::prelude::wasm_bindgen;
@@ -101,6 +101,43 @@ impl JsTest {
     }
 }
 
+/// Writes a capture with its edits.
+#[wasm_bindgen(js_name = Saver)]
+#[derive(Debug)]
+pub struct JsSaver(Saver);
+
+#[wasm_bindgen(js_class = Saver)]
+impl JsSaver {
+    /// Returns the usual extension for the saved file.
+    #[must_use]
+    pub fn extension(&self) -> String {
+        self.0.extension().into()
+    }
+
+    /// Returns the merged file whose next bytes are needed.
+    #[wasm_bindgen(js_name = wantedFile)]
+    #[must_use]
+    pub fn wanted_file(&self) -> Option<usize> {
+        self.0.wanted_file()
+    }
+
+    /// Reads the next bytes of the input, and returns the next bytes of the saved file.
+    ///
+    /// # Errors
+    /// Returns an error if the input is not that of the capture.
+    pub fn feed(&mut self, chunk: &[u8]) -> Result<Vec<u8>> {
+        self.0.feed(chunk).map_err(failed)
+    }
+
+    /// Ends the input, and returns the last bytes of the saved file.
+    ///
+    /// # Errors
+    /// Returns an error if the input is not that of the capture.
+    pub fn finish(&mut self) -> Result<Vec<u8>> {
+        self.0.finish().map_err(failed)
+    }
+}
+
 /// An index of the frames in a capture.
 #[wasm_bindgen(js_name = Capture)]
 #[derive(Debug)]
@@ -157,7 +194,7 @@ impl JsCapture {
     /// Returns the lengths of the frames from `from` on.
     #[must_use]
     pub fn lengths(&self, from: usize) -> Vec<u32> {
-        self.0.frames().lengths(from)
+        self.0.lengths(from)
     }
 
     /// Returns the types of the frames from `from` on, as indices into `kinds`.
@@ -246,7 +283,7 @@ impl JsCapture {
     /// Replaces a member of a frame's line, and encodes the frame again.
     ///
     /// # Errors
-    /// Returns an error if the frame or member does not exist, or the line cannot be encoded.
+    /// Returns an error if the frame or member does not exist, the line cannot be encoded, or the edit has no effect.
     pub fn edit(&mut self, index: usize, path: &str, value: &str) -> Result<()> {
         self.0.edit(index, path, value).map_err(failed)
     }
@@ -254,6 +291,19 @@ impl JsCapture {
     /// Undoes the edits of a frame.
     pub fn revert(&mut self, index: usize) {
         self.0.revert(index);
+    }
+
+    /// Returns true if a frame has edits.
+    #[wasm_bindgen(js_name = isEdited)]
+    #[must_use]
+    pub fn is_edited(&self, index: usize) -> bool {
+        self.0.is_edited(index)
+    }
+
+    /// Returns a saver with the current edits.
+    #[must_use]
+    pub fn saver(&self) -> JsSaver {
+        JsSaver(self.0.saver())
     }
 
     /// Returns the frames between `from` and `to` that match a filter.

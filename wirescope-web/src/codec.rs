@@ -1,12 +1,12 @@
 //! Decodes, explains and encodes frames.
 
 use crate::Failure;
-use crate::options::{self, object, protocol};
+use crate::options::{self, protocol};
 use serde_json::{Value, json};
 use std::fmt::{Display, Write};
 use wirescope::protocol::Protocol;
 use wirescope::spans::Span;
-use wirescope::{Line, Stream};
+use wirescope::{Line, Stream, parse_line};
 
 /// Decodes one direction of a connection, whose bytes arrive in chunks.
 #[derive(Debug)]
@@ -62,7 +62,7 @@ impl Encoder {
     /// # Errors
     /// Returns the member that is invalid, and the reason.
     pub fn encode(&mut self, line: &str) -> Result<Vec<u8>, Failure> {
-        self.0.encode(&object(line)?).map_err(|error| error.to_string())
+        parse_line(line).and_then(|line| self.0.encode(&line)).map_err(|error| error.to_string())
     }
 }
 

@@ -2,15 +2,12 @@
 
 import { toHex, type Capture, type DeliveryRow, type Json, type MessageRow, type Party } from "broker-codecs";
 import { connection, literal } from "./expression";
-import type { MessageDetail } from "./messages";
+import type { Fact, MessageDetail } from "./messages";
 import { count, duration, plain, queueName, shorten } from "./text";
 
 /** The maximum number of characters of a cell, and of a fact. */
 const CELL = 160;
 const FACT = 2000;
-
-/** The maximum number of deliveries and of properties in the details. */
-const LISTED = 100;
 
 /** The maximum number of characters of a payload that are shown, and of bytes of a binary one. */
 const READABLE = 200_000;
@@ -44,7 +41,7 @@ function deliveriesOf({ deliveries, fate }: MessageRow): string | undefined {
 export function detailOf(capture: Capture, index: number): MessageDetail {
   const row = capture.message(index);
   const answered = row.producer?.latency === undefined ? "" : ` after ${duration(row.producer.latency)}`;
-  const all: Fact[] = [
+  const facts = factsOf([
     ["Fate", row.fate],
     ["Queue", row.queue],
     ["Exchange", row.exchange],
@@ -52,32 +49,26 @@ export function detailOf(capture: Capture, index: number): MessageDetail {
     ["ID", row.id],
     ["Producer", row.producer && party(row.producer)],
     ["Status", row.status && row.status + answered],
-    ...listed(row.deliveries, (one, at) => [`Delivery ${at + 1}`, `${party(one)}: ${outcome(one)}`]),
-    ...listed(Object.entries(row.properties ?? {}), ([name, value]) => [`properties.${name}`, valueOf(value)]),
-  ];
-  const facts = all.flatMap(([name, value]): [string, string][] =>
-    value ? [[plain(shorten(name, CELL)), plain(shorten(value, FACT))]] : [],
-  );
+  ]);
+  const deliveries = factsOf(row.deliveries.map((one, at) => [`Delivery ${at + 1}`, `${party(one)}: ${outcome(one)}`]));
+  const properties = factsOf(Object.entries(row.properties ?? {}).map(([name, value]) => [`properties.${name}`, valueOf(value)]));
   const key = { id: row.id, size: row.size, payload: toHex(capture.payload(index)?.subarray(0, DUMPED) ?? new Uint8Array()) };
-  return { facts, frames: framesOf(row), key, payload: payloadOf(capture, index, row) };
+  return { facts, deliveries, properties, frames: framesOf(row), key, payload: payloadOf(capture, index, row) };
 }
 
-type Fact = [name: string, value: string | null | undefined];
-
-/** Returns the facts of the first items, and one that counts the others. */
-function listed<Item>(items: Item[], fact: (item: Item, at: number) => Fact): Fact[] {
-  const facts = items.slice(0, LISTED).map(fact);
-  if (items.length > LISTED) facts.push(["…", `and ${(items.length - LISTED).toLocaleString("en")} more`]);
-  return facts;
+/** Returns the facts that have a value, as text that is safe to show. */
+function factsOf(all: [name: string, value: string | null | undefined][]): Fact[] {
+  return all.flatMap(([name, value]): Fact[] => (value ? [[plain(shorten(name, CELL)), plain(shorten(value, FACT))]] : []));
 }
 
 function valueOf(value: Json): string {
   return typeof value === "bigint" ? String(value) : JSON.stringify(value);
 }
 
-/** Names the client that sent or got a message. */
-function party({ conn, process, address }: Party): string {
-  return [conn === undefined ? "client" : `connection ${conn}`, process, address].filter(Boolean).join(", ");
+/** Names the client that sent or got a message, and the time when it did. */
+function party({ conn, process, address, time }: Party): string {
+  const name = [conn === undefined ? "client" : `connection ${conn}`, process, address].filter(Boolean).join(", ");
+  return time === undefined ? name : `${name}, at ${time.slice(11, 26)} UTC`;
 }
 
 /** Describes how a delivery ended. */
@@ -103,7 +94,7 @@ function payloadOf(capture: Capture, index: number, { size, payloadFormat }: Mes
   const isWhole = isBinary ? size <= DUMPED : text.length <= READABLE;
   const format = payloadFormat === "json" ? "JSON" : payloadFormat;
   return {
-    title: `Payload: ${count(size, "byte", "bytes")}, ${format}${isWhole ? "" : "; only the start is shown"}`,
+    title: `Payload: ${count(size, "byte", "bytes")}, ${format}${isWhole ? "" : "; only the start is shown, but all of it is saved"}`,
     text: text.slice(0, READABLE),
     extension: EXTENSIONS[payloadFormat],
   };

@@ -15,6 +15,15 @@ export function make(tag: string, className: string, text = ""): HTMLElement {
   return element;
 }
 
+/** Returns a function that puts an element into a new one with this tag. */
+export function wrapIn(tag: string): (child: HTMLElement) => HTMLElement {
+  return (child) => {
+    const parent = document.createElement(tag);
+    parent.append(child);
+    return parent;
+  };
+}
+
 /** Returns the index to which a key moves in a list, or undefined for other keys. */
 export function moved(key: string, from: number, count: number, page: number): number | undefined {
   const to = { ArrowDown: from + 1, ArrowUp: from - 1, PageDown: from + page, PageUp: from - page, Home: 0, End: count - 1 }[

@@ -1,8 +1,9 @@
 /** Opens files that are dropped anywhere on the page. */
 
 import { byId } from "./dom";
+import type { InputFile } from "./messages";
 
-export function listenForDrops(open: (files: File[]) => void): void {
+export function listenForDrops(open: (files: InputFile[]) => void): void {
   const overlay = byId("overlay");
   const hasFiles = (event: DragEvent) => event.dataTransfer?.types.includes("Files") ?? false;
   document.addEventListener("dragover", (event) => {
@@ -16,6 +17,12 @@ export function listenForDrops(open: (files: File[]) => void): void {
   document.addEventListener("drop", (event) => {
     event.preventDefault();
     overlay.hidden = true;
-    open(Array.from(event.dataTransfer?.files ?? []));
+    open(Array.from(event.dataTransfer?.items ?? []).flatMap(fileOf));
   });
+}
+
+function fileOf(item: DataTransferItem): InputFile[] {
+  const file = item.getAsFile();
+  // A folder looks like a file until it is read.
+  return file === null ? [] : [{ name: file.name, blob: item.webkitGetAsEntry()?.isDirectory ? undefined : file }];
 }

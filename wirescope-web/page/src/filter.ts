@@ -1,11 +1,12 @@
 /** The filter box. */
 
 import { Mark } from "broker-codecs";
-import { noMatch } from "./advice";
 import type { Client } from "./client";
 import { byId } from "./dom";
 import type { Frames } from "./frames";
 import type { Matches } from "./messages";
+import { focusFilterError, showFilterError } from "./mistake";
+import { messageOf, number } from "./text";
 
 /** The time to wait for the next key, in milliseconds. */
 const PAUSE = 200;
@@ -18,6 +19,8 @@ export class FilterBar {
 
   /** Called after `jump`, when the first frame has been found. */
   onJump: () => void = () => {};
+  /** Called to find a text that is no filter. */
+  onSearch: (text: string) => void = () => {};
 
   readonly #client: Client;
   readonly #box = byId<HTMLInputElement>("filter");
@@ -82,13 +85,23 @@ export class FilterBar {
   clear(): void {
     this.#box.value = "";
     this.#errors.setAttribute("aria-pressed", "false");
+    this.suspend();
+  }
+
+  /** Shows all frames while a capture is read again. The filter stays, and applies to the new frames. */
+  suspend(): void {
     clearTimeout(this.#timer);
     this.#stop();
-    this.#active = "";
+    this.#active = this.#box.value.trim();
     this.#found = [];
     this.#fail("");
     this.#tell("");
     byId("frame-none").hidden = true;
+  }
+
+  /** Applies the filter again, because a frame has changed. */
+  repeat(): void {
+    if (this.#active !== "" || this.#onlyErrors) void this.#run();
   }
 
   /** Called when there are more frames. They are filtered after the capture is read. */
@@ -119,17 +132,17 @@ export class FilterBar {
     this.onStart();
     if (this.#active === "") {
       const found = this.#onlyErrors ? this.#frames?.erroneous() : undefined;
-      this.#tell(found === undefined ? "" : `${found.length.toLocaleString("en")} shown`);
+      this.#tell(found === undefined ? "" : `${number(found.length)} shown`);
       this.#show(found, Number.POSITIVE_INFINITY);
       return;
     }
-    const number = this.#number;
+    const mine = this.#number;
     try {
-      await this.#client.ask("filter", this.#active, number);
+      await this.#client.ask("filter", this.#active, mine);
     } catch (error) {
-      if (number !== this.#number) return;
-      this.#fail(error instanceof Error ? error.message : String(error));
-      if (document.activeElement === byId("list")) this.#box.focus();
+      if (mine !== this.#number) return;
+      this.#fail(messageOf(error));
+      if (document.activeElement === byId("list")) focusFilterError("filter");
     }
   }
 
@@ -141,14 +154,12 @@ export class FilterBar {
     this.#found = [all];
     const total = this.#frames?.length ?? searched;
     const percent = Math.floor((100 * searched) / Math.max(1, total));
-    const number = all.length.toLocaleString("en");
-    this.#tell(done ? `${number} of ${total.toLocaleString("en")} shown` : `${number} found, ${percent} %`);
+    this.#tell(done ? `${number(all.length)} of ${number(total)} shown` : `${number(all.length)} found, ${percent} %`);
     this.#show(all, done ? Number.POSITIVE_INFINITY : searched);
   }
 
   #show(found: Uint32Array | undefined, searched: number): void {
     byId("frame-none").hidden = found?.length !== 0 || searched !== Number.POSITIVE_INFINITY;
-    byId("frame-none").textContent = noMatch("frame", this.#active);
     this.onShow(found, searched);
     if (!this.#isJump || found?.length === 0) return;
     this.#isJump = false;
@@ -160,9 +171,10 @@ export class FilterBar {
   }
 
   #fail(text: string): void {
-    byId("filter-error").hidden = text === "";
-    byId("filter-error").textContent = text;
-    this.#box.setAttribute("aria-invalid", String(text !== ""));
+    showFilterError("filter", text, (wanted) => {
+      this.set("");
+      this.onSearch(wanted);
+    });
   }
 }
 

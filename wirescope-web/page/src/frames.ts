@@ -5,6 +5,13 @@ import { Mark, type Columns, type FrameType } from "broker-codecs";
 /** The names of the columns. */
 const NAMES = ["offsets", "lengths", "types", "marks", "conns"] as const;
 
+/** The place of a frame in its capture, which does not depend on the options. */
+export interface Position {
+  conn: number;
+  isToClient: boolean;
+  offset: number;
+}
+
 export class Frames {
   types: FrameType[] = [];
   /** The number of frames with errors. */
@@ -54,8 +61,25 @@ export class Frames {
     return this.#columns.marks[index] ?? 0;
   }
 
-  setMarks(index: number, marks: number): void {
-    this.#columns.marks[index] = marks;
+  /** Replaces the values of an edited frame by the first ones of `columns`. */
+  replace(index: number, columns: Columns): void {
+    for (const name of NAMES) this.#columns[name].set(columns[name].subarray(0, 1), index);
+  }
+
+  position(index: number): Position {
+    return { conn: this.conn(index), isToClient: this.#isToClient(index), offset: this.offset(index) };
+  }
+
+  /** Returns the first frame from `from` on that is at a position, or after it in the same stream. */
+  indexOf({ conn, isToClient, offset }: Position, from: number): number | undefined {
+    for (let index = from; index < this.length; index++) {
+      if (this.conn(index) === conn && this.#isToClient(index) === isToClient && this.offset(index) >= offset) return index;
+    }
+    return undefined;
+  }
+
+  #isToClient(index: number): boolean {
+    return (this.marks(index) & Mark.SERVER_TO_CLIENT) !== 0;
   }
 
   conn(index: number): number {

@@ -2,7 +2,7 @@
 
 import type { Overview } from "broker-codecs";
 import { byId } from "./dom";
-import { duration } from "./text";
+import { duration, number } from "./text";
 
 export function showGraph(timeline: Overview["timeline"]): void {
   const isShown = timeline !== undefined && timeline.messages.some((count) => count > 0);
@@ -10,11 +10,11 @@ export function showGraph(timeline: Overview["timeline"]): void {
   if (!isShown) return;
   const { messages, unconfirmed, seconds, start } = timeline;
   const most = draw("graph-unconfirmed", unconfirmed);
-  byId("graph-unconfirmed-text").textContent = `Unconfirmed: ${most === 0 ? "none" : `up to ${most.toLocaleString("en")}`}`;
+  byId("graph-unconfirmed-text").textContent = `Unconfirmed: ${most === 0 ? "none" : `up to ${number(most)}`}`;
   const busiest = draw("graph-rate", messages);
   const rate = (busiest / seconds).toLocaleString("en", { maximumSignificantDigits: 3 });
   // A short burst would look like a high rate, so the count comes first.
-  byId("graph-rate-text").textContent = `New: up to ${busiest.toLocaleString("en")} in ${duration(seconds)} (${rate} a second)`;
+  byId("graph-rate-text").textContent = `New: up to ${number(busiest)} in ${duration(seconds)} (${rate} a second)`;
   byId("graph-start").textContent = `${start.slice(0, 10)} ${start.slice(11, 23)} UTC`;
   byId("graph-end").textContent = `+${duration(seconds * messages.length)}`;
 }

@@ -3,7 +3,7 @@
 import { byId, make } from "./dom";
 
 const KEYS: readonly (readonly [keys: string, about: string])[] = [
-  ["v V", "next or previous view: overview, messages, frames"],
+  ["v V", "next or previous view: overview, messages, frames; the browser's Back returns"],
   ["↑ ↓ PgUp PgDn Home End", "move in a list"],
   ["← →", "close or open a field; move among bytes"],
   ["*", "open all fields"],
@@ -20,7 +20,7 @@ const KEYS: readonly (readonly [keys: string, about: string])[] = [
   ["c x", "copy the line as JSON, the selected bytes as hex"],
   ["o p s", "open a file, paste hex, samples"],
   ["t", "dark or light"],
-  ["Esc", "stop reading; close a dialog"],
+  ["Esc", "close a dialog; without one, stop reading"],
   ["?", "this list"],
 ];
 

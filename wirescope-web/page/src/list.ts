@@ -6,6 +6,7 @@ import { byId, isModified, make, moved } from "./dom";
 import type { Frames } from "./frames";
 import type { RowText } from "./messages";
 import { lowerBound } from "./sorted";
+import { number } from "./text";
 import { VirtualList } from "./virtual";
 
 /** The maximum number of row texts that are cached. */
@@ -118,9 +119,9 @@ export class FrameList {
     this.#list.reset(this.count);
   }
 
-  /** Called when a frame was edited. */
-  changed(frame: number): void {
-    this.#texts.delete(frame);
+  /** Called when a frame was edited. That can change other rows too, such as those of a renamed queue. */
+  changed(): void {
+    this.#texts = new Map();
     this.#list.refresh();
   }
 
@@ -228,12 +229,12 @@ export class FrameList {
     ];
     element.className = ["row", ...state].join(" ").trim();
     const cells = [
-      (frame + 1).toLocaleString("en"),
+      number(frame + 1),
       conn === 0 ? "" : `${conn - 1} ${marks & Mark.SERVER_TO_CLIENT ? "◂ s2c" : "▸ c2s"}`,
       (this.#hasClock ? text?.time.slice(11, 26) : text?.since) ?? "",
-      frames.offset(frame).toLocaleString("en"),
+      String(frames.offset(frame)),
       type.name || "unreadable",
-      frames.size(frame).toLocaleString("en"),
+      String(frames.size(frame)),
       text?.info ?? "",
     ];
     cells.forEach((cell, at) => {

@@ -3,6 +3,12 @@
 import type { CaptureOptions, ClientRow, Columns, Explanation, FrameType, Note, Overview, Path, Range, Related } from "broker-codecs";
 import type { Outcome, PlacedConsumer } from "./deliveries";
 
+/** A file that the user has chosen. A folder has no bytes. */
+export interface InputFile {
+  name: string;
+  blob: Blob | undefined;
+}
+
 /** The details of a frame. */
 export interface Detail {
   /** The line as JSON text. The page parses it, so that integers stay exact. */
@@ -19,10 +25,22 @@ export interface Detail {
   related: Related[];
 }
 
+/** A frame after an edit. */
+export interface Changed {
+  detail: Detail;
+  /** Its values for the list. */
+  columns: Columns;
+  types: FrameType[];
+}
+
+/** A name and a value, for people. */
+export type Fact = [name: string, value: string];
+
 /** The details of a message. */
 export interface MessageDetail {
-  /** Names and values, for people. */
-  facts: [string, string][];
+  facts: Fact[];
+  deliveries: Fact[];
+  properties: Fact[];
   /** A filter for its frames. It is empty if none is known. */
   frames: string;
   /** What tells it from the other messages of a frame. */
@@ -47,19 +65,28 @@ export interface RowText {
   since: string;
 }
 
-/** A search result. */
-export interface Found {
-  frame: number;
-  range: Range;
+/** A place in a frame that matches a search. */
+export interface Spot {
+  /** The field whose text matches. It is absent if the bytes of the frame do. */
+  pointer?: string;
+  range: Range | undefined;
   /** True if the range is a compressed payload that contains the bytes. */
   isCompressed: boolean;
 }
 
-/** A search. */
+/** A search result. */
+export interface Found extends Spot {
+  frame: number;
+  /** Its index among the results in that frame. */
+  rank: number;
+}
+
+/** A search for a text in the fields, and for bytes. */
 export interface Search {
+  text: string;
   bytes: Uint8Array;
-  /** The position where the search starts. */
-  from: { frame: number; byte: number };
+  /** The frame where the search starts, and the previous result if it is in that frame. */
+  from: { frame: number; rank: number | undefined };
   step: 1 | -1;
   /** The frames to search, or undefined for all. */
   within: Uint32Array | undefined;
@@ -70,19 +97,20 @@ export interface Requests {
   /** Passes the compiled module to the worker. This must be the first request. */
   start: { args: [module: WebAssembly.Module]; result: void };
   /** Opens a capture, or several that are merged by time. Ends when it is read completely, or another one is opened. */
-  open: { args: [input: Blob[], options: CaptureOptions, capture: number]; result: void };
+  open: { args: [input: InputFile[], options: CaptureOptions, capture: number]; result: void };
   /** Stops reading. The frames that were read remain. */
   cancel: { args: []; result: void };
   rows: { args: [indices: number[]]; result: RowText[] };
   detail: { args: [index: number]; result: Detail };
-  edit: { args: [index: number, path: Path, value: string]; result: { detail: Detail; marks: number } };
-  revert: { args: [index: number]; result: { detail: Detail; marks: number } };
+  /** Returns undefined if the bytes stay the same. */
+  edit: { args: [index: number, path: Path, value: string]; result: Changed | undefined };
+  revert: { args: [index: number]; result: Changed };
   /** Filters the frames. Ends when all frames are filtered, or another filter is set. */
   filter: { args: [text: string, filter: number]; result: void };
   /** Stops filtering. */
   stopFilter: { args: []; result: void };
   /**
-   * Finds bytes in frames, and continues at the other end. Returns undefined if there is no match, or another search
+   * Finds text or bytes in frames, and continues at the other end. Returns undefined if there is no match, or another search
    * started.
    */
   find: { args: [search: Search]; result: Found | undefined };
@@ -95,8 +123,8 @@ export interface Requests {
   filterMessages: { args: [text: string]; result: Uint32Array };
   /** Returns a filter for exactly the messages whose deliveries a problem counts. */
   problemFilter: { args: [consumer: PlacedConsumer, outcome: Outcome]; result: string };
-  /** Returns all frames with their edits: as a capture if they have connections, or else as a stream. */
-  save: { args: []; result: Blob };
+  /** Returns the input with its edits, and the extension for its format. */
+  save: { args: []; result: { blob: Blob; extension: string } };
 }
 
 export type RequestName = keyof Requests;

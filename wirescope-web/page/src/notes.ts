@@ -1,58 +1,70 @@
 /** The notes about a capture. */
 
 import type { Note } from "broker-codecs";
-import { byId, make } from "./dom";
+import { cut } from "./cut";
+import { byId, make, wrapIn } from "./dom";
+import { options } from "./options";
 import { count } from "./text";
 
-/** The maximum number of notes in the list. The others are only counted. */
+/** The number of notes of each sort that are listed at first. */
 const LISTED = 500;
 
-/** The kinds of notes that mean that frames or messages may be missing. */
-const LOSSES = new Set(["unrecognised", "gap", "lost", "truncated", "malformed", "unreadable", "snaplen", "fragments", "limit", "ambiguous"]);
-
 /** The kinds of notes that are problems of their own. */
-const WARNINGS = new Set(["ignored", "blind_spot"]);
+const WARNINGS = new Set(["ignored", "blind_spot", "lost", "snaplen", "fragments", "ambiguous", "order"]);
+
+/** Most captures have connections of other protocols. Only with a chosen protocol can they be those of a broker. */
+const SKIPPED = /^skipped \d+ TCP connection/;
 
 export class Notes {
-  /** The number of notes about data that is missing or was not read. */
-  losses = 0;
+  all: Note[] = [];
+  /** The notes about data that is missing or was not read. */
+  losses: Note[] = [];
   /** The notes about ignored settlements, and about what the capture cannot show. */
   warnings: Note[] = [];
-  #number = 0;
+  #routine: Note[] = [];
 
   constructor() {
     byId("notes").onclick = () => this.show();
   }
 
+  /** Lists the notes, the important ones first. */
   show(): void {
+    const texts = (notes: Note[]) => notes.map(({ shown }) => shown);
+    byId("note-list").replaceChildren(
+      ...listItems(texts(this.losses), "loss", ["note on missing data", "notes on missing data"]),
+      ...listItems(texts(this.warnings), "loss"),
+      ...listItems(texts(this.#routine), ""),
+    );
     byId<HTMLDialogElement>("notes-dialog").showModal();
+    // The dialog gives the focus to its first button, which may be at the end of the list.
+    byId("note-list").scrollTop = 0;
   }
 
   clear(): void {
-    this.losses = 0;
+    this.all = [];
+    this.losses = [];
     this.warnings = [];
-    this.#number = 0;
-    byId("note-list").replaceChildren();
+    this.#routine = [];
     byId("notes").hidden = true;
   }
 
-  /** The texts of the notes in the list. */
-  texts(): string[] {
-    return Array.from(byId("note-list").children, (note) => note.textContent ?? "");
-  }
-
-  add(notes: Note[]): void {
+  add(notes: readonly Note[]): void {
     for (const note of notes) {
-      this.#number++;
-      const isLoss = LOSSES.has(note.note);
-      if (isLoss) this.losses++;
-      const isWarning = WARNINGS.has(note.note);
-      if (isWarning) this.warnings.push(note);
-      // Warnings are few, and come last.
-      if (this.#number <= LISTED || isWarning) byId("note-list").append(make("li", isLoss || isWarning ? "loss" : "", note.shown));
-      else if (this.#number === LISTED + 1) byId("note-list").append(make("li", "", "… and more"));
+      this.all.push(note);
+      if (isLoss(note)) this.losses.push(note);
+      else if (WARNINGS.has(note.note)) this.warnings.push(note);
+      else this.#routine.push(note);
     }
-    byId("notes").hidden = this.#number === 0;
-    byId("notes").textContent = count(this.#number, "note", "notes");
+    byId("notes").hidden = this.all.length === 0;
+    byId("notes").textContent = count(this.all.length, "note", "notes");
   }
+}
+
+function isLoss({ note, text, isDamage }: Note): boolean {
+  return isDamage || note === "unrecognised" || (SKIPPED.test(text) && options().protocol !== "auto");
+}
+
+/** Returns the items of a list of notes. */
+export function listItems(texts: readonly string[], className: string, nouns: [string, string] = ["note", "notes"]): HTMLElement[] {
+  return cut(texts, { limit: LISTED, nouns, render: (text) => make("li", className, text), wrap: wrapIn("li") });
 }

@@ -1,14 +1,16 @@
 /** The overview of a capture: its problems, its messages over time, and its clients. */
 
 import type { ClientRow, Fate, Overview } from "broker-codecs";
+import { cut } from "./cut";
 import { deliveredTo } from "./deliveries";
-import { byId, make } from "./dom";
+import { byId, make, wrapIn } from "./dom";
 import { connection } from "./expression";
 import { showGraph } from "./graph";
-import { consumersOf, problemsOf, type Actions, type Consumer, type Place, type Summary } from "./problems";
-import { count, duration, plain, shorten } from "./text";
+import { consumersOf, problemsOf, type Actions, type Consumer, type Place, type Problem, type Summary } from "./problems";
+import { count, duration, number, plain, shorten } from "./text";
 
-/** The maximum number of rows of a table. */
+/** The number of problems of one kind, and of rows of a table, that are listed at first. */
+const PROBLEMS = 5;
 const ROWS = 200;
 
 /** The maximum number of characters of a name that a client has chosen. */
@@ -29,10 +31,11 @@ const FATES: Record<Fate, string> = {
 
 const PROTOCOLS = { bmq: "BlazingMQ", fila: "Fila", mx: "MessageX" };
 
+/** A number in a cell is a count, which gets separators. */
 type Column<Row> = [title: string, cell: (row: Row) => string | number | undefined];
 
 const CLIENT_COLUMNS: Column<ClientRow>[] = [
-  ["Connection", ({ conn }) => conn],
+  ["Connection", ({ conn }) => conn?.toString()],
   ["Protocol", ({ protocol }) => PROTOCOLS[protocol]],
   ["Address", ({ address }) => address],
   ["Process", processOf],
@@ -43,11 +46,11 @@ const CLIENT_COLUMNS: Column<ClientRow>[] = [
 ];
 
 const CONSUMER_COLUMNS: Column<Consumer>[] = [
-  ["Connection", ({ conn }) => conn],
+  ["Connection", ({ conn }) => conn?.toString()],
   ["Client", ({ client }) => client],
   ["Queue", ({ shortQueue }) => shortQueue],
   ["App", ({ app }) => app],
-  ["Window", ({ windows }) => windows.map(({ messages }) => messages.toLocaleString("en")).join(" → ")],
+  ["Window", ({ windows }) => windows.map(({ messages }) => number(messages)).join(" → ")],
   ["Deliveries", ({ deliveries }) => deliveries],
   ["Confirmed", ({ confirmed }) => confirmed],
   ["Rejected", ({ rejected }) => (rejected > 0 ? rejected : undefined)],
@@ -70,39 +73,40 @@ export function clearOverview(text: string): void {
 
 export function showOverview(summary: Summary, actions: Actions): void {
   showFates(summary.overview, actions);
-  const items = problemsOf(summary, actions).map(({ text, place, show }) => {
-    const button = make("button", "problem");
-    button.append(make("span", "", plain(shorten(text, 2 * LONGEST))), make("small", "", `Show ${place}`));
-    button.onclick = show;
-    const item = make("li", "");
-    item.append(button);
-    return item;
-  });
+  const list = { limit: PROBLEMS, render: itemOf, wrap: wrapIn("li") };
+  const items = problemsOf(summary, actions).flatMap(({ problems, nouns }) => cut(problems, { ...list, nouns }));
   byId("problems").replaceChildren(...(items.length > 0 ? items : [make("li", "none", "None found.")]));
   showGraph(summary.overview.timeline);
   // The rows with trouble come first.
   const clients = summary.clients.toSorted((a, b) => b.refused + b.refusedRequests - a.refused - a.refusedRequests);
   const consumers = consumersOf(summary.clients);
   const showFrames = ({ conn }: ClientRow) => actions.frames(conn === undefined ? "" : connection(conn));
-  table("clients", CLIENT_COLUMNS, clients, "frames", showFrames);
-  table("consumers", CONSUMER_COLUMNS, consumers, "messages", (consumer) => actions.messages(deliveredTo(consumer)));
+  table("client", CLIENT_COLUMNS, clients, "frames", showFrames);
+  table("consumer", CONSUMER_COLUMNS, consumers, "messages", (consumer) => actions.messages(deliveredTo(consumer)));
   byId("overview-body").hidden = false;
 }
 
+function itemOf({ text, place, show }: Problem): HTMLElement {
+  const button = make("button", "problem");
+  button.append(make("span", "", plain(shorten(text, 2 * LONGEST))), make("small", "", `Show ${place}`));
+  button.onclick = show;
+  return wrapIn("li")(button);
+}
+
 function showFates({ fates, omitted }: Overview, actions: Actions): void {
-  const total = Object.values(fates).reduce((sum, number) => sum + number, 0);
+  const total = Object.values(fates).reduce((sum, messages) => sum + messages, 0);
   const heading = byId("overview-summary");
   heading.textContent = total === 0 ? "No messages in this capture" : `${count(total, "message", "messages")}:`;
   for (const fate of Object.keys(FATES) as Fate[]) {
-    const number = fates[fate];
-    if (number === undefined) continue;
-    const button = make("button", `fate ${fate}`, `${number.toLocaleString("en")} ${fate}`);
+    const messages = fates[fate];
+    if (messages === undefined) continue;
+    const button = make("button", `fate ${fate}`, `${number(messages)} ${fate}`);
     button.title = FATES[fate];
     button.onclick = () => actions.messages(`fate = ${fate}`);
     heading.append(" ", button);
   }
   if (fates.unknown) heading.append(" ", make("small", "", FATES.unknown));
-  const rest = `The list and the graph lack ${omitted.toLocaleString("en")} of them, because of the limit on memory.`;
+  const rest = `The list and the graph lack ${number(omitted)} of them, because of the limit on memory; “wirescope messages” lists all.`;
   if (omitted > 0) heading.append(" ", make("small", "", rest));
 }
 
@@ -121,27 +125,31 @@ function cellOf(text: string): HTMLElement {
 
 /** Fills a table, without the columns that are empty. Each row has a button that leads to `place`. */
 function table<Row extends ClientRow | Consumer>(
-  id: string,
+  noun: "client" | "consumer",
   all: Column<Row>[],
   rows: Row[],
   place: Place,
   show: (row: Row) => void,
 ): void {
+  const id = `${noun}s`;
   byId(`${id}-section`).hidden = rows.length === 0;
-  const shown = rows.slice(0, ROWS);
-  const columns = all.filter(([, cell]) => shown.some((row) => (cell(row) ?? "") !== ""));
+  const columns = all.filter(([, cell]) => rows.some((row) => (cell(row) ?? "") !== ""));
+  const render = (row: Row) => {
+    const values = columns.map(([, cell]) => cell(row) ?? "");
+    const button = make("button", "small", `Show ${place}`);
+    button.onclick = () => show(row);
+    const line = document.createElement("tr");
+    line.append(...values.map((value) => cellOf(typeof value === "number" ? number(value) : plain(shorten(value, LONGEST)))));
+    line.insertCell().append(button);
+    return line;
+  };
+  const wrap = (button: HTMLElement) => {
+    const line = document.createElement("tr");
+    Object.assign(line.insertCell(), { colSpan: columns.length + 1 }).append(button);
+    return line;
+  };
   const element = byId<HTMLTableElement>(id);
   element.replaceChildren();
   element.createTHead().insertRow().append(...columns.map(([title]) => make("th", "", title)), make("td", ""));
-  const body = element.createTBody();
-  for (const row of shown) {
-    const texts = columns.map(([, cell]) => plain(shorten(cell(row)?.toLocaleString("en") ?? "", LONGEST)));
-    const line = body.insertRow();
-    line.append(...texts.map(cellOf));
-    const button = make("button", "small", `Show ${place}`);
-    button.onclick = () => show(row);
-    line.insertCell().append(button);
-  }
-  const more = rows.length - shown.length;
-  byId(`${id}-more`).textContent = more > 0 ? `and ${more.toLocaleString("en")} more; “wirescope clients” lists all` : "";
+  element.createTBody().append(...cut(rows, { limit: ROWS, nouns: [noun, id], render, wrap }));
 }

@@ -2,10 +2,7 @@
 
 import type { ClientRow, Note, Overview, ProtocolName } from "broker-codecs";
 import { deliveredTo, type Outcome, type PlacedConsumer } from "./deliveries";
-import { count, duration, queueName } from "./text";
-
-/** The maximum number of problems with single consumers. */
-const CONSUMERS = 5;
+import { count, duration, number, queueName } from "./text";
 
 /** The seconds for which a window may hold messages back without being a problem. */
 const HELD_BACK = 1;
@@ -23,8 +20,8 @@ export interface Summary {
   clients: ClientRow[];
   /** The number of malformed frames. */
   malformed: number;
-  /** The number of notes about missing data. */
-  losses: number;
+  /** The notes about missing data. */
+  losses: Note[];
   /** The notes about ignored settlements, and about what the capture cannot show. */
   warnings: Note[];
 }
@@ -45,6 +42,13 @@ export interface Problem {
   /** The place that `show` leads to. */
   place: Place;
   show(): void;
+}
+
+/** Problems of one kind. Only the first ones are listed at once. */
+export interface Group {
+  problems: Problem[];
+  /** What each of them is about, in singular and plural. */
+  nouns: readonly [one: string, many: string];
 }
 
 /** A consumer, with its connection, the process and address of its client, and a name for its queue. */
@@ -69,8 +73,9 @@ export function consumersOf(clients: ClientRow[]): Consumer[] {
 }
 
 function nameOf(consumer: Consumer): string {
-  const { app, conn = 0, client, shortQueue } = consumer;
-  return `${shortQueue}${app === undefined ? "" : ` (${app})`} on connection ${conn}${client && `, ${client}`}`;
+  const { app, conn, client, shortQueue } = consumer;
+  const queue = app === undefined ? shortQueue : `${shortQueue} (${app})`;
+  return `${queue}${conn === undefined ? "" : ` on connection ${conn}`}${client && `, ${client}`}`;
 }
 
 function describeStuck({ stuck = 0, handedBack = 0, oldestUnconfirmed }: Consumer): string {
@@ -78,7 +83,7 @@ function describeStuck({ stuck = 0, handedBack = 0, oldestUnconfirmed }: Consume
   const age = oldestUnconfirmed ? `, for up to ${duration(oldestUnconfirmed)}` : "";
   if (held === 0 && age === "") return `${count(handedBack, "message", "messages")} handed back without a confirmation`;
   if (held === 0) return `${count(handedBack, "message", "messages")} not confirmed${age}, and then handed back`;
-  const others = handedBack > 0 ? `, and ${handedBack.toLocaleString("en")} handed back` : "";
+  const others = handedBack > 0 ? `, and ${number(handedBack)} handed back` : "";
   return `${count(held, "message", "messages")} delivered but not confirmed${age}${others}`;
 }
 
@@ -92,46 +97,54 @@ function refusalsOf(clients: ClientRow[]): string {
   return [...filters].join(" or ");
 }
 
-export function problemsOf({ overview: { fates }, clients, malformed, losses, warnings }: Summary, actions: Actions): Problem[] {
-  const all: Problem[] = [];
-  const add = (text: string, place: Place, filter = "", onlyErrors = false) => {
-    all.push({ text, place, show: () => actions[place](filter, onlyErrors) });
+/** Returns the problems, the most important ones first. */
+export function problemsOf({ overview: { fates }, clients, malformed, losses, warnings }: Summary, actions: Actions): Group[] {
+  const problem = (text: string, place: Place, filter = "", onlyErrors = false): Problem => {
+    return { text, place, show: () => actions[place](filter, onlyErrors) };
   };
-  const addFate = (fate: keyof typeof fates, text: string) => {
-    const number = fates[fate];
-    if (number) add(`${count(number, "message", "messages")} ${text}`, "messages", `fate = ${fate}`);
+  const group = (problems: Problem[], one = "problem", many = "problems"): Group => ({ problems, nouns: [one, many] });
+  const withFate = (fate: keyof typeof fates, text: string) => {
+    const messages = fates[fate];
+    return group(messages ? [problem(`${count(messages, "message", "messages")} ${text}`, "messages", `fate = ${fate}`)] : []);
   };
-  const consumers = consumersOf(clients);
-  const addDeliveries = (text: string, consumer: Consumer, outcome: Outcome) => {
-    all.push({ text: `${text}: ${nameOf(consumer)}`, place: "messages", show: () => actions.deliveries(consumer, outcome) });
+  const ofDeliveries = (text: string, consumer: Consumer, outcome: Outcome): Problem => {
+    return { text: `${text}: ${nameOf(consumer)}`, place: "messages", show: () => actions.deliveries(consumer, outcome) };
   };
-  const addStuck = (consumer: Consumer) => addDeliveries(describeStuck(consumer), consumer, "unconfirmed");
-  const addWarning = ({ shown }: Note) => add(shown.charAt(0).toUpperCase() + shown.slice(1), "notes");
-  // Every busy consumer has unconfirmed messages, so only the stuck ones count.
-  const listed = consumers.filter(({ stuck }) => stuck).slice(0, CONSUMERS);
-  listed.filter(({ stuck, handedBack }) => stuck !== handedBack).forEach(addStuck);
-  // A note about one connection may name a consumer that hangs, which matters more than one that has left.
-  warnings.filter(({ conn }) => conn !== undefined).forEach(addWarning);
-  listed.filter(({ stuck, handedBack }) => stuck === handedBack).forEach(addStuck);
-  warnings.filter(({ conn }) => conn === undefined).forEach(addWarning);
-  for (const consumer of consumers.filter(({ rejected }) => rejected).slice(0, CONSUMERS)) {
-    addDeliveries(`${count(consumer.rejected, "delivery", "deliveries")} rejected`, consumer, "rejected");
-  }
-  addFate("refused", "refused by the broker");
-  const refusing = clients.filter((client) => client.refusedRequests > 0);
-  if (refusing.length > 0) {
-    const requests = refusing.reduce((sum, client) => sum + client.refusedRequests, 0);
-    add(`${count(requests, "request", "requests")} refused by the broker`, "frames", refusalsOf(refusing));
-  }
-  addFate("rejected", "rejected by a consumer");
-  // A window of one message is full whenever its consumer works.
-  const slow = consumers.filter(({ heldBack = 0, window }) => heldBack >= HELD_BACK && window !== 1);
-  for (const consumer of slow.sort((a, b) => (b.heldBack ?? 0) - (a.heldBack ?? 0)).slice(0, CONSUMERS)) {
+  const ofStuck = (consumer: Consumer) => ofDeliveries(describeStuck(consumer), consumer, "unconfirmed");
+  const ofRejected = (consumer: Consumer) => ofDeliveries(`${count(consumer.rejected, "delivery", "deliveries")} rejected`, consumer, "rejected");
+  const ofWarning = ({ shown }: Note) => problem(shown.charAt(0).toUpperCase() + shown.slice(1), "notes");
+  const ofWindow = (consumer: Consumer) => {
     const { fullWindow = 0, heldBack = 0 } = consumer;
     const held = heldBack > fullWindow ? `; it held messages back for ${duration(heldBack)}` : "";
-    add(`Full window for ${duration(fullWindow)}: ${nameOf(consumer)}${held}`, "messages", deliveredTo(consumer));
-  }
-  if (malformed > 0) add(count(malformed, "malformed or incomplete frame", "malformed or incomplete frames"), "frames", "", true);
-  if (losses > 0) add(`${count(losses, "note", "notes")} about data that is missing or was not read`, "notes");
-  return all;
+    return problem(`Full window for ${duration(fullWindow)}: ${nameOf(consumer)}${held}`, "messages", deliveredTo(consumer));
+  };
+  const consumers = consumersOf(clients);
+  // Every busy consumer has unconfirmed messages, so only the stuck ones count.
+  const holding = consumers.filter(({ stuck, handedBack }) => stuck && stuck !== handedBack);
+  const released = consumers.filter(({ stuck, handedBack }) => stuck && stuck === handedBack);
+  // A window of one message is full whenever its consumer works.
+  const slow = consumers.filter(({ heldBack = 0, window }) => heldBack >= HELD_BACK && window !== 1);
+  slow.sort((a, b) => (b.heldBack ?? 0) - (a.heldBack ?? 0));
+  const refusing = clients.filter((client) => client.refusedRequests > 0);
+  const requests = refusing.reduce((sum, client) => sum + client.refusedRequests, 0);
+  return [
+    // Missing data qualifies all other problems.
+    group(losses.length > 0 ? [problem(describeLosses(losses), "notes")] : []),
+    group(holding.map(ofStuck), "stuck consumer", "stuck consumers"),
+    // A note about one connection may name a consumer that hangs, which matters more than one that has left.
+    group(warnings.filter(({ conn }) => conn !== undefined).map(ofWarning)),
+    group(released.map(ofStuck), "consumer that handed messages back", "consumers that handed messages back"),
+    group(warnings.filter(({ conn }) => conn === undefined).map(ofWarning)),
+    group(consumers.filter(({ rejected }) => rejected).map(ofRejected), "consumer that rejected messages", "consumers that rejected messages"),
+    withFate("refused", "refused by the broker"),
+    group(requests > 0 ? [problem(`${count(requests, "request", "requests")} refused by the broker`, "frames", refusalsOf(refusing))] : []),
+    withFate("rejected", "rejected by a consumer"),
+    group(slow.map(ofWindow), "full window", "full windows"),
+    group(malformed > 0 ? [problem(count(malformed, "malformed or incomplete frame", "malformed or incomplete frames"), "frames", "", true)] : []),
+  ];
+}
+
+function describeLosses(losses: readonly Note[]): string {
+  const others = losses.length > 1 ? ` (and ${count(losses.length - 1, "more note", "more notes")})` : "";
+  return `Data is missing or was not read: ${losses[0]?.shown}${others}`;
 }

@@ -1,6 +1,7 @@
 /** The samples that the page contains. */
 
-import { make } from "./dom";
+import { make, wrapIn } from "./dom";
+import { messageOf } from "./text";
 
 interface Sample {
   file: string;
@@ -10,17 +11,35 @@ interface Sample {
 
 /** Lists the samples, and opens the selected one. */
 export async function showSamples(lists: HTMLElement[], open: (blob: Blob, name: string) => void): Promise<void> {
-  const folder = new URL("./samples/", document.baseURI);
-  const samples = (await (await fetch(new URL("index.json", folder))).json()) as Sample[];
-  for (const list of lists) {
-    for (const { file, title, about } of samples) {
-      const button = make("button", "sample");
-      button.dataset["sample"] = file;
-      button.append(make("strong", "", title), make("span", "", about));
-      button.onclick = async () => open(await (await fetch(new URL(file, folder))).blob(), file);
-      const item = document.createElement("li");
-      item.append(button);
-      list.append(item);
-    }
+  try {
+    const samples = JSON.parse(await (await load("index.json")).text()) as Sample[];
+    for (const list of lists) list.append(...samples.map((sample) => itemOf(sample, open)));
+  } catch (error) {
+    for (const list of lists) list.append(make("li", "failure", `Cannot load the samples: ${messageOf(error)}`));
   }
+}
+
+function itemOf({ file, title, about }: Sample, open: (blob: Blob, name: string) => void): HTMLElement {
+  const button = make("button", "sample");
+  const failure = make("span", "failure");
+  failure.setAttribute("role", "alert");
+  button.dataset["sample"] = file;
+  button.append(make("strong", "", title), make("span", "", about), failure);
+  button.onclick = async () => {
+    failure.textContent = "";
+    try {
+      open(await load(file), file);
+    } catch (error) {
+      failure.textContent = `Cannot load this sample: ${messageOf(error)}`;
+    }
+  };
+  return wrapIn("li")(button);
+}
+
+async function load(file: string): Promise<Blob> {
+  const response = await fetch(new URL(`./samples/${file}`, document.baseURI)).catch(() => {
+    throw new Error("the server of this page does not answer");
+  });
+  if (!response.ok) throw new Error(`the server answered with status ${response.status}`);
+  return response.blob();
 }

@@ -57,7 +57,13 @@ async function* gunzip(packed: Slices): AsyncGenerator<Uint8Array> {
   for await (const input of packed) {
     Object.assign(stream, { input, next_in: 0, avail_in: input.length });
     do {
-      if (isWhole) zlibInflateReset(stream);
+      if (isWhole) {
+        // Zeros after a member are padding, as tapes and tar leave it.
+        const next = input.subarray(stream.next_in).findIndex((byte) => byte !== 0);
+        if (next < 0) break;
+        Object.assign(stream, { next_in: stream.next_in + next, avail_in: stream.avail_in - next });
+        zlibInflateReset(stream);
+      }
       Object.assign(stream, { output, next_out: 0, avail_out: output.length });
       const status = zlibInflate(stream, Z_NO_FLUSH);
       if (stream.next_out > 0) yield output.slice(0, stream.next_out);

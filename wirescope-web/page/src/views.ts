@@ -33,8 +33,16 @@ export function showView(view: View | undefined): void {
   byId("message-filterbar").hidden = view !== "messages";
 }
 
-/** Shows a view, and moves the focus into it. */
+/** Shows the first view of a capture. It replaces the entry in the history, which belongs to the previous capture. */
+export function startWithView(view: View): void {
+  history.replaceState(view, "");
+  showView(view);
+}
+
+/** Shows a view, and moves the focus into it. The browser's Back returns to the previous one. */
 export function enterView(view: View): void {
+  // The address stays, because it chooses the first view of the next capture.
+  if (view !== current) history.pushState(view, "");
   showView(view);
   focusPane(0);
 }
@@ -59,11 +67,17 @@ export function cyclePanes(step: 1 | -1): void {
 
 /** Moves the focus to the filter. The overview has none, so it changes to the messages. */
 export function focusFilter(): void {
-  if (current === "overview") showView("messages");
+  if (current === "overview") enterView("messages");
   const id = current && VIEWS[current].filter;
   if (id !== undefined) byId(id).focus();
 }
 
 export function listenForViews(): void {
   for (const name of NAMES) byId(`view-${name}`).onclick = () => enterView(name);
+  window.addEventListener("popstate", ({ state }) => {
+    // The history outlasts a capture, as after a reload.
+    if (current === undefined) return;
+    showView(NAMES.find((name) => name === state) ?? firstView());
+    focusPane(0);
+  });
 }

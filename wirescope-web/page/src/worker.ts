@@ -1,13 +1,13 @@
 /** The worker, which reads captures outside of the main thread. */
 
-import { Capture, load, locate, Mark, parse, toHex, type CaptureOptions, type Filter, type Json, type Note, type Path, type Range } from "broker-codecs";
+import { Capture, load, locate, parse, type CaptureOptions, type Filter, type Path, type Range } from "broker-codecs";
 import { broadFilter, exactFilter, type Outcome, type PlacedConsumer } from "./deliveries";
 import { cellsOf, detailOf } from "./describe";
-import type { Answer, Detail, Found, Request, RowText, Search } from "./messages";
-import { pcap, type Segment } from "./pcap";
+import { Files } from "./files";
+import type { Answer, Changed, Detail, Found, InputFile, Request, Requests, RowText, Search } from "./messages";
 import { lowerBound } from "./sorted";
-import { messageOf, plain, shorten } from "./text";
-import { chunksOf } from "./unpack";
+import { spotsIn } from "./spots";
+import { messageOf, shorten } from "./text";
 
 /** The maximum length of a frame's description. */
 const LONGEST = 160;
@@ -22,6 +22,7 @@ const FILTERED = 2000;
 const HIDDEN = "*".charCodeAt(0);
 
 let capture: Capture | undefined;
+let files = new Files([]);
 /** These numbers are increased to stop the current reading or filtering. */
 let reading = 0;
 let filtering = 0;
@@ -66,8 +67,7 @@ function handle(request: Request): unknown {
     case "edit":
       return edit(...request.args);
     case "revert":
-      opened().revert(request.args[0]);
-      return changed(request.args[0]);
+      return revert(...request.args);
     case "filter":
       return filter(...request.args);
     case "stopFilter":
@@ -101,7 +101,7 @@ function opened(): Capture {
   return capture;
 }
 
-async function open(files: Blob[], options: CaptureOptions, number: number): Promise<void> {
+async function open(input: InputFile[], options: CaptureOptions, number: number): Promise<void> {
   const turn = ++reading;
   stopFilter();
   filteringMessages++;
@@ -111,21 +111,14 @@ async function open(files: Blob[], options: CaptureOptions, number: number): Pro
   capture = undefined;
   const mine = new Capture({ ...options, messages: true, internalPage: true } as CaptureOptions);
   capture = mine;
+  const own = new Files(input);
+  files = own;
   let sent = 0;
-  let read = 0;
-  const total = files.reduce((sum, file) => sum + file.size, 0);
-  const damage: Note[] = [];
-  const chunks = files.map((file) =>
-    chunksOf(file, (bytes) => (read += bytes), (reason) => {
-      const text = `${file instanceof File ? plain(file.name) : "the file"}: ${reason}`;
-      damage.push({ note: "malformed", text, shown: text });
-    }),
-  );
   const tell = (done: boolean, failure?: string) => {
     const columns = mine.columns(sent);
     sent += columns.marks.length;
-    const notes = [...mine.notes(), ...damage.splice(0)];
-    const progress = { capture: number, read, total, columns, types: mine.types, notes, done };
+    const notes = own.notes(mine.notes());
+    const progress = { capture: number, read: own.readBytes, total: own.totalBytes, columns, types: mine.types, notes, done };
     const { offsets, lengths, types, marks, conns } = columns;
     scope.postMessage(
       { event: "progress", progress: failure === undefined ? progress : { ...progress, failure } },
@@ -133,23 +126,22 @@ async function open(files: Blob[], options: CaptureOptions, number: number): Pro
     );
   };
   try {
-    mine.reserve(total);
-    const isMerged = files.length > 1;
-    if (isMerged) mine.merge(files.length);
+    mine.reserve(own.totalBytes);
+    if (own.length > 1) mine.merge(own.length);
     let due = 0;
-    for (let file = isMerged ? mine.wantedFile : 0; file !== undefined; ) {
-      const chunk: Uint8Array | undefined = (await chunks[file]?.next())?.value;
+    for await (const { chunk, surveyed } of own.passes(mine)) {
       if (turn !== reading) {
         // Another capture was opened, or the user stopped reading. The rest of the data is not missing, so the capture is not ended.
         if (capture === mine) tell(true, "stopped");
         return;
       }
-      mine.feed(chunk ?? new Uint8Array());
-      file = isMerged ? mine.wantedFile : chunk && 0;
+      if (surveyed === undefined) mine.feed(chunk);
+      else mine.survey(surveyed, chunk);
       if (Date.now() < due) continue;
       tell(false);
       // Decompressed chunks can follow each other without a pause for messages.
       await pause();
+      if (capture !== mine) return;
       due = Date.now() + 3 * BUSY;
     }
     if (capture !== mine) return;
@@ -157,7 +149,7 @@ async function open(files: Blob[], options: CaptureOptions, number: number): Pro
     tell(true);
   } catch (error) {
     if (isTrap(error)) throw error;
-    tell(true, messageOf(error));
+    if (capture === mine) tell(true, messageOf(error));
   }
 }
 
@@ -189,10 +181,10 @@ function detail(index: number): Detail {
   const original = capture.original(index);
   const explanation = capture.explain(index);
   const ranges = locate(parse(text), explanation);
-  const same = bytes.length === original.length && bytes.every((byte, at) => byte === original[at]);
+  const isEdited = capture.isEdited(index);
   const related = capture.related(index);
   const hidden = hiddenIn(bytes, capture.saved(index));
-  return { text, bytes, hidden, explanation, ranges, related, ...(same ? {} : { original }) };
+  return { text, bytes, hidden, explanation, ranges, related, ...(isEdited ? { original } : {}) };
 }
 
 /** Returns the ranges of `*` in which at least one byte was replaced. */
@@ -210,13 +202,25 @@ function hiddenIn(shown: Uint8Array, bytes: Uint8Array): Range[] {
   return ranges;
 }
 
-function edit(index: number, path: Path, value: string): { detail: Detail; marks: number } {
-  opened().edit(index, path, parse(value));
+async function edit(index: number, path: Path, value: string): Promise<Changed | undefined> {
+  const capture = opened();
+  await files.keep();
+  const before = capture.saved(index);
+  capture.editText(index, path, value);
+  const after = capture.saved(index);
+  return before.length === after.length && before.every((byte, at) => byte === after[at]) ? undefined : changed(index);
+}
+
+async function revert(index: number): Promise<Changed> {
+  const capture = opened();
+  // An earlier edit may still wait for this, and must come first.
+  await files.keep();
+  capture.revert(index);
   return changed(index);
 }
 
-function changed(index: number): { detail: Detail; marks: number } {
-  return { detail: detail(index), marks: opened().columns(index).marks[0] ?? 0 };
+function changed(index: number): Changed {
+  return { detail: detail(index), columns: opened().columns(index), types: opened().types };
 }
 
 function stopFilter(): void {
@@ -266,29 +270,25 @@ async function problemFilter(consumer: PlacedConsumer, outcome: Outcome): Promis
   return exactFilter(consumer, outcome, Array.from(found, (index) => ({ ...capture.message(index), payload: null })));
 }
 
-async function find({ bytes: wanted, from, step, within }: Search): Promise<Found | undefined> {
+async function find(search: Search): Promise<Found | undefined> {
+  const { from, step, within } = search;
   const turn = ++searching;
   const capture = opened();
   const total = within?.length ?? capture.length;
-  if (total === 0 || wanted.length === 0) return undefined;
+  if (total === 0 || search.bytes.length === 0) return undefined;
   const frameAt = (row: number) => within?.[row] ?? row;
   let row = within === undefined ? from.frame : lowerBound(within, from.frame);
   if (step < 0 && frameAt(row) !== from.frame) row--;
   let end = Date.now() + BUSY;
-  // At the end, the first frame is searched again, for matches on the other side of the start position.
+  // At the end, the first frame is searched again, for matches on the other side of the previous one.
   for (let searched = 0; searched <= total; searched++, row += step) {
     row = (row + total) % total;
     const frame = frameAt(row);
-    const isFirst = searched === 0 && frame === from.frame;
-    const bytes = capture.saved(frame);
-    const byte = isFirst ? from.byte : step > 0 ? 0 : bytes.length;
-    const places = inflated(frame, wanted).filter(({ range }) => (step > 0 ? range.start >= byte : range.start < byte));
-    const at = step > 0 ? next(bytes, wanted, byte) : previous(bytes, wanted, byte);
-    // Hidden bytes cannot be found.
-    if (at >= 0 && next(capture.bytes(frame), wanted, at) === at) {
-      places.push({ frame, range: { start: at, end: at + wanted.length }, isCompressed: false });
-    }
-    if (places.length > 0) return places.sort((a, b) => step * (a.range.start - b.range.start))[0];
+    const spots = spotsIn(capture, frame, search);
+    const previous = searched === 0 && frame === from.frame ? from.rank : undefined;
+    const rank = (previous ?? (step > 0 ? -1 : spots.length)) + step;
+    const spot = spots[rank];
+    if (spot !== undefined) return { ...spot, frame, rank };
     if (Date.now() >= end) {
       await pause();
       if (turn !== searching) return undefined;
@@ -298,68 +298,18 @@ async function find({ bytes: wanted, from, step, within }: Search): Promise<Foun
   return undefined;
 }
 
-/** Returns the compressed payloads of a frame that contain the bytes. */
-function inflated(frame: number, wanted: Uint8Array): Found[] {
+async function save(): Promise<Requests["save"]["result"]> {
   const capture = opened();
-  if (!capture.isCompressed(frame)) return [];
-  const line = parse(capture.lineText(frame));
-  const { messages } = (line as { message: { messages: { compression?: Json; payload?: string }[] } }).message;
-  const pointers = messages.flatMap(({ compression, payload = "" }, at) =>
-    compression === "ZLIB" && hasBytes(payload, toHex(wanted)) ? [`/message/messages/${at}`] : [],
-  );
-  if (pointers.length === 0) return [];
-  const ranges = locate(line, capture.explain(frame));
-  return pointers.flatMap((pointer) => {
-    const range = ranges.get(`${pointer}/payload`) ?? ranges.get(pointer);
-    return range === undefined ? [] : [{ frame, range, isCompressed: true }];
-  });
-}
-
-/** Returns true if hexadecimal text contains other such text at the start of a byte. */
-function hasBytes(text: string, wanted: string): boolean {
-  let at = text.indexOf(wanted);
-  while (at % 2 === 1) at = text.indexOf(wanted, at + 1);
-  return at >= 0;
-}
-
-/** Returns the first position of `wanted` from `from` on, or -1. */
-function next(bytes: Uint8Array, wanted: Uint8Array, from: number): number {
-  for (let at = bytes.indexOf(wanted[0] ?? 0, from); at >= 0; at = bytes.indexOf(wanted[0] ?? 0, at + 1)) {
-    if (wanted.every((byte, index) => bytes[at + index] === byte)) return at;
-  }
-  return -1;
-}
-
-/** Returns the last position of `wanted` before `before`, or -1. */
-function previous(bytes: Uint8Array, wanted: Uint8Array, before: number): number {
-  for (let at = before - 1; at >= 0; at--) {
-    if (wanted.every((byte, index) => bytes[at + index] === byte)) return at;
-  }
-  return -1;
-}
-
-function save(): Blob {
-  const capture = opened();
-  const isCapture = capture.columns().conns.some((conn) => conn > 0);
-  if (isCapture) return new Blob([...pcap(segments(capture))]);
-  return new Blob(Array.from({ length: capture.length }, (_, index) => capture.saved(index) as BlobPart));
-}
-
-/**
- * Returns the frames of a capture at their positions in their connections. If the length of an edited frame changed,
- * the later frames move.
- */
-function* segments(capture: Capture): Generator<Segment> {
-  const { offsets, lengths, marks, conns } = capture.columns();
-  const moved = new Map<string, number>();
-  for (let frame = 0; frame < capture.length; frame++) {
-    const toClient = ((marks[frame] ?? 0) & Mark.SERVER_TO_CLIENT) !== 0;
-    const conn = (conns[frame] ?? 1) - 1;
-    const direction = `${conn} ${toClient}`;
-    const before = moved.get(direction) ?? 0;
-    const bytes = capture.saved(frame);
-    const { time } = capture.line(frame);
-    yield { conn, toClient, offset: (offsets[frame] ?? 0) + before, bytes, time: time === undefined ? 0n : nanoseconds(time) };
-    moved.set(direction, before + bytes.length - (lengths[frame] ?? 0));
+  const own = files;
+  // An edit that was applied by the click on Save may still wait for this.
+  await own.keep();
+  const saver = capture.saver();
+  try {
+    // The browser can move the bytes of a blob to the disk.
+    const parts = [];
+    for await (const chunk of own.chunks(saver)) parts.push(new Blob([saver.feed(chunk)]));
+    return { blob: new Blob([...parts, saver.finish()]), extension: saver.extension };
+  } finally {
+    saver.free();
   }
 }

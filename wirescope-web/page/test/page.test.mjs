@@ -234,7 +234,7 @@ test("requests and responses have buttons for each other", async () => {
   const request = lines.findIndex((line) => line.conn === lines[answer].conn && line.dir === other && line.offset === offset);
   await choose(answer);
   const button = page.locator(`#related [data-frame="${request}"]`);
-  await eventually(async () => assert.match(await button.textContent(), new RegExp(`^answers ${request + 1} · [\\d.]+ (µs|ms|s)`)));
+  await eventually(async () => assert.match(await button.textContent(), new RegExp(`^answers ${request + 1} · [\\d.]+m?s`)));
   await browser.shot("related");
   await button.click();
   await shows(request);
@@ -582,15 +582,11 @@ test("saves an edited packet capture as a packet capture", async () => {
   await page.waitForSelector("#edited:not([hidden])");
   const download = page.waitForEvent("download");
   await page.click("#save");
-  assert.equal((await download).suggestedFilename(), "edited-three-protocols.pcap");
+  assert.equal((await download).suggestedFilename(), "edited-three-protocols.pcapng");
   const after = linesOf(readFileSync(await (await download).path()));
   assert.equal(after.length, before.length);
   const told = ({ conn, dir, type, time, message }) => ({ conn, dir, type, time, message });
-  const connections = new Map();
   after.forEach((line, at) => {
-    // Connections are numbered by their first packet, so their numbers may change.
-    if (!connections.has(line.conn)) connections.set(line.conn, before[at].conn);
-    line.conn = connections.get(line.conn);
     if (at !== frame) assert.deepEqual(told(line), told(before[at]), `frame ${at}`);
   });
   assert.equal(after[frame].message.messages[0].payload, "00".repeat(3000));
@@ -723,7 +719,7 @@ test("reports a damaged file", async () => {
   await page.click("#notes");
   await eventually(async () => assert.ok((await page.textContent("#note-list")).length > 10));
   await page.keyboard.press("Escape");
-  await eventually(async () => assert.match(await page.textContent("#nothing"), /No frames found.*no known frame in 18 bytes/s));
+  await eventually(async () => assert.match(await page.textContent("#nothing"), /No frames found.*text in an unknown form/s));
   assert.ok(await page.isHidden("#panes"));
   await browser.shot("unknown");
   await pick(page, "empty.bin", Buffer.alloc(0));

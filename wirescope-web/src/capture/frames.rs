@@ -5,7 +5,6 @@ use super::operations::Operations;
 use super::sorted::Sorted;
 use crate::Failure;
 use crate::codec::text_of;
-use serde_json::Value;
 use std::collections::HashMap;
 use wirescope::messages::Outline;
 use wirescope::protocol::Protocol;
@@ -53,7 +52,7 @@ struct Queue {
 /// A type of frame.
 #[derive(Debug, PartialEq)]
 pub(crate) struct Kind {
-    protocol: Protocol,
+    pub(super) protocol: Protocol,
     /// The name or the number of the type. Empty if it cannot be read.
     name: String,
 }
@@ -91,7 +90,7 @@ impl Frames {
         self.marks.push(frame.line.as_ref().map_or(direction, marks));
         let conn = frame.conn.map_or(0, |conn| conn.saturating_add(1));
         self.conns.push(u32::try_from(conn).unwrap_or(u32::MAX));
-        let kind = self.kind_of(frame);
+        let kind = self.kind_of(frame.protocol, frame.kind);
         self.types.push(kind);
         self.times.push(frame.time.unwrap_or(Time(0)));
         self.is_deployed.push(frame.is_deployed);
@@ -100,18 +99,44 @@ impl Frames {
         if self.operations.take(index, line) {
             self.kept.insert(index, text_of(line));
         }
-        if let Some(((id, name), (_, uri))) = line.opened_queue().zip(line.opened_uri()) {
-            let queue = Queue { frame: index, name: name.to_owned(), uri: uri.to_owned() };
-            self.queues.entry((self.conns[index], id)).or_default().push(queue);
-        }
+        self.add_queue(index, line);
         Ok(())
     }
 
-    fn kind_of(&mut self, frame: &Outline<'_>) -> u16 {
-        let is_same = |known: &Kind| known.protocol == frame.protocol && known.name == frame.kind;
+    /// Updates the type of an edited frame, and the queue that it opens.
+    pub(super) fn update(&mut self, index: usize, line: &Line) {
+        if let Some(name) = line.json.get("type") {
+            let name = name.as_str().map_or_else(|| name.to_string(), str::to_owned);
+            self.types[index] = self.kind_of(self.kind(index).protocol, &name);
+        }
+        for queues in self.queues.values_mut() {
+            queues.retain(|queue| queue.frame != index);
+        }
+        self.add_queue(index, line);
+    }
+
+    fn add_queue(&mut self, index: usize, line: &Line) {
+        if let Some(((id, name), (_, uri))) = line.opened_queue().zip(line.opened_uri()) {
+            let queues = self.queues.entry((self.conns[index], id)).or_default();
+            let place = queues.partition_point(|queue| queue.frame < index);
+            queues.insert(place, Queue { frame: index, name: name.to_owned(), uri: uri.to_owned() });
+        }
+    }
+
+    pub(super) fn kind(&self, index: usize) -> &Kind {
+        &self.kinds[usize::from(self.types[index])]
+    }
+
+    /// Returns the offset of a frame in its stream. The float is exact for every capture that fits in memory.
+    pub(super) fn offset(&self, index: usize) -> u64 {
+        self.offsets[index] as u64
+    }
+
+    fn kind_of(&mut self, protocol: Protocol, name: &str) -> u16 {
+        let is_same = |known: &Kind| known.protocol == protocol && known.name == name;
         // A stream has only a few types, so a linear search is fast enough.
         let index = self.kinds.iter().position(is_same).unwrap_or_else(|| {
-            self.kinds.push(Kind { protocol: frame.protocol, name: frame.kind.into() });
+            self.kinds.push(Kind { protocol, name: name.into() });
             self.kinds.len() - 1
         });
         u16::try_from(index).unwrap_or(u16::MAX)
@@ -201,19 +226,13 @@ impl Frames {
             stream.feed(part, &mut give);
         }
         let mut line = made.ok_or_else(|| format!("frame {index} is incomplete"))?;
-        line.json.insert("offset".into(), offset_json(self.offsets[index]));
+        line.json.insert("offset".into(), self.offset(index).into());
         let conn = u64::from(self.conns[index]).checked_sub(1);
         let to_client = self.marks[index] & mark::SERVER_TO_CLIENT != 0;
         let dir = if to_client { Direction::ServerToClient } else { Direction::ClientToServer };
         line.place(conn, conn.map(|_| dir), self.time(index));
         Ok(line)
     }
-}
-
-/// Converts an offset from a float. It is exact for every capture that fits in memory.
-#[allow(clippy::cast_possible_truncation, clippy::cast_sign_loss)]
-fn offset_json(offset: f64) -> Value {
-    (offset as u64).into()
 }
 
 /// Returns the marks of a line.

@@ -1,11 +1,13 @@
 //! An index of the frames in a capture. It stores the bytes and, for each frame, only the values that a list shows.
 //! Lines and fields are decoded again when they are needed.
 
+mod edit;
 mod filter;
 mod frames;
 mod messages;
 mod operations;
 mod pairs;
+mod save;
 mod sieve;
 mod sorted;
 
@@ -16,11 +18,11 @@ pub use filter::Test;
 use frames::Frames;
 use messages::Messages;
 use pairs::Pairs;
+pub use save::Saver;
 use serde_json::{Map, Value};
 use sorted::Sorted;
-use wirescope::messages::Outline;
 use wirescope::pairing::Pairing;
-use wirescope::{Encoder, Line, Note, Options, Session, spans};
+use wirescope::{Line, Note, NoteKind, Options, Session, spans};
 
 /// The number of bytes to read before complete messages are collected.
 const PIECE: usize = 1 << 20;
@@ -41,6 +43,8 @@ pub mod mark {
 pub struct Capture {
     session: Session,
     options: Options,
+    /// True if bytes of a stream were not captured.
+    has_gaps: bool,
     frames: Frames,
     pairing: Pairing,
     pairs: Pairs,
@@ -71,6 +75,7 @@ impl Capture {
         Ok(Self {
             session: Session::new(&options),
             options,
+            has_gaps: false,
             frames: Frames::default(),
             pairing: Pairing::new(),
             pairs: Pairs::default(),
@@ -121,9 +126,19 @@ impl Capture {
 
     /// Reads the next bytes, or ends the input.
     fn read(&mut self, chunk: Option<&[u8]>) -> Result<(), Failure> {
-        let Self { session, frames, pairing, pairs, messages, notes, full, .. } = self;
+        let Self { session, frames, pairing, pairs, messages, notes, full, has_gaps, .. } = self;
         let ledger = messages.as_mut().map(|messages| &mut messages.ledger);
-        session.outline(chunk, ledger, pairing, &mut |given| take(given, frames, pairs, notes, full));
+        session.outline(chunk, ledger, pairing, &mut |given| match given {
+            Ok(frame) if full.is_none() => match frames.push(&frame) {
+                Ok(()) => pairs.take(frames.len() - 1, frame.pairs),
+                Err(failure) => *full = Some(failure),
+            },
+            Ok(_) => {}
+            Err((note, file)) => {
+                *has_gaps |= note.kind == NoteKind::Gap;
+                push_note(&note, file, notes);
+            }
+        });
         messages.iter_mut().for_each(|messages| messages.collect(chunk.is_none()));
         full.clone().map_or(Ok(()), Err)
     }
@@ -156,6 +171,15 @@ impl Capture {
     #[must_use]
     pub(crate) fn frames(&self) -> &Frames {
         &self.frames
+    }
+
+    /// Returns the length of each frame from `from` on, including edits.
+    pub(crate) fn lengths(&self, from: usize) -> Vec<u32> {
+        let mut lengths = self.frames.lengths(from);
+        for (index, bytes) in self.edits.iter().filter(|(index, _)| *index >= from) {
+            lengths[index - from] = u32::try_from(bytes.len()).unwrap_or(u32::MAX);
+        }
+        lengths
     }
 
     /// Returns the notes since the last call, such as the detected format and gaps. Each note is a JSON object on its
@@ -210,7 +234,7 @@ impl Capture {
     }
 
     /// Describes a frame in a few words, like the list of the command line. A BlazingMQ queue has its
-    /// name if this frame or an earlier one opened it. Edits do not change the names in other frames.
+    /// name if this frame or an earlier one opened it.
     ///
     /// # Errors
     /// Returns an error if the frame does not exist.
@@ -241,61 +265,6 @@ impl Capture {
             }
             None => Ok(r#"{"fields":[]}"#.to_owned()),
         }
-    }
-
-    /// Replaces a member of a frame's line, and encodes the frame again. `path` is a JSON array of names and indices,
-    /// and `value` is JSON text.
-    ///
-    /// # Errors
-    /// Returns an error if the frame or member does not exist, or the line cannot be encoded.
-    pub fn edit(&mut self, index: usize, path: &str, value: &str) -> Result<(), Failure> {
-        let value = serde_json::from_str(value).map_err(|error| format!("invalid JSON value: {error}"))?;
-        let path = match serde_json::from_str(path) {
-            Ok(Value::Array(steps)) => steps,
-            Ok(_) => return Err("invalid path: must be a JSON array".to_owned()),
-            Err(error) => return Err(format!("invalid path: {error}")),
-        };
-        let mut line = self.object(index)?;
-        *member(&mut line, &path)? = value;
-        let bytes = self.encode(index, &line)?;
-        if bytes == self.frames.bytes(index)? {
-            self.revert(index);
-        } else {
-            self.edits.insert(index, bytes);
-            self.mark_anew(index)?;
-        }
-        Ok(())
-    }
-
-    /// Undoes the edits of a frame.
-    pub fn revert(&mut self, index: usize) {
-        if self.edits.remove(&index).is_some() {
-            let _ = self.mark_anew(index);
-        }
-    }
-
-    /// Encodes an edited line. The earlier frames of its operation are encoded first.
-    fn encode(&self, index: usize, line: &Map<String, Value>) -> Result<Vec<u8>, Failure> {
-        let mut encoder = Encoder::new();
-        for part in self.frames.operation(index) {
-            if part != index {
-                encoder.encode(&self.object(part)?).map_err(|error| error.to_string())?;
-            }
-        }
-        encoder.encode(line).map_err(|error| error.to_string())
-    }
-
-    /// Updates the marks of a frame after its edits changed.
-    fn mark_anew(&mut self, index: usize) -> Result<(), Failure> {
-        let mut marks = match self.kept(index) {
-            Some(_) => mark::ERROR,
-            None => frames::marks(&self.made(index)?),
-        };
-        if self.edits.get(&index).is_some() {
-            marks |= mark::EDITED;
-        }
-        self.frames.set_marks(index, marks);
-        Ok(())
     }
 
     /// Returns the text of a line that cannot be decoded again from its bytes.
@@ -335,56 +304,30 @@ impl Capture {
     }
 }
 
-/// Stores a result of the session.
-fn take(
-    given: Result<Outline<'_>, Note>,
-    frames: &mut Frames,
-    pairs: &mut Pairs,
-    notes: &mut String,
-    full: &mut Option<Failure>,
-) {
-    match given {
-        Ok(frame) if full.is_none() => {
-            let index = frames.len();
-            match frames.push(&frame) {
-                Ok(()) => pairs.take(index, frame.pairs),
-                Err(failure) => *full = Some(failure),
-            }
-        }
-        Err(note) => {
-            let mut json = note.json();
-            json.insert("shown".into(), note.to_string().into());
-            // Only the command line has that option.
-            notes.push_str(&Value::Object(json).to_string().replace(" (--max-memory)", ""));
-            notes.push('\n');
-        }
-        _ => {}
+/// Adds a note as a line of JSON. `file` is the merged file that was being read.
+fn push_note(note: &Note, file: Option<usize>, notes: &mut String) {
+    let mut json = note.json();
+    json.insert("shown".into(), note.to_string().into());
+    if note.kind.is_damage() {
+        json.insert("isDamage".into(), true.into());
     }
-}
-
-/// Returns the member at a path.
-fn member<'l>(line: &'l mut Map<String, Value>, path: &[Value]) -> Result<&'l mut Value, Failure> {
-    let missing = |step: &Value| format!("the line has no member {step} at this path");
-    let (first, rest) = path.split_first().ok_or("the path is empty")?;
-    let name = first.as_str().ok_or_else(|| missing(first))?;
-    let mut value = line.get_mut(name).ok_or_else(|| missing(first))?;
-    for step in rest {
-        value = match (value, step) {
-            (Value::Object(members), Value::String(name)) => members.get_mut(name),
-            (Value::Array(items), Value::Number(at)) => {
-                at.as_u64().and_then(|at| items.get_mut(usize::try_from(at).ok()?))
-            }
-            _ => None,
-        }
-        .ok_or_else(|| missing(step))?;
+    if note.may_need_protocol() {
+        json.insert("mayNeedProtocol".into(), true.into());
     }
-    Ok(value)
+    // A connection can be in several files.
+    if let (Some(file), None) = (file, note.conn) {
+        json.insert("file".into(), file.into());
+    }
+    // Only the command line has that option.
+    notes.push_str(&Value::Object(json).to_string().replace(" (--max-memory)", ""));
+    notes.push('\n');
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
     use serde_json::json;
+    use wirescope::Encoder;
 
     #[test]
     fn hides_credentials_for_display_but_not_for_saving() {

@@ -45,8 +45,8 @@ impl std::fmt::Debug for Outline<'_> {
     }
 }
 
-/// Receives a frame or a note.
-pub type Outlined<'g> = &'g mut dyn FnMut(Result<Outline<'_>, Note>);
+/// Receives a frame, or a note with the index of the merged file that was being read.
+pub type Outlined<'g> = &'g mut dyn FnMut(Result<Outline<'_>, (Note, Option<usize>)>);
 
 impl Session {
     /// Like [`record`](Self::record), or without a chunk like [`finish_record`](Self::finish_record). This is for
@@ -59,16 +59,18 @@ impl Session {
         pairing: &mut Pairing,
         give: Outlined<'_>,
     ) {
+        let mut file = None;
         let receive = &mut |event: Event<'_>| {
             let note = ledger.as_mut().and_then(|ledger| ledger.event(&event));
             match event {
                 Event::Frame(frame) => give(Ok(outline(frame, pairing))),
-                Event::Note(note) => give(Err(note)),
+                Event::Note(note) => give(Err((note, file))),
                 Event::Link(link) => pairing.link(&link),
-                Event::Periods(_) | Event::File(_) => {}
+                Event::File(index) => file = Some(index),
+                Event::Periods(_) => {}
             }
             if let Some(note) = note {
-                give(Err(note));
+                give(Err((note, None)));
             }
         };
         match chunk {
@@ -76,7 +78,7 @@ impl Session {
             None => {
                 self.end(receive);
                 for note in ledger.map(Ledger::finish).unwrap_or_default() {
-                    give(Err(note));
+                    give(Err((note, None)));
                 }
             }
         }

@@ -1,0 +1,108 @@
+/** Edits frames, and saves the edited capture. */
+
+import type { Path } from "broker-codecs";
+import type { Client } from "./client";
+import type { Details } from "./details";
+import { byId, download } from "./dom";
+import type { Changed } from "./messages";
+import { say } from "./status";
+import { count, messageOf } from "./text";
+
+/** The extensions of an input, which that of the saved file replaces. */
+const EXTENSIONS = /(\.(pcap|pcapng|cap|txt|hex|bin))?(\.(gz|zst))?$/i;
+
+export class Edits {
+  /** Called when the bytes of a frame have changed. */
+  onChange: (frame: number, changed: Changed) => void = () => {};
+
+  readonly #client: Client;
+  readonly #details: Details;
+  #name = "";
+  /** The edited frames. Each capture has a set of its own, which tells late answers from current ones. */
+  #frames = new Set<number>();
+  /** The number of changes so far, and at the last save. */
+  #changes = 0;
+  #savedChanges = 0;
+
+  constructor(client: Client, details: Details) {
+    this.#client = client;
+    this.#details = details;
+    details.tree.onEdit = (path, value) => this.#edit(path, value);
+    byId("revert").onclick = () => void this.#revert();
+    byId("save").onclick = () => void this.#save();
+    window.addEventListener("beforeunload", (event) => {
+      if (this.areUnsaved) event.preventDefault();
+    });
+  }
+
+  get areUnsaved(): boolean {
+    return this.#frames.size > 0 && this.#changes !== this.#savedChanges;
+  }
+
+  /** Forgets the edits, because a capture with this name is read. */
+  reset(name: string): void {
+    this.#name = name;
+    this.#frames = new Set();
+    byId("saving").hidden = true;
+  }
+
+  /** Asks before edits are discarded. Returns true if that is allowed or there are no edits. */
+  mayDiscard(): Promise<boolean> {
+    if (this.#frames.size === 0) return Promise.resolve(true);
+    const dialog = byId<HTMLDialogElement>("discard-dialog");
+    byId("discard-text").textContent = `${count(this.#frames.size, "edited frame", "edited frames")} will be reset to the contents of the file.`;
+    dialog.returnValue = "";
+    dialog.showModal();
+    return new Promise((resolve) => {
+      dialog.addEventListener("close", () => resolve(dialog.returnValue === "discard"), { once: true });
+    });
+  }
+
+  /** Returns false if the value is refused while its frame is still shown. */
+  async #edit(path: Path, value: string): Promise<boolean> {
+    const { frame } = this.#details;
+    const frames = this.#frames;
+    if (frame === undefined) return true;
+    try {
+      const changed = await this.#client.ask("edit", frame, path, value);
+      if (frames !== this.#frames) return true;
+      if (changed === undefined) this.#details.showError("This does not change the bytes.");
+      else this.#take(frame, changed);
+      return true;
+    } catch (error) {
+      if (frames !== this.#frames) return true;
+      this.#details.showError(messageOf(error));
+      return this.#details.frame !== frame;
+    }
+  }
+
+  async #revert(): Promise<void> {
+    const { frame } = this.#details;
+    const frames = this.#frames;
+    if (frame === undefined) return;
+    const changed = await this.#client.ask("revert", frame);
+    if (frames === this.#frames) this.#take(frame, changed);
+  }
+
+  #take(frame: number, changed: Changed): void {
+    this.#changes++;
+    if (changed.detail.original === undefined) this.#frames.delete(frame);
+    else this.#frames.add(frame);
+    byId("saving").hidden = this.#frames.size === 0;
+    this.onChange(frame, changed);
+  }
+
+  async #save(): Promise<void> {
+    const changes = this.#changes;
+    const stem = `edited-${this.#name.replace(EXTENSIONS, "")}`;
+    say("Saving…");
+    try {
+      const { blob, extension } = await this.#client.ask("save");
+      download(blob, `${stem}.${extension}`);
+      this.#savedChanges = changes;
+      say("Saved.");
+    } catch (error) {
+      say(`Cannot save: ${messageOf(error)}`);
+    }
+  }
+}

@@ -1,0 +1,34 @@
+/** Says why there are no frames. */
+
+import type { Note } from "broker-codecs";
+import { byId } from "./dom";
+import { listItems } from "./notes";
+import { options } from "./options";
+import { showView } from "./views";
+
+export const TOO_LARGE = "The program wirescope reads larger captures: run “wirescope clients FILE” or “wirescope messages FILE”.";
+
+/** `failure` is the reason why reading stopped early. */
+export function showNothing(notes: readonly Note[], isEmpty: boolean, failure: string | undefined): void {
+  const refusals = notes.filter(({ note }) => note === "unrecognised");
+  if (isEmpty && refusals.length === 0) return show("The file is empty", []);
+  const texts = [...new Set(notes.map(({ shown }) => shown))];
+  if (failure !== undefined) texts.push(failure);
+  if (options().protocol !== "auto") {
+    if (refusals.length === 0) texts.push("A protocol is set in Options. It can be detected instead.");
+  } else if (refusals.some(({ mayNeedProtocol }) => mayNeedProtocol)) {
+    texts.push("If this is a stream of BlazingMQ, Fila or MessageX that starts inside a frame, set its protocol in Options.");
+  }
+  show("No frames found", texts);
+}
+
+export function showOutOfMemory(): void {
+  show("The page ran out of memory", ["This capture is too large for a browser.", TOO_LARGE, "For this page, split it with “editcap -c”."]);
+}
+
+function show(title: string, texts: string[]): void {
+  showView(undefined);
+  byId("nothing").hidden = false;
+  byId("nothing-title").textContent = title;
+  byId("nothing-notes").replaceChildren(...listItems(texts, ""));
+}

@@ -1,0 +1,138 @@
+//! Edits the frames of a capture.
+
+use super::{Capture, frames, mark};
+use crate::Failure;
+use serde_json::{Map, Value};
+use wirescope::{Audit, Encoder, Ignored, parse_line};
+
+impl Capture {
+    /// Replaces a member of a frame's line, and encodes the frame again. `path` is a JSON array of names and indices,
+    /// and `value` is JSON text.
+    ///
+    /// # Errors
+    /// Returns an error if the frame or member does not exist, the line cannot be encoded, or the edit has no effect.
+    /// The frame then stays as it was.
+    pub fn edit(&mut self, index: usize, path: &str, value: &str) -> Result<(), Failure> {
+        let path = match serde_json::from_str(path) {
+            Ok(Value::Array(steps)) => steps,
+            Ok(_) => return Err("invalid path: must be a JSON array".to_owned()),
+            Err(error) => return Err(format!("invalid path: {error}")),
+        };
+        let mut line = self.object(index)?;
+        let new = parse_value(&line, value)?;
+        let old = std::mem::replace(member(&mut line, &path)?, new.clone());
+        if old == new {
+            return Ok(());
+        }
+        let bytes = self.encode(index, &line)?;
+        let names: Vec<_> = path.iter().filter_map(Value::as_str).collect();
+        let refusal = format!("{} is ignored: ", names.join("."));
+        // Other members may be ignored too, because this edit outdates them.
+        let ignored = Audit::default().ignored(&line, &bytes);
+        if let Some(text) = ignored.iter().map(Ignored::to_string).find(|text| text.starts_with(&refusal)) {
+            return Err(text);
+        }
+        // The audit has only the new line, so it cannot tell whether a computed member was edited or is outdated.
+        let before = self.bytes(index)?.to_vec();
+        let is_only_rebuilt = self.rebuilt(index).is_ok_and(|rebuilt| rebuilt == bytes);
+        self.replace(index, bytes);
+        let now = self.object(index).map(|mut line| member(&mut line, &path).ok().cloned());
+        if let Ok(now) = now.as_ref().map(Option::as_ref)
+            && (now == Some(&new) || (now != Some(&old) && !is_only_rebuilt))
+        {
+            return Ok(());
+        }
+        self.replace(index, before);
+        now?;
+        if may_be_same(&old, &new) {
+            Ok(())
+        } else if line.contains_key("bytes") {
+            Err(refusal + "a malformed frame is written as it was read")
+        } else {
+            Err(refusal + "it follows from the other members of the frame")
+        }
+    }
+
+    /// Undoes the edits of a frame.
+    pub fn revert(&mut self, index: usize) {
+        if self.edits.remove(&index).is_some() {
+            self.index_again(index);
+        }
+    }
+
+    /// Returns true if a frame has edits.
+    #[must_use]
+    pub fn is_edited(&self, index: usize) -> bool {
+        self.edits.get(&index).is_some()
+    }
+
+    fn replace(&mut self, index: usize, bytes: Vec<u8>) {
+        if self.frames.bytes(index) == Ok(&bytes[..]) {
+            return self.revert(index);
+        }
+        self.edits.insert(index, bytes);
+        self.index_again(index);
+    }
+
+    /// Builds a frame anew from its members. A compressed payload can get other bytes by that, and another checksum.
+    fn rebuilt(&self, index: usize) -> Result<Vec<u8>, Failure> {
+        let mut line = self.object(index)?;
+        line.remove("raw");
+        self.encode(index, &line)
+    }
+
+    /// Encodes an edited line. The earlier frames of its operation are encoded first.
+    fn encode(&self, index: usize, line: &Map<String, Value>) -> Result<Vec<u8>, Failure> {
+        let mut encoder = Encoder::new();
+        for part in self.frames.operation(index) {
+            if part != index {
+                encoder.encode(&self.object(part)?).map_err(|error| error.to_string())?;
+            }
+        }
+        encoder.encode(line).map_err(|error| error.to_string())
+    }
+
+    /// Updates what the index has of a frame, after its bytes have changed.
+    fn index_again(&mut self, index: usize) {
+        let Ok(line) = self.line_of(index) else { return };
+        let marks = if self.kept(index).is_some() { mark::ERROR } else { frames::marks(&line) };
+        self.frames.set_marks(index, marks | if self.is_edited(index) { mark::EDITED } else { 0 });
+        self.frames.update(index, &line);
+    }
+}
+
+/// Parses a value for a member of this line. As a part of a line, a long number keeps its digits.
+fn parse_value(line: &Map<String, Value>, text: &str) -> Result<Value, Failure> {
+    let protocol = line.get("protocol").unwrap_or(&Value::Null);
+    let mut parsed = parse_line(&format!(r#"{{"protocol":{protocol},"message":{text}}}"#))
+        .map_err(|_| "the value is not valid JSON")?;
+    Ok(parsed.get_mut("message").map(Value::take).unwrap_or_default())
+}
+
+/// Returns true if two values may be spellings of one: digits in both cases, or a name and its number.
+fn may_be_same(old: &Value, new: &Value) -> bool {
+    match (old, new) {
+        (Value::String(old), Value::String(new)) => old.eq_ignore_ascii_case(new),
+        (Value::String(_), Value::Number(_)) => true,
+        _ => false,
+    }
+}
+
+/// Returns the member at a path.
+fn member<'l>(line: &'l mut Map<String, Value>, path: &[Value]) -> Result<&'l mut Value, Failure> {
+    let missing = |step: &Value| format!("the line has no member {step} at this path");
+    let (first, rest) = path.split_first().ok_or("the path is empty")?;
+    let name = first.as_str().ok_or_else(|| missing(first))?;
+    let mut value = line.get_mut(name).ok_or_else(|| missing(first))?;
+    for step in rest {
+        value = match (value, step) {
+            (Value::Object(members), Value::String(name)) => members.get_mut(name),
+            (Value::Array(items), Value::Number(at)) => {
+                at.as_u64().and_then(|at| items.get_mut(usize::try_from(at).ok()?))
+            }
+            _ => None,
+        }
+        .ok_or_else(|| missing(step))?;
+    }
+    Ok(value)
+}

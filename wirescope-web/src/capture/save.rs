@@ -1,0 +1,77 @@
+//! Saves a capture with its edits.
+
+use super::{Capture, mark};
+use crate::Failure;
+use wirescope::{Direction, Format, Session};
+
+/// Reads the input of a capture a second time, and writes it with the edits.
+#[derive(Debug)]
+pub struct Saver {
+    session: Session,
+    saver: wirescope::Saver,
+    format: Format,
+}
+
+impl Capture {
+    /// Returns a saver with the current edits.
+    #[must_use]
+    pub fn saver(&self) -> Saver {
+        let frames = &self.frames;
+        // A packet capture can also hold an input without frames, whose format the index does not know.
+        let format = if self.is_empty() || frames.conns.iter().any(|conn| *conn > 0) {
+            Format::PcapNg
+        } else if self.has_gaps {
+            Format::HexDump
+        } else {
+            Format::Raw
+        };
+        let mut saver = wirescope::Saver::new(format);
+        for index in 0..frames.len() {
+            let conn = u64::from(frames.conns[index].saturating_sub(1));
+            let direction = Direction::ALL[usize::from(frames.marks[index] & mark::SERVER_TO_CLIENT != 0)];
+            let old_len = frames.bytes(index).map_or(0, <[u8]>::len);
+            let edit = self.edits.get(&index).map(|bytes| (old_len, &bytes[..]));
+            saver.frame((conn, direction), frames.kind(index).protocol, frames.offset(index), edit);
+        }
+        Saver { session: self.session.again(), saver, format }
+    }
+}
+
+impl Saver {
+    /// Returns the usual extension for the saved file.
+    #[must_use]
+    pub fn extension(&self) -> &'static str {
+        match self.format {
+            Format::Raw => "bin",
+            Format::HexDump => "txt",
+            _ => "pcapng",
+        }
+    }
+
+    /// See [`Capture::wanted_file`].
+    #[must_use]
+    pub fn wanted_file(&self) -> Option<usize> {
+        self.session.wanted_file()
+    }
+
+    /// Reads the next bytes of the input, and returns the next bytes of the saved file.
+    ///
+    /// # Errors
+    /// Returns an error if the input is not that of the capture.
+    pub fn feed(&mut self, chunk: &[u8]) -> Result<Vec<u8>, Failure> {
+        Ok(self.session.save(Some(chunk), &mut self.saver)?)
+    }
+
+    /// Ends the input, and returns the last bytes of the saved file.
+    ///
+    /// # Errors
+    /// See [`Self::feed`].
+    pub fn finish(&mut self) -> Result<Vec<u8>, Failure> {
+        let mut bytes = Vec::new();
+        while self.wanted_file().is_some() {
+            bytes.extend(self.feed(&[])?);
+        }
+        bytes.extend(self.session.save(None, &mut self.saver)?);
+        Ok(bytes)
+    }
+}
