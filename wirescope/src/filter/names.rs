@@ -56,8 +56,8 @@ pub(crate) fn nearest<'n>(name: &str, known: impl Iterator<Item = &'n str>) -> O
         .map(|(_, known)| known)
 }
 
-#[cfg(test)]
 #[cfg(feature = "generate")]
+#[cfg(test)]
 mod tests {
     use super::*;
     use crate::filter::Filter;
