@@ -15,6 +15,7 @@ mod fila_lines;
 mod fila_operations;
 mod files;
 mod filter;
+mod filter_names;
 mod fragments;
 mod generate;
 mod hexdump;
