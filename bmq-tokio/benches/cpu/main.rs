@@ -56,13 +56,14 @@ const TIMES: &[[&str; 3]] = &[
     ["open and close, 10,000 queues : 1,000", "one open n=10000 queues=10000", "one open n=1000 queues=1000"],
 ];
 
+/// A flood shares its thread with the client. On its own one, the client keeps up, and never reaches its limit.
 #[rustfmt::skip]
 const MEMORY: &[[&str; 3]] = &[
     ["1,000 consumers : 1,000 producers", "one consume n=1000 window=1000 queues=1000", "one produce n=1000 window=1000 queues=1000"],
-    ["posting 64 KiB without waiting : the limit", "one flood n=3000 size=65536", "limit"],
-    ["posting 1 KiB without waiting : the limit", "one flood n=150000 size=1024", "limit"],
-    ["posting 100 B without waiting : the limit", "one flood n=600000", "limit"],
-    ["posting 10 B without waiting : the limit", "one flood n=1200000 size=10", "limit"],
+    ["posting 64 KiB without waiting : the limit", "one+ flood n=3000 size=65536", "limit"],
+    ["posting 1 KiB without waiting : the limit", "one+ flood n=150000 size=1024", "limit"],
+    ["posting 100 B without waiting : the limit", "one+ flood n=600000", "limit"],
+    ["posting 10 B without waiting : the limit", "one+ flood n=1200000 size=10", "limit"],
     ["500,000 round trips : 10,000", "one echo n=500000 window=1000", "one echo n=10000 window=1000"],
 ];
 
