@@ -1,7 +1,8 @@
 //! Keeps a driver on its own thread in step with the application, so that they wake each other once for each batch.
 //!
 //! Waking another thread costs as much as dozens of short messages. So after a write, the driver promises another turn, and until
-//! then posts and confirmations can gather without waking it. It also stops reading for that long if a consumer falls behind.
+//! then posts and confirmations can gather without waking it. If a consumer falls behind, the driver also stops reading, until
+//! that turn or until the bell rings.
 //!
 //! All this only saves time. The promised turn ends every wait.
 
