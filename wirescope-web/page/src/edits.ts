@@ -11,6 +11,9 @@ import { count, messageOf } from "./text";
 /** The extensions of an input, which that of the saved file replaces. */
 const EXTENSIONS = /(\.(pcap|pcapng|cap|txt|hex|bin))?(\.(gz|zst))?$/i;
 
+/** The encoder's advice for a frame with a hidden credential, which is for the command line. */
+const SHOW_SECRETS = /decode with --show-secrets.*/;
+
 export class Edits {
   /** Called when the bytes of a frame have changed. */
   onChange: (frame: number, changed: Changed) => void = () => {};
@@ -39,7 +42,7 @@ export class Edits {
     return this.#frames.size > 0 && this.#changes !== this.#savedChanges;
   }
 
-  /** Forgets the edits, because a capture with this name is read. */
+  /** Forgets the edits, because another capture is read. The saved file is named after `name`. */
   reset(name: string): void {
     this.#name = name;
     this.#frames = new Set();
@@ -71,7 +74,7 @@ export class Edits {
       return true;
     } catch (error) {
       if (frames !== this.#frames) return true;
-      this.#details.showError(messageOf(error));
+      this.#details.showError(messageOf(error).replace(SHOW_SECRETS, "turn on “Show secrets” in Options to edit this frame"));
       return this.#details.frame !== frame;
     }
   }
@@ -100,7 +103,7 @@ export class Edits {
       const { blob, extension } = await this.#client.ask("save");
       download(blob, `${stem}.${extension}`);
       this.#savedChanges = changes;
-      say("Saved.");
+      say(`Saved. The file has all credentials of the input${extension === "pcapng" ? ", and its TCP traffic of other protocols" : ""}.`);
     } catch (error) {
       say(`Cannot save: ${messageOf(error)}`);
     }

@@ -25,7 +25,7 @@ import { listenForSplitters } from "./split";
 import { say } from "./status";
 import { messageOf, plain } from "./text";
 import { toggleTheme } from "./theme";
-import { currentView, cycleViews, enterView, firstView, focusFilter, focusPane, listenForViews, startWithView, type View } from "./views";
+import { cycleViews, enterView, firstView, focusFilter, focusPane, listenForViews, startWithView, viewInHistory, type View } from "./views";
 
 const client = new Client();
 const notes = new Notes();
@@ -67,7 +67,7 @@ async function reopen(): Promise<boolean> {
   if (list.selected !== undefined) kept = reader.frames.position(list.selected);
   filter.suspend();
   find.reset(find.element.value);
-  read(input, currentView() ?? firstView());
+  read(input, viewInHistory());
   return true;
 }
 
@@ -81,7 +81,7 @@ function read(files: InputFile[], view: View): void {
   startWithView(view);
   clearOverview("Reading… The frames are listed as they are read.");
   messages.close("The messages are known when the whole capture is read.");
-  edits.reset(name);
+  edits.reset(files[0]?.name ?? "");
   details.clear();
   reader.read(files);
   list.open(reader.frames);

@@ -4,29 +4,44 @@ import { locate, parse, pointer, stringify, toHex, type Capture, type Json, type
 import type { Search, Spot } from "./messages";
 import { BYTES } from "./text";
 
-/** Returns the places that match, in the order of the bytes. */
-export function spotsIn(capture: Capture, frame: number, search: Search): Spot[] {
-  const inBytes = spotsInBytes(capture, frame, search.bytes);
+/** Returns the next place that matches in the direction of the search, after the one with the rank `previous`. */
+export function nextSpot(capture: Capture, frame: number, search: Search, previous: number | undefined): (Spot & { rank: number }) | undefined {
+  const wanted = (previous ?? (search.step > 0 ? -1 : Infinity)) + search.step;
+  let last: Spot | undefined;
+  let rank = -1;
+  for (last of spotsIn(capture, frame, search)) if (++rank === wanted) return { ...last, rank };
+  return last && wanted === Infinity ? { ...last, rank } : undefined;
+}
+
+/** Yields the places that match, in the order of the bytes. A large frame can have millions, so they are not collected. */
+function* spotsIn(capture: Capture, frame: number, search: Search): Generator<Spot, undefined> {
+  const { bytes: wanted } = search;
+  const saved = capture.saved(frame);
+  let shown: Uint8Array | undefined;
+  /** Returns the first match that starts in a range, or -1. */
+  const match = (from: number, to = saved.length): number => {
+    const starts = to < saved.length ? saved.subarray(0, to) : saved;
+    for (let at = starts.indexOf(wanted[0] ?? 0, from); at >= 0; at = starts.indexOf(wanted[0] ?? 0, at + 1)) {
+      // Hidden bytes cannot be found. It takes longer to hide them, so most frames are ruled out first.
+      if (hasAt(saved, at, wanted) && hasAt((shown ??= capture.bytes(frame)), at, wanted)) return at;
+    }
+    return -1;
+  };
   // Most fields show their own bytes, which are one place and not two.
-  const isNew = ({ range }: Spot) => !range || !inBytes.some((spot) => spot.range.start < range.end && range.start < spot.range.end);
-  const all: Spot[] = [...spotsInFields(capture, frame, search).filter(isNew), ...inBytes];
-  return all.sort((a, b) => (a.range?.start ?? -1) - (b.range?.start ?? -1));
-}
-
-function spotsInBytes(capture: Capture, frame: number, wanted: Uint8Array) {
-  // Hidden bytes cannot be found. It takes longer to hide them, so most frames are ruled out first.
-  const starts = positions(capture.saved(frame), wanted);
-  const visible = new Set(starts.length > 0 ? positions(capture.bytes(frame), wanted) : []);
-  return starts.filter((start) => visible.has(start)).map((start) => ({ range: { start, end: start + wanted.length }, isCompressed: false }));
-}
-
-function positions(bytes: Uint8Array, wanted: Uint8Array): number[] {
-  const found = [];
-  for (let at = bytes.indexOf(wanted[0] ?? 0); at >= 0; at = bytes.indexOf(wanted[0] ?? 0, at + 1)) {
-    if (wanted.every((byte, index) => bytes[at + index] === byte)) found.push(at);
+  const isNew = ({ range }: Spot) => !range || match(Math.max(0, range.start - wanted.length + 1), range.end) < 0;
+  const fields = spotsInFields(capture, frame, search).filter(isNew).sort((a, b) => startOf(a) - startOf(b));
+  let start = match(0);
+  for (const field of [...fields, undefined]) {
+    for (; start >= 0 && (field === undefined || start < startOf(field)); start = match(start + 1)) {
+      yield { range: { start, end: start + wanted.length }, isCompressed: false };
+    }
+    if (field !== undefined) yield field;
   }
-  return found;
 }
+
+const startOf = ({ range }: Spot): number => range?.start ?? -1;
+
+const hasAt = (bytes: Uint8Array, at: number, wanted: Uint8Array): boolean => wanted.every((byte, index) => bytes[at + index] === byte);
 
 function spotsInFields(capture: Capture, frame: number, { text, bytes }: Search): Spot[] {
   const digits = toHex(bytes);

@@ -21,6 +21,9 @@ export const currentView = (): View | undefined => current;
 /** Returns the view that a capture opens with. An address such as `index.html#frames` chooses it. */
 export const firstView = (): View => NAMES.find((name) => location.hash === `#${name}`) ?? "overview";
 
+/** Returns the view of the browser's current entry. It is known also while there is nothing to show. */
+export const viewInHistory = (): View => NAMES.find((name) => name === history.state) ?? firstView();
+
 /** Shows a view, or none. */
 export function showView(view: View | undefined): void {
   current = view;
@@ -74,10 +77,10 @@ export function focusFilter(): void {
 
 export function listenForViews(): void {
   for (const name of NAMES) byId(`view-${name}`).onclick = () => enterView(name);
-  window.addEventListener("popstate", ({ state }) => {
+  window.addEventListener("popstate", () => {
     // The history outlasts a capture, as after a reload.
     if (current === undefined) return;
-    showView(NAMES.find((name) => name === state) ?? firstView());
+    showView(viewInHistory());
     focusPane(0);
   });
 }

@@ -6,7 +6,7 @@ import { cellsOf, detailOf } from "./describe";
 import { Files } from "./files";
 import type { Answer, Changed, Detail, Found, InputFile, Request, Requests, RowText, Search } from "./messages";
 import { lowerBound } from "./sorted";
-import { spotsIn } from "./spots";
+import { nextSpot } from "./spots";
 import { messageOf, shorten } from "./text";
 
 /** The maximum length of a frame's description. */
@@ -284,11 +284,9 @@ async function find(search: Search): Promise<Found | undefined> {
   for (let searched = 0; searched <= total; searched++, row += step) {
     row = (row + total) % total;
     const frame = frameAt(row);
-    const spots = spotsIn(capture, frame, search);
     const previous = searched === 0 && frame === from.frame ? from.rank : undefined;
-    const rank = (previous ?? (step > 0 ? -1 : spots.length)) + step;
-    const spot = spots[rank];
-    if (spot !== undefined) return { ...spot, frame, rank };
+    const spot = nextSpot(capture, frame, search, previous);
+    if (spot !== undefined) return { ...spot, frame };
     if (Date.now() >= end) {
       await pause();
       if (turn !== searching) return undefined;

@@ -125,6 +125,24 @@ describe("saving", () => {
     }
   });
 
+  test("says what the file contains that the page does not show", async () => {
+    await openFrame("flow.pcap", FLOW);
+    await edit("/message/control/clientIdentity/sessionId", "7");
+    await save();
+    assert.match(await page.textContent("#status"), /credentials.*other protocols/);
+    await openFrame("a.bin", put("a"));
+    await edit(`${MESSAGE}/queueId`, "7");
+    await save();
+    assert.match(await page.textContent("#status"), /credentials of the input\.$/);
+  });
+
+  test("names the result of several files after the first", async () => {
+    await drop(page, ["a.pcap", FLOW], ["b.pcap", data("bmq/broker/idle.pcap")]);
+    await choose(0);
+    await edit("/message/control/clientIdentity/sessionId", "7");
+    assert.equal((await save()).name, "edited-a.pcapng");
+  });
+
   test("does not depend on a file that has changed since the first edit", async () => {
     const path = join(folder, "again.bin");
     writeFileSync(path, put("a"));
@@ -171,6 +189,21 @@ describe("an edit", () => {
       await shows("#edit-error", new RegExp(`${member} is ignored: .`.replace("/", ".")));
       assert.ok((await page.isHidden("#edited")) && (await page.isHidden("#save")), member);
     }
+  });
+
+  test("next to a hidden credential names the option that allows it", async () => {
+    const mechanism = "/message/control/authenticationRequest/mechanism";
+    await openFrame("login.pcap", data("bmq/broker/auth-basic.pcap"));
+    await edit(mechanism, "OTHER");
+    await page.waitForSelector("#edit-error");
+    assert.match(await page.textContent("#edit-error"), /“Show secrets” in Options/);
+    await page.keyboard.press("Escape");
+    await page.click("#options-button");
+    await read(page, () => page.check("#secrets"));
+    await page.keyboard.press("Escape");
+    await choose(0);
+    await edit(mechanism, "OTHER");
+    await page.waitForSelector("#edited");
   });
 
   test("keeps a number of 30 digits", async () => {
@@ -386,6 +419,21 @@ describe("the details", () => {
     await shots("shortened");
   });
 
+  test("let Find step through a frame with very many matches", async () => {
+    // Comparing each field with each match would take minutes here.
+    const messages = Array.from({ length: 5000 }, () => ({ queueId: 1, guid: GUID, payload: "61".repeat(200) }));
+    const frame = Buffer.from(bmq.encode({ type: "PUT", message: { messages } }));
+    await pick(page, "batch.bin", frame);
+    await page.click("#view-frames");
+    await page.waitForSelector('body[data-frame="0"]');
+    await page.fill("#find", "a");
+    const last = frame.lastIndexOf("a");
+    for (const [key, byte] of [["Shift+Enter", last], ["Shift+Enter", last - 1], ["Enter", last]]) {
+      await page.press("#find", key);
+      await shows("#place", new RegExp(`^${byte} · `));
+    }
+  });
+
   test("have no text that Find misses", async () => {
     const properties = [{ name: "note", type: "STRING", value: 'say "hi"\n' }];
     const wanted = put("abc", { queueId: 123456, guid: GUID.replace("711", "999"), flags: ["ACK_REQUESTED"], properties });
@@ -483,6 +531,16 @@ describe("the browser", () => {
     // The browser logs the failed request.
     browser.faults.length = 0;
     await read(page, () => page.click("#sample-list .sample"));
+  });
+
+  test("returns to the same view after an option that finds no frames", async () => {
+    await openFrame("flow.pcap", FLOW, 8);
+    await page.click("#options-button");
+    await read(page, () => page.selectOption("#protocol", "fila"));
+    await page.waitForSelector("#nothing");
+    await read(page, () => page.selectOption("#protocol", "auto"));
+    assert.ok(await page.isVisible("#panes"));
+    await shows("#tree-title", "Frame 9");
   });
 
   test("keeps the place and the filters when an option changes", async () => {
