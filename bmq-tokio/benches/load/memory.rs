@@ -3,7 +3,7 @@
 use std::fs;
 use std::time::Duration;
 
-use bmq_tokio::Options;
+use bmq_tokio::{Options, Subscription};
 use codec_testkit::alloc_count::owned_by;
 use tokio::runtime::Runtime;
 use tokio::time::sleep;
@@ -42,7 +42,9 @@ pub fn idle_queue(runtime: Runtime, queues: usize) -> Result<f64> {
         let (_broker, client) = Broker::connect(Options::new(), Puts::Echoes, GIGABIT).await?;
         let mut handles = Vec::new();
         for queue in 0..queues {
-            let (producer, mut consumer) = client.open(&format!("bmq://d/q{queue}")).await?;
+            // This broker stores nothing, so the subscription must come before the messages.
+            let uri = format!("bmq://d/q{queue}");
+            let (producer, mut consumer) = client.open_with(&uri, &[Subscription::default()]).await?;
             (0..BURST).try_for_each(|_| producer.try_post(&[], "a short message").map(drop))?;
             client.flush().await?;
             for _ in 0..BURST {
