@@ -42,7 +42,10 @@ fn application(event: BrokerEvent<'_>, session: &mut Output) -> Option<Answer<Ou
 
 fn connected(limits: SessionLimits, flood: impl FnOnce(&mut Server<Output>)) -> usize {
     let settings = Settings { connection_id: "c".into(), login_timeout: None };
-    measure::<Output>(accept(settings, NOW), limits, application, |server| {
+    let (input, mut output) = accept(settings, NOW);
+    // The floods before the login are refused logins, which a server can allow without a limit.
+    output.set_max_failed_logins(0);
+    measure::<Output>((input, output), limits, application, |server| {
         server.send(|| command(names::CONNECT, json!({"clientName": "c"})));
         flood(server);
     })
