@@ -1,5 +1,7 @@
 //! Oracles for the inspector's filters and statistics.
 
+use std::collections::{BTreeMap, BTreeSet};
+
 use crate::generate::bmq;
 use crate::mx;
 use std::sync::OnceLock;
@@ -82,8 +84,13 @@ pub fn wirescope_stats(data: &[u8]) {
         _ => Session::one_direction(&options, Direction::ClientToServer),
     };
     let (mut stats, mut notes) = (Stats::new(), Vec::new());
+    let mut directions = BTreeMap::<_, BTreeSet<_>>::new();
     let mut give = |given| match given {
-        Given::Line(line) => stats.line(&line),
+        Given::Line(line) => {
+            let member = |name| line.json.get(name).map(ToString::to_string);
+            directions.entry(member("conn")).or_default().insert(member("dir"));
+            stats.line(&line);
+        }
         Given::Note(note) => notes.push(note),
     };
     let mut whole = session();
@@ -96,6 +103,11 @@ pub fn wirescope_stats(data: &[u8]) {
         cut_up.count(chunk, &mut counted, &mut |note| told.push(note));
     }
     cut_up.finish_count(&mut counted, &mut |note| told.push(note));
-    assert_eq!(counted.json(), stats.json(), "{options:?}");
+    let mut results = [counted.json(), stats.json()];
+    // Lines do not show that a peer without frames has sent packets, so they leave its connection unpaired.
+    if directions.iter().any(|(conn, seen)| conn.is_some() && seen.len() == 1) {
+        results.iter_mut().for_each(|result| result["pairs"] = serde_json::Value::Null);
+    }
+    assert_eq!(results[0], results[1], "{options:?}");
     assert_eq!(told, notes, "{options:?}");
 }
