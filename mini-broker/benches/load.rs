@@ -17,7 +17,11 @@ use mx_codec::json::{Object, Raw};
 use mx_codec::payload::{self, Bind, ExchangeDeclare, Publish, QueueDeclare};
 
 /// The payload of each message, which is also valid JSON.
-const PAYLOAD: &[u8] = &[b'1'; 100];
+const PAYLOAD: &[u8] = &{
+    let mut text = [b'x'; 100];
+    (text[0], text[99]) = (b'"', b'"');
+    text
+};
 const CONNECTIONS: usize = 1000;
 
 fn main() {
