@@ -37,7 +37,9 @@ pub(crate) fn check_as_docs_rs(ws: &Workspace) -> Result<()> {
     let settings = SETTINGS.parse::<Table>()?.into();
     for name in ws.published_crates() {
         let manifest = read_manifest(&ws.root.join(name))?;
-        if !manifest.contains_key("features") {
+        // `cli` adds only a program.
+        let features = manifest.get("features").and_then(|features| features.as_table());
+        if features.into_iter().flat_map(Table::keys).all(|name| name == "default" || name == "cli") {
             continue;
         }
         let own = manifest["package"].get("metadata").and_then(|table| table.get("docs")?.get("rs"));
