@@ -15,7 +15,7 @@ use crate::workspace::{FIRMWARE, Workspace};
 use crate::{guide, steps, toolchain, web};
 
 /// The commit of the last release.
-const RELEASE: &str = "64fa9ae14542a6590f14c6cab865e83a0440864f";
+const RELEASE: &str = "007a54e18ab6fb9db216dd74664c27dbf5ce10cf";
 
 /// Prepares each script. In the manual, status 1 is for malformed input, and the proxy would wait for a client.
 /// An example that runs until a signal gets one after `STOP` seconds.
