@@ -1,8 +1,8 @@
 //! The sub-queues that BlazingMQ clients have open for reading. The broker ignores a settlement for any other.
 
-use super::clients::Clients;
-use super::ids::ClientId;
-use super::record::Place;
+use crate::messages::state::clients::Clients;
+use crate::messages::state::ids::ClientId;
+use crate::messages::state::record::Place;
 use crate::model::Origin;
 use crate::text::plain::count;
 use crate::{Note, NoteKind};
@@ -13,10 +13,10 @@ const NOTES: usize = 16;
 
 /// A sub-queue, as the frames of one connection name it.
 #[derive(Clone, Copy, PartialEq, Eq, Hash)]
-pub(super) struct Handle {
-    pub(super) client: ClientId,
-    pub(super) queue_id: u64,
-    pub(super) sub_queue_id: u32,
+pub(crate) struct Handle {
+    pub(crate) client: ClientId,
+    pub(crate) queue_id: u64,
+    pub(crate) sub_queue_id: u32,
 }
 
 #[derive(Clone, Copy, PartialEq)]
@@ -35,20 +35,20 @@ struct Ignored {
 }
 
 #[derive(Default)]
-pub(super) struct Handles {
+pub(crate) struct Handles {
     readers: HashMap<Handle, u64>,
     ignored: Vec<Ignored>,
 }
 
 impl Handles {
     /// Adds readers. Returns true if the handle is new.
-    pub(super) fn open(&mut self, handle: Handle, readers: u64) -> bool {
+    pub(crate) fn open(&mut self, handle: Handle, readers: u64) -> bool {
         let before = self.readers.get(&handle).copied().unwrap_or(0);
         self.readers.insert(handle, before.saturating_add(readers)).is_none()
     }
 
     /// Removes readers. Returns true unless some are known to remain.
-    pub(super) fn close(&mut self, handle: Handle, readers: u64) -> bool {
+    pub(crate) fn close(&mut self, handle: Handle, readers: u64) -> bool {
         let Some(left) = self.readers.get_mut(&handle) else { return true };
         *left = left.saturating_sub(readers);
         *left == 0
@@ -56,7 +56,7 @@ impl Handles {
 
     /// Returns true, and counts a settlement, if the broker ignores it. The input must have all `openQueue` requests
     /// of its connection. `is_opened` tells whether one of them had its queue id.
-    pub(super) fn ignores(&mut self, handle: Handle, is_opened: bool, at: Place) -> bool {
+    pub(crate) fn ignores(&mut self, handle: Handle, is_opened: bool, at: Place) -> bool {
         let reason = match self.readers.get(&handle) {
             Some(1..) => return false,
             Some(0) => Reason::Closed,
@@ -72,7 +72,7 @@ impl Handles {
         true
     }
 
-    pub(super) fn notes(&self, clients: &Clients) -> Vec<Note> {
+    pub(crate) fn notes(&self, clients: &Clients) -> Vec<Note> {
         let note = |ignored: &Ignored| {
             let Handle { client, queue_id, sub_queue_id } = ignored.handle;
             let why = match ignored.reason {

@@ -1,8 +1,8 @@
 //! The record of a message, and the index that finds it.
 
-use super::doubt::Doubt;
 use super::ids::{ClientId, ConsumerId, QueueId};
 use super::queues::Queues;
+use crate::messages::judge::doubt::Doubt;
 use crate::model::Protocol;
 use crate::time::Time;
 use bmq_codec::MessageGuid;
@@ -12,10 +12,10 @@ use std::collections::hash_map::Entry;
 use std::sync::Arc;
 
 /// The status of a message that the broker has accepted, in all protocols.
-pub(super) const SUCCESS: &str = "SUCCESS";
+pub(crate) const SUCCESS: &str = "SUCCESS";
 
 /// The maximum number of deliveries or applications that are searched for one of them, which keeps the time linear.
-pub(super) const NEAR: usize = 256;
+pub(crate) const NEAR: usize = 256;
 
 /// What became of a message.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
@@ -53,34 +53,34 @@ impl Fate {
     }
 
     /// Returns true if later frames are not expected to change it.
-    pub(super) const fn is_final(self) -> bool {
+    pub(crate) const fn is_final(self) -> bool {
         matches!(self, Self::Refused | Self::Confirmed | Self::Delivered)
     }
 }
 
-/// A message in one queue. [`Ledger::json`](super::Ledger::json) returns all that is known about it.
+/// A message in one queue. [`Ledger::json`](crate::messages::Ledger::json) returns all that is known about it.
 #[derive(Clone)]
 pub struct Message {
-    pub(super) protocol: Protocol,
+    pub(crate) protocol: Protocol,
     /// The time of its first frame.
-    pub(super) time: Option<Time>,
-    pub(super) queue: Option<QueueId>,
-    pub(super) id: Option<Id>,
-    pub(super) producer: Option<Place>,
-    pub(super) answer: Option<Answer>,
-    pub(super) content: Content,
-    pub(super) deliveries: Vec<Delivery>,
+    pub(crate) time: Option<Time>,
+    pub(crate) queue: Option<QueueId>,
+    pub(crate) id: Option<Id>,
+    pub(crate) producer: Option<Place>,
+    pub(crate) answer: Option<Answer>,
+    pub(crate) content: Content,
+    pub(crate) deliveries: Vec<Delivery>,
     /// The PUSHes to other brokers.
-    pub(super) copies: Vec<Delivery>,
+    pub(crate) copies: Vec<Delivery>,
     /// The settlements that were not assigned to their deliveries yet.
-    pub(super) settlements: Vec<Settlement>,
+    pub(crate) settlements: Vec<Settlement>,
     /// True if a delivery or a settlement shows that its queue has several applications.
-    pub(super) is_fan_out: bool,
+    pub(crate) is_fan_out: bool,
     /// True if the primary has told a replica to delete it.
-    pub(super) is_deleted: bool,
+    pub(crate) is_deleted: bool,
     /// MessageX: true if a delivered message with the same contents may be this one.
-    pub(super) may_be_delivered: bool,
-    pub(super) fate: Result<Fate, Doubt>,
+    pub(crate) may_be_delivered: bool,
+    pub(crate) fate: Result<Fate, Doubt>,
 }
 
 // `Debug` must not show the payload.
@@ -91,67 +91,67 @@ impl std::fmt::Debug for Message {
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
-pub(super) enum Id {
+pub(crate) enum Id {
     Guid(MessageGuid),
     Text(Box<str>),
 }
 
 impl Id {
-    pub(super) fn cost(&self) -> usize {
+    pub(crate) fn cost(&self) -> usize {
         if let Self::Text(text) = self { text.len() } else { 0 }
     }
 }
 
 /// Truncates the name of a queue or an exchange to 1,024 characters, because many rows can repeat it.
-pub(super) fn bounded(name: &str) -> &str {
+pub(crate) fn bounded(name: &str) -> &str {
     name.char_indices().nth(1024).map_or(name, |(end, _)| &name[..end])
 }
 
 /// A frame of a connection.
 #[derive(Clone, Copy)]
-pub(super) struct Place {
-    pub(super) client: ClientId,
-    pub(super) offset: u64,
-    pub(super) time: Option<Time>,
+pub(crate) struct Place {
+    pub(crate) client: ClientId,
+    pub(crate) offset: u64,
+    pub(crate) time: Option<Time>,
 }
 
 /// The broker's answer to the producer.
 #[derive(Clone)]
-pub(super) struct Answer {
-    pub(super) status: Cow<'static, str>,
-    pub(super) at: Place,
+pub(crate) struct Answer {
+    pub(crate) status: Cow<'static, str>,
+    pub(crate) at: Place,
 }
 
 #[derive(Clone, Default)]
-pub(super) struct Content {
+pub(crate) struct Content {
     /// The length of the payload, if it was seen.
-    pub(super) size: Option<usize>,
+    pub(crate) size: Option<usize>,
     /// As much of the payload as the ledger keeps.
-    pub(super) payload: Box<[u8]>,
+    pub(crate) payload: Box<[u8]>,
     /// The text of a JSON object, or nothing.
-    pub(super) properties: Box<str>,
-    pub(super) route: Option<Box<Route>>,
+    pub(crate) properties: Box<str>,
+    pub(crate) route: Option<Box<Route>>,
 }
 
 /// MessageX: the way of a message from its exchange to queues.
 #[derive(Clone, Default)]
-pub(super) struct Route {
+pub(crate) struct Route {
     /// The deliveries of a PUBLISH share this name, because the limit on memory counts it only once.
-    pub(super) exchange: Option<Arc<str>>,
-    pub(super) key: Box<str>,
+    pub(crate) exchange: Option<Arc<str>>,
+    pub(crate) key: Box<str>,
     /// The number of queues that got a copy, if known.
-    pub(super) copies: Option<usize>,
+    pub(crate) copies: Option<usize>,
     /// These queues, if the bindings show them.
-    pub(super) queues: Vec<QueueId>,
+    pub(crate) queues: Vec<QueueId>,
     /// The time at which the broker has made a delivered copy, by its own clock.
-    pub(super) created: Option<Time>,
+    pub(crate) created: Option<Time>,
     /// The queues whose copies have other records, which came first. A delivered copy keeps only the first of them.
-    pub(super) seen: Vec<QueueId>,
+    pub(crate) seen: Vec<QueueId>,
 }
 
 /// The way in which a frame names a consumer on its connection.
 #[derive(Clone, Copy, PartialEq, Eq, Hash)]
-pub(super) enum Via {
+pub(crate) enum Via {
     /// It names only the queue.
     Queue,
     /// BlazingMQ: a subscription in a PUSH, and a sub-queue in a CONFIRM.
@@ -162,46 +162,46 @@ pub(super) enum Via {
 }
 
 #[derive(Clone)]
-pub(super) struct Delivery {
-    pub(super) at: Place,
-    pub(super) queue: QueueId,
-    pub(super) via: Via,
+pub(crate) struct Delivery {
+    pub(crate) at: Place,
+    pub(crate) queue: QueueId,
+    pub(crate) via: Via,
     /// Its position among the subscriptions of one PUSH, if there are several.
-    pub(super) position: Option<u32>,
+    pub(crate) position: Option<u32>,
     /// False if only its settlement was captured.
-    pub(super) is_seen: bool,
+    pub(crate) is_seen: bool,
     /// True if its PUSH has the option SUB_QUEUE_INFOS.
-    pub(super) has_infos: bool,
+    pub(crate) has_infos: bool,
     /// Its consumer. If the frames before it do not show that, it is found when the input has ended.
-    pub(super) consumer: Option<ConsumerId>,
-    pub(super) outcome: Fate,
+    pub(crate) consumer: Option<ConsumerId>,
+    pub(crate) outcome: Fate,
     /// The reason why its outcome is unknown.
-    pub(super) doubt: Option<Doubt>,
+    pub(crate) doubt: Option<Doubt>,
     /// The time of its settlement, or else of the next delivery to the same application.
-    pub(super) until: Option<Time>,
+    pub(crate) until: Option<Time>,
 }
 
 #[derive(Clone, Copy)]
-pub(super) struct Settlement {
-    pub(super) at: Place,
-    pub(super) queue: QueueId,
-    pub(super) via: Via,
+pub(crate) struct Settlement {
+    pub(crate) at: Place,
+    pub(crate) queue: QueueId,
+    pub(crate) via: Via,
     /// Its consumer, if the frames before it show that.
-    pub(super) consumer: Option<ConsumerId>,
+    pub(crate) consumer: Option<ConsumerId>,
     /// Confirmed or rejected.
-    pub(super) outcome: Fate,
+    pub(crate) outcome: Fate,
     /// The reason why the broker may have refused it.
-    pub(super) doubt: Option<Doubt>,
+    pub(crate) doubt: Option<Doubt>,
 }
 
 impl Settlement {
-    pub(super) const fn new(at: Place, queue: QueueId, via: Via, outcome: Fate) -> Self {
+    pub(crate) const fn new(at: Place, queue: QueueId, via: Via, outcome: Fate) -> Self {
         Self { at, queue, via, consumer: None, outcome, doubt: None }
     }
 }
 
 impl Delivery {
-    pub(super) const fn new(at: Place, queue: QueueId, via: Via) -> Self {
+    pub(crate) const fn new(at: Place, queue: QueueId, via: Via) -> Self {
         let outcome = Fate::Unconfirmed;
         Self {
             at,
@@ -217,12 +217,12 @@ impl Delivery {
         }
     }
 
-    pub(super) const fn is_settled(&self) -> bool {
+    pub(crate) const fn is_settled(&self) -> bool {
         matches!(self.outcome, Fate::Confirmed | Fate::Rejected)
     }
 
     /// Returns the nanoseconds until it was settled.
-    pub(super) fn latency(&self) -> Option<u64> {
+    pub(crate) fn latency(&self) -> Option<u64> {
         if self.is_seen && self.is_settled() { Some(self.until?.since(self.at.time?)) } else { None }
     }
 }
@@ -240,7 +240,7 @@ impl Content {
 }
 
 impl Message {
-    pub(super) fn new(protocol: Protocol, queue: Option<QueueId>, time: Option<Time>) -> Self {
+    pub(crate) fn new(protocol: Protocol, queue: Option<QueueId>, time: Option<Time>) -> Self {
         Self {
             protocol,
             time,
@@ -278,7 +278,7 @@ impl Message {
     }
 
     /// Returns the approximate memory used, with its entry in the index.
-    pub(super) fn cost(&self) -> usize {
+    pub(crate) fn cost(&self) -> usize {
         const OVERHEAD: usize = 160;
         let parts = size_of_val(&self.deliveries[..])
             + size_of_val(&self.copies[..])
@@ -287,27 +287,27 @@ impl Message {
         size_of::<Self>() + OVERHEAD + self.content.cost() + id + parts
     }
 
-    pub(super) fn is_accepted(&self) -> bool {
+    pub(crate) fn is_accepted(&self) -> bool {
         self.answer.as_ref().is_some_and(|answer| answer.status == SUCCESS)
     }
 
     /// Returns the time of its PUT. A delivery can precede the answer to the producer.
-    pub(super) fn published(&self) -> Option<Time> {
+    pub(crate) fn published(&self) -> Option<Time> {
         self.producer?.time
     }
 
     /// Keeps the first content that has a payload.
-    pub(super) fn fill(&mut self, content: Content) {
+    pub(crate) fn fill(&mut self, content: Content) {
         if self.content.size.is_none() {
             self.content = content;
         }
     }
 
-    pub(super) fn deliver(&mut self, delivery: Delivery) {
+    pub(crate) fn deliver(&mut self, delivery: Delivery) {
         push(&mut self.deliveries, delivery);
     }
 
-    pub(super) fn settle(&mut self, settlement: Settlement) {
+    pub(crate) fn settle(&mut self, settlement: Settlement) {
         self.is_fan_out |= matches!(settlement.via, Via::SubQueue(1..));
         push(&mut self.settlements, settlement);
     }
@@ -321,17 +321,17 @@ fn push<T>(list: &mut Vec<T>, item: T) {
 
 /// The messages that are not complete.
 #[derive(Default)]
-pub(super) struct Records {
+pub(crate) struct Records {
     all: Vec<Message>,
     /// The first message with each id, and those with the same id in other queues.
     first: HashMap<Id, usize>,
     others: HashMap<(Id, Option<QueueId>), usize>,
-    pub(super) cost: usize,
+    pub(crate) cost: usize,
 }
 
 impl Records {
     /// Changes the message with this id, or a new one. Queues that share an id are one, unless they are known to differ.
-    pub(super) fn change(
+    pub(crate) fn change(
         &mut self,
         (protocol, queue, id): (Protocol, QueueId, Id),
         time: Option<Time>,
@@ -357,12 +357,12 @@ impl Records {
     }
 
     /// Returns the first message with this id.
-    pub(super) fn find(&mut self, id: &Id) -> Option<&mut Message> {
+    pub(crate) fn find(&mut self, id: &Id) -> Option<&mut Message> {
         self.all.get_mut(*self.first.get(id)?)
     }
 
     /// Adds a message that is not known yet.
-    pub(super) fn push(&mut self, message: Message) {
+    pub(crate) fn push(&mut self, message: Message) {
         if let Some(id) = message.id.clone() {
             match self.first.entry(id) {
                 Entry::Vacant(entry) => _ = entry.insert(self.all.len()),
@@ -375,7 +375,7 @@ impl Records {
         self.all.push(message);
     }
 
-    pub(super) fn take(&mut self) -> Vec<Message> {
+    pub(crate) fn take(&mut self) -> Vec<Message> {
         std::mem::take(self).all
     }
 }

@@ -1,8 +1,8 @@
 //! Collects what the facts of a batch leave out: ids, properties and payloads. It reads the members of the line,
 //! which are the same in all dialects and layouts, and contain no credentials.
 
-use super::record::Content;
 use crate::hex;
+use crate::messages::state::record::Content;
 use crate::protocol::ReadFrame;
 use crate::sink::Sink;
 use bmq_codec::MessageGuid;
@@ -14,21 +14,21 @@ const ITEM: usize = 3;
 
 /// An item of a BlazingMQ event or of a Fila batch.
 #[derive(Default)]
-pub(super) struct Entry {
-    pub(super) id: Box<str>,
-    pub(super) content: Content,
-    pub(super) subscriptions: Vec<u32>,
+pub(crate) struct Entry {
+    pub(crate) id: Box<str>,
+    pub(crate) content: Content,
+    pub(crate) subscriptions: Vec<u32>,
     /// True if it has the option SUB_QUEUE_INFOS.
-    pub(super) has_infos: bool,
+    pub(crate) has_infos: bool,
 }
 
 #[derive(Default)]
-pub(super) struct Entries {
-    pub(super) all: Vec<Entry>,
+pub(crate) struct Entries {
+    pub(crate) all: Vec<Entry>,
     /// Fila: the credit that the frame grants.
-    pub(super) credit: u32,
+    pub(crate) credit: u32,
     /// The messages that the records of a STORAGE event delete.
-    pub(super) deleted: Vec<MessageGuid>,
+    pub(crate) deleted: Vec<MessageGuid>,
     is_deletion: bool,
     max_payload: usize,
     depth: usize,
@@ -48,7 +48,7 @@ enum List {
 }
 
 impl Entries {
-    pub(super) fn of(frame: &ReadFrame<'_>, max_payload: usize) -> Self {
+    pub(crate) fn of(frame: &ReadFrame<'_>, max_payload: usize) -> Self {
         let all = Vec::with_capacity(frame.facts.items.len());
         let mut entries = Self { all, max_payload, ..Self::default() };
         if let Some(decoded) = frame.decoded {

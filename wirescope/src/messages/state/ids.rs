@@ -9,11 +9,11 @@ use std::ops::{Index, IndexMut};
 macro_rules! id {
     ($id:ident, $item:ty) => {
         #[derive(Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord, Hash)]
-        pub(super) struct $id(usize);
+        pub(crate) struct $id(usize);
 
         impl $id {
             /// Adds an item to its list, and returns its position.
-            pub(super) fn push(list: &mut Vec<$item>, item: $item) -> Self {
+            pub(crate) fn push(list: &mut Vec<$item>, item: $item) -> Self {
                 list.push(item);
                 Self(list.len() - 1)
             }
@@ -41,21 +41,21 @@ id!(QueueId, Queue);
 
 impl QueueId {
     /// Returns the queues of a list with their positions.
-    pub(super) fn all(list: &[Queue]) -> impl Iterator<Item = (Self, &Queue)> {
+    pub(crate) fn all(list: &[Queue]) -> impl Iterator<Item = (Self, &Queue)> {
         (0..).map(Self).zip(list)
     }
 }
 
 impl ConsumerId {
     /// Returns the consumers of a list with their positions.
-    pub(super) fn all(list: &[Consumer]) -> impl Iterator<Item = (Self, &Consumer)> {
+    pub(crate) fn all(list: &[Consumer]) -> impl Iterator<Item = (Self, &Consumer)> {
         (0..).map(Self).zip(list)
     }
 }
 
 impl ClientId {
     /// Returns its position, for a list with one item for each client.
-    pub(super) const fn position(self) -> usize {
+    pub(crate) const fn position(self) -> usize {
         self.0
     }
 }

@@ -1,20 +1,20 @@
 //! Reads what Fila's frames say about messages and consumers.
 
-use super::Ledger;
-use super::consumer::Change;
-use super::doubt::Doubt;
 use super::entries::Entries;
-use super::ids::ClientId;
-use super::record::{Delivery, Fate, Id, Message, Place, SUCCESS, Settlement, Via};
 use super::requests::{Half, Key, Outcome, Request};
 use crate::Direction::{ClientToServer, ServerToClient};
+use crate::messages::Ledger;
+use crate::messages::judge::doubt::Doubt;
+use crate::messages::state::consumer::Change;
+use crate::messages::state::ids::ClientId;
+use crate::messages::state::record::{Delivery, Fate, Id, Message, Place, SUCCESS, Settlement, Via};
 use crate::model::Protocol::Fila;
 use crate::model::{QueueRef, RequestId};
 use crate::protocol::ReadFrame;
 use serde_json::Value;
 
 impl Ledger {
-    pub(super) fn fila(&mut self, client: ClientId, frame: &ReadFrame<'_>) {
+    pub(crate) fn fila(&mut self, client: ClientId, frame: &ReadFrame<'_>) {
         let facts = frame.facts;
         let at = Place { client, offset: facts.offset, time: facts.origin.time };
         let Some(RequestId::Number(request)) = facts.request else { return };

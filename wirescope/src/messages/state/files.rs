@@ -95,7 +95,7 @@ impl Capture {
 
 impl Clients {
     /// Tells each connection for how long it was observed. `files` are in the order of their first packets.
-    pub(super) fn cover(&mut self, files: &[CapturedFile]) {
+    pub(crate) fn cover(&mut self, files: &[CapturedFile]) {
         let captures = self.captures(files);
         // An earlier part of the input, such as a dump, has its own files.
         for client in self.all.iter_mut().filter(|client| client.coverage.last_capture.is_none()) {
@@ -150,7 +150,7 @@ impl Clients {
 
     /// Returns the time that all captures cover, unless there is only one. It is empty if `from` is after `until`.
     /// A capture does not count if it only repeats the bytes of another, or contains no connection to a broker.
-    pub(super) fn common_period(&self) -> Option<Period> {
+    pub(crate) fn common_period(&self) -> Option<Period> {
         let originals = self.all.iter().filter(|client| !client.is_copy);
         let mut periods = originals.filter_map(|client| client.coverage.last_capture);
         let first = periods.next()?;

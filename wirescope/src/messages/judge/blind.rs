@@ -1,29 +1,29 @@
 //! Finds the deliveries that the input may lack: because of a gap, a late start, an early end or a missing primary.
 
-use super::Ledger;
-use super::client::Client;
-use super::clients::Clients;
 use super::doubt::{Doubt, need};
-use super::ids::{ConsumerId, QueueId};
-use super::record::{Message, NEAR};
 use crate::Direction::{ClientToServer, ServerToClient};
+use crate::messages::Ledger;
+use crate::messages::state::client::Client;
+use crate::messages::state::clients::Clients;
+use crate::messages::state::ids::{ConsumerId, QueueId};
+use crate::messages::state::record::{Message, NEAR};
 use crate::model::{Period, Protocol};
 use crate::time::Time;
 use std::collections::HashMap;
 
 /// The deliveries that the input may lack.
 #[derive(Default)]
-pub(super) struct Blind {
+pub(crate) struct Blind {
     /// Those to the known applications of each queue.
     by_queue: HashMap<QueueId, Vec<(Box<str>, Unseen)>>,
     /// Those to consumers whose queue is unknown.
-    pub(super) unplaced: HashMap<Protocol, Unseen>,
+    pub(crate) unplaced: HashMap<Protocol, Unseen>,
     /// Those to any consumer.
-    pub(super) all: HashMap<Protocol, Unseen>,
+    pub(crate) all: HashMap<Protocol, Unseen>,
     /// True if the input shows only replicas or a proxy, and so not the deliveries of the other nodes.
     lacks_primary: bool,
     /// True if the input has a connection twice, so that each copy can lack what the other one shows.
-    pub(super) is_translated: bool,
+    pub(crate) is_translated: bool,
     /// The time that all captures cover, if there are several.
     common: Option<Period>,
     /// The root of each queue that is the same as another one.
@@ -34,15 +34,15 @@ pub(super) struct Blind {
 
 /// The times at which the input does not show some consumers.
 #[derive(Clone, Copy, Default)]
-pub(super) struct Unseen {
+pub(crate) struct Unseen {
     /// The last time at which a gap may hide a delivery, and that at which its settlement may be missing too.
     gap: Option<Time>,
-    pub(super) double_gap: Option<Time>,
+    pub(crate) double_gap: Option<Time>,
     /// The last time before their captures began, and the time at which these ended.
     before_start: Option<Time>,
     end: Option<Time>,
     /// In a fan-out queue, the time of the newest message that they were seen to get.
-    pub(super) newest: Option<Time>,
+    pub(crate) newest: Option<Time>,
 }
 
 impl Blind {
@@ -64,13 +64,13 @@ impl Blind {
         unseen
     }
 
-    pub(super) fn apps(&self, message: &Message) -> impl Iterator<Item = &(Box<str>, Unseen)> {
+    pub(crate) fn apps(&self, message: &Message) -> impl Iterator<Item = &(Box<str>, Unseen)> {
         let queue = message.queue.map(|queue| self.roots.get(&queue).copied().unwrap_or(queue));
         queue.and_then(|queue| self.by_queue.get(&queue)).into_iter().flatten()
     }
 
     /// Checks that the input shows some consumers from the PUT of a message on.
-    pub(super) fn shows(&self, unseen: Unseen, message: &Message) -> Result<(), Doubt> {
+    pub(crate) fn shows(&self, unseen: Unseen, message: &Message) -> Result<(), Doubt> {
         need(!self.reaches(unseen.gap, message.published()), Doubt::Gap)?;
         need(!self.reaches(unseen.before_start, message.published()), Doubt::LateStart)?;
         let answered = message.answer.as_ref().and_then(|answer| answer.at.time);
@@ -79,25 +79,25 @@ impl Blind {
 
     /// Checks that each capture covers a message from its PUT to the answer. Outside of that time, a consumer may
     /// have connected to its host unseen.
-    pub(super) fn covers(&self, message: &Message) -> Result<(), Doubt> {
+    pub(crate) fn covers(&self, message: &Message) -> Result<(), Doubt> {
         let Some(Period { from, until }) = self.common else { return Ok(()) };
         let before_start = Some(Time(from.0.saturating_sub(1)));
         self.shows(Unseen { before_start, end: Some(until), ..Unseen::default() }, message)
     }
 
     /// Returns true if other nodes may have consumers of a message that the input does not show.
-    pub(super) fn lacks_primary(&self, message: &Message) -> bool {
+    pub(crate) fn lacks_primary(&self, message: &Message) -> bool {
         self.lacks_primary && message.protocol == Protocol::Bmq
     }
 
     /// Returns true if `until` is known, and may be as late as `time`, which another clock may have measured.
-    pub(super) fn reaches(&self, until: Option<Time>, time: Option<Time>) -> bool {
+    pub(crate) fn reaches(&self, until: Option<Time>, time: Option<Time>) -> bool {
         until.is_some_and(|until| Some(Time(until.0.saturating_add(self.skew))) >= time)
     }
 }
 
 impl Unseen {
-    pub(super) fn add(&mut self, other: Self) {
+    pub(crate) fn add(&mut self, other: Self) {
         self.newest = self.newest.max(other.newest);
         self.gap = self.gap.max(other.gap);
         self.double_gap = self.double_gap.max(other.double_gap);
@@ -108,7 +108,7 @@ impl Unseen {
 
 impl Clients {
     /// Returns true if the input seems to be that of BlazingMQ replicas or of a proxy, without their primary.
-    pub(super) fn lacks_primary(&self) -> bool {
+    pub(crate) fn lacks_primary(&self) -> bool {
         let links = || self.all.iter().filter(|link| link.storage.is_some()).take(NEAR);
         if links().next().is_some() {
             // Only a primary has STORAGE events on several connections at once. A replica has them on one after
@@ -123,7 +123,7 @@ impl Clients {
 }
 
 impl Ledger {
-    pub(super) fn blind(&self, messages: &[Message]) -> Blind {
+    pub(crate) fn blind(&self, messages: &[Message]) -> Blind {
         let mut blind = Blind {
             lacks_primary: self.clients.lacks_primary(),
             is_translated: self.clients.translated().is_some(),

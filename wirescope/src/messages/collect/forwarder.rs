@@ -1,8 +1,8 @@
 //! Notices a TCP forwarder whose two legs are both in the input, so that every frame appears twice.
 
-use super::client::shortest;
-use super::clients::Clients;
-use super::ids::ClientId;
+use crate::messages::state::client::shortest;
+use crate::messages::state::clients::Clients;
+use crate::messages::state::ids::ClientId;
 use crate::model::Protocol;
 use crate::protocol::ReadFrame;
 use std::collections::HashMap;
@@ -15,7 +15,7 @@ const DELAY_NANOS: u64 = 1_000_000_000;
 
 /// The first frames of a connection.
 #[derive(Default)]
-pub(super) struct Start {
+pub(crate) struct Start {
     frames: [usize; 2],
     /// The sum of their checksums, which does not depend on the order of the two directions.
     sum: u64,
@@ -33,15 +33,15 @@ impl Start {
 }
 
 #[derive(Default)]
-pub(super) struct Forwarder {
+pub(crate) struct Forwarder {
     /// The latest connection with each start.
     by_start: HashMap<Option<u64>, ClientId>,
     /// The first two connections that began alike, at the same time, with different servers.
-    pub(super) legs: Option<[ClientId; 2]>,
+    pub(crate) legs: Option<[ClientId; 2]>,
 }
 
 impl Forwarder {
-    pub(super) fn frame(&mut self, clients: &mut Clients, client: ClientId, frame: &ReadFrame<'_>) {
+    pub(crate) fn frame(&mut self, clients: &mut Clients, client: ClientId, frame: &ReadFrame<'_>) {
         let facts = frame.facts;
         let (Some(direction), Some(time)) = (facts.origin.dir, facts.origin.time) else { return };
         let start = &mut clients.all[client].start;

@@ -2,9 +2,9 @@
 //!
 //! A producer never learns the id of its message, so only the contents connect a PUBLISH with its deliveries.
 
-use super::ids::QueueId;
-use super::mx::hash;
-use super::record::{Content, Message, NEAR, Route};
+use crate::messages::collect::mx::hash;
+use crate::messages::state::ids::QueueId;
+use crate::messages::state::record::{Content, Message, NEAR, Route};
 use crate::model::Protocol::Mx;
 use crate::time::Time;
 use serde_json::Value;
@@ -17,7 +17,7 @@ const SKEW: u64 = 1_000_000_000;
 const ROUNDING: u64 = 2_000_000;
 
 /// Returns the queues whose copy of a published message was not seen, if the bindings show them.
-pub(super) fn other_queues(message: &Message) -> Option<Vec<QueueId>> {
+pub(crate) fn other_queues(message: &Message) -> Option<Vec<QueueId>> {
     let route = message.content.route.as_ref().filter(|_| message.queue.is_none())?;
     let queues: Vec<_> = route.queues.iter().copied().filter(|queue| !route.seen.contains(queue)).collect();
     (!queues.is_empty()).then_some(queues)
@@ -31,7 +31,7 @@ struct Equals {
 }
 
 /// Gives each delivered message its PUBLISH. Removes those whose copies were all seen.
-pub(super) fn connect(messages: &mut Vec<Message>) {
+pub(crate) fn connect(messages: &mut Vec<Message>) {
     let is_publish = |message: &Message| message.protocol == Mx && message.id.is_none();
     let is_open = |message: &Message| is_publish(message) && route(message).is_some_and(Route::has_copies);
     let lacks_publish = |message: &Message| message.protocol == Mx && message.producer.is_none();

@@ -5,7 +5,7 @@ use crate::{Note, NoteKind};
 
 /// The evidence that a fate lacks.
 #[derive(Clone, Copy, PartialEq, Eq)]
-pub(super) enum Doubt {
+pub(crate) enum Doubt {
     NoAnswer,
     Gap,
     OtherBroker,
@@ -18,7 +18,7 @@ pub(super) enum Doubt {
 }
 
 /// Returns `doubt` as an error if the evidence is missing.
-pub(super) fn need(has_evidence: bool, doubt: Doubt) -> Result<(), Doubt> {
+pub(crate) fn need(has_evidence: bool, doubt: Doubt) -> Result<(), Doubt> {
     if has_evidence { Ok(()) } else { Err(doubt) }
 }
 
@@ -40,14 +40,14 @@ const TEXTS: [&str; 9] = [
 
 /// The number of messages with each doubt.
 #[derive(Default)]
-pub(super) struct Doubts([u64; TEXTS.len()]);
+pub(crate) struct Doubts([u64; TEXTS.len()]);
 
 impl Doubts {
-    pub(super) fn add(&mut self, doubt: Doubt) {
+    pub(crate) fn add(&mut self, doubt: Doubt) {
         self.0[doubt as usize] += 1;
     }
 
-    pub(super) fn note(&self) -> Option<Note> {
+    pub(crate) fn note(&self) -> Option<Note> {
         let found = self.0.iter().zip(TEXTS).filter(|(number, _)| **number > 0);
         let reasons: Vec<_> = found.map(|(number, text)| format!("{number} with {text}")).collect();
         let total = count(self.0.iter().sum(), "message", "messages");

@@ -1,13 +1,13 @@
 //! Messages and clients as JSON. `docs/messages.md` describes the members.
 
-use super::client::Client;
-use super::consumer::Consumer;
-use super::ids::QueueId;
 use super::payload::Payload;
-use super::record::{Fate, Id, Place};
-use super::{Ledger, Message};
 use crate::Direction;
 use crate::filter::{MessageFilter, Row};
+use crate::messages::state::client::Client;
+use crate::messages::state::consumer::Consumer;
+use crate::messages::state::ids::QueueId;
+use crate::messages::state::record::{Fate, Id, Place};
+use crate::messages::{Ledger, Message};
 use crate::pairing::seconds;
 use crate::sink::{Sink, Values};
 use crate::text::json::{compact, is_json};
@@ -16,8 +16,8 @@ use serde_json::{Map, Value};
 
 /// A connection with its consumers.
 pub(crate) struct ClientRow<'l> {
-    pub(super) client: &'l Client,
-    pub(super) consumers: Vec<&'l Consumer>,
+    pub(crate) client: &'l Client,
+    pub(crate) consumers: Vec<&'l Consumer>,
 }
 
 impl Message {
@@ -81,14 +81,14 @@ impl Ledger {
     }
 
     /// Returns what the tables show for the queue of a message if its name is unknown.
-    pub(super) fn label(&self, message: &Message) -> Option<String> {
+    pub(crate) fn label(&self, message: &Message) -> Option<String> {
         match message.queue {
             Some(queue) => self.clients.queue_label(queue),
             None => Some(format!("exchange {}", message.content.route.as_ref()?.exchange.as_ref()?)),
         }
     }
 
-    pub(super) fn queue_name(&self, queue: Option<QueueId>) -> Option<&str> {
+    pub(crate) fn queue_name(&self, queue: Option<QueueId>) -> Option<&str> {
         self.clients.queues[queue?].name.as_deref()
     }
 
@@ -247,7 +247,7 @@ impl Ledger {
 
 impl Client {
     /// Describes how the connection ended.
-    pub(super) fn end(&self) -> &'static str {
+    pub(crate) fn end(&self) -> &'static str {
         match self.ending.map(|ending| (ending.by, ending.is_reset)) {
             _ if self.has_disconnected => "disconnected",
             Some((Direction::ClientToServer, false)) => "closed by client",

@@ -1,24 +1,25 @@
 //! Draws the conclusions from the records, and counts each message for its clients.
 
 use super::blind::Blind;
-use super::consumer::Hold;
 use super::doubt::Doubt;
-use super::ids::QueueId;
-use super::record::{Delivery, Fate, Message, NEAR};
-use super::{Ledger, routing};
+use super::routing;
 use crate::Direction::ServerToClient;
+use crate::messages::Ledger;
+use crate::messages::state::consumer::Hold;
+use crate::messages::state::ids::QueueId;
+use crate::messages::state::record::{Delivery, Fate, Message, NEAR};
 use crate::model::Protocol;
 
 /// A complete message. A MessageX PUBLISH becomes a row for each queue without a delivery. All these copies at once would
 /// take many times the limit on memory, so only their differences are stored.
-pub(super) struct Done {
+pub(crate) struct Done {
     message: Message,
     /// The queues and fates of the copies that precede it.
     copies: Vec<(QueueId, Result<Fate, Doubt>)>,
 }
 
 impl Done {
-    pub(super) fn into_messages(self) -> impl Iterator<Item = Message> {
+    pub(crate) fn into_messages(self) -> impl Iterator<Item = Message> {
         let mut message = Some(self.message);
         let mut copies = self.copies.into_iter();
         std::iter::from_fn(move || match copies.next() {
@@ -31,7 +32,7 @@ impl Done {
 impl Ledger {
     /// Removes all messages, and returns them with their fates so far, in the order of their times. Also returns what
     /// the input lacks.
-    pub(super) fn judged(&mut self) -> (Vec<Message>, Blind) {
+    pub(crate) fn judged(&mut self) -> (Vec<Message>, Blind) {
         let mut messages = self.records.take();
         sort(&mut messages);
         routing::connect(&mut messages);
@@ -51,7 +52,7 @@ impl Ledger {
     }
 
     /// Counts a message for its clients, and hands it out. `is_early` means that later frames may concern it.
-    pub(super) fn complete(&mut self, mut message: Message, blind: &Blind, is_early: bool) {
+    pub(crate) fn complete(&mut self, mut message: Message, blind: &Blind, is_early: bool) {
         if is_early && !message.fate().is_final() {
             message.fate = Err(Doubt::Limit);
             // Its next frame gets another row.

@@ -1,7 +1,7 @@
 //! Reads an input for an index of its frames. Making the line of each frame would take most of the time.
 
-use super::Ledger;
 use crate::input::Event;
+use crate::messages::Ledger;
 use crate::model::{Origin, Protocol};
 use crate::pairing::{Pair, Pairing};
 use crate::protocol::ReadFrame;

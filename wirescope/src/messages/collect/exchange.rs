@@ -1,7 +1,7 @@
 //! Finds the queues of a MessageX message from the bindings of its exchange.
 
-use super::ids::QueueId;
-use super::record::Route;
+use crate::messages::state::ids::QueueId;
+use crate::messages::state::record::Route;
 use crate::text::names::{MAX_NAME, cut};
 use crate::time::Time;
 use std::collections::{HashMap, HashSet};
@@ -11,7 +11,7 @@ const BINDINGS: usize = 64;
 
 /// The type of an exchange, which decides how a binding matches a message.
 #[derive(Clone, Copy, Default)]
-pub(super) enum Kind {
+pub(crate) enum Kind {
     Direct,
     Fanout,
     /// Also assumed if the declaration is missing. A pattern that matches here matches in a fanout exchange too, and
@@ -23,7 +23,7 @@ pub(super) enum Kind {
 }
 
 impl Kind {
-    pub(super) fn from_name(name: &str) -> Self {
+    pub(crate) fn from_name(name: &str) -> Self {
         match name {
             "direct" => Self::Direct,
             "fanout" => Self::Fanout,
@@ -45,18 +45,18 @@ impl Kind {
 
 /// What the input has shown of all exchanges so far.
 #[derive(Default)]
-pub(super) struct Exchanges {
+pub(crate) struct Exchanges {
     by_name: HashMap<Box<str>, Exchange>,
     /// The exchanges to which each queue was bound, so that deleting it need not search all of them.
     by_queue: HashMap<QueueId, HashSet<Box<str>>>,
 }
 
 impl Exchanges {
-    pub(super) fn declare(&mut self, name: Box<str>, kind: Kind) {
+    pub(crate) fn declare(&mut self, name: Box<str>, kind: Kind) {
         self.by_name.entry(name).or_default().kind = kind;
     }
 
-    pub(super) fn bind(
+    pub(crate) fn bind(
         &mut self,
         name: Box<str>,
         binding: (Box<str>, QueueId),
@@ -70,14 +70,14 @@ impl Exchanges {
     }
 
     /// Forgets the type and the bindings of an exchange.
-    pub(super) fn delete(&mut self, name: &str, time: Option<Time>) {
+    pub(crate) fn delete(&mut self, name: &str, time: Option<Time>) {
         if let Some(exchange) = self.by_name.get_mut(name) {
             *exchange = Exchange { changed: exchange.changed.max(time), ..Exchange::default() };
         }
     }
 
     /// Removes the bindings of a queue.
-    pub(super) fn delete_queue(&mut self, queue: QueueId, time: Option<Time>) {
+    pub(crate) fn delete_queue(&mut self, queue: QueueId, time: Option<Time>) {
         for name in self.by_queue.remove(&queue).unwrap_or_default() {
             if let Some(exchange) = self.by_name.get_mut(&name) {
                 exchange.changed = exchange.changed.max(time);
@@ -87,7 +87,7 @@ impl Exchanges {
     }
 
     /// Returns the queues of a message, if the bindings of its exchange show them.
-    pub(super) fn queues(&self, route: &Route, time: Option<Time>) -> Vec<QueueId> {
+    pub(crate) fn queues(&self, route: &Route, time: Option<Time>) -> Vec<QueueId> {
         let exchange = route.exchange.as_ref().and_then(|name| self.by_name.get(cut(name)));
         exchange.map_or_else(Vec::new, |exchange| exchange.queues(route, time))
     }

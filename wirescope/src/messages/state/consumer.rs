@@ -15,14 +15,14 @@ const PATIENCE: [u64; 2] = [100_000_000, 1_000_000_000];
 
 /// The limits on the unconfirmed messages of a consumer.
 #[derive(Clone, Copy, PartialEq, Eq)]
-pub(super) struct Window {
-    pub(super) messages: u64,
-    pub(super) bytes: Option<u64>,
+pub(crate) struct Window {
+    pub(crate) messages: u64,
+    pub(crate) bytes: Option<u64>,
 }
 
 /// A change of a consumer.
 #[derive(Clone, Copy)]
-pub(super) enum Change {
+pub(crate) enum Change {
     /// A message of this size arrives, or no longer counts.
     Delivered(u32),
     Released(u32),
@@ -34,7 +34,7 @@ pub(super) enum Change {
 
 /// Whether a consumer still holds a delivery.
 #[derive(Clone, Copy, PartialEq)]
-pub(super) enum Hold {
+pub(crate) enum Hold {
     Open,
     /// It has settled the delivery, or another consumer has confirmed the message for it.
     Settled,
@@ -44,10 +44,10 @@ pub(super) enum Hold {
 
 /// The times to confirm, in nanoseconds.
 #[derive(Default)]
-pub(super) struct Latency {
+pub(crate) struct Latency {
     count: u64,
     sum: u128,
-    pub(super) max: Option<u64>,
+    pub(crate) max: Option<u64>,
 }
 
 impl Latency {
@@ -57,55 +57,55 @@ impl Latency {
         self.max = self.max.max(Some(nanos));
     }
 
-    pub(super) fn mean(&self) -> Option<u64> {
+    pub(crate) fn mean(&self) -> Option<u64> {
         self.sum.checked_div(self.count.into())?.try_into().ok()
     }
 }
 
 #[derive(Default)]
-pub(super) struct Consumer {
-    pub(super) client: ClientId,
-    pub(super) queue: QueueId,
+pub(crate) struct Consumer {
+    pub(crate) client: ClientId,
+    pub(crate) queue: QueueId,
     /// The application, if known.
-    pub(super) app: Option<Box<str>>,
+    pub(crate) app: Option<Box<str>>,
     /// True if it is known to exist. A request alone may be refused.
-    pub(super) is_granted: bool,
+    pub(crate) is_granted: bool,
     /// BlazingMQ: true if it has closed its queue.
-    pub(super) is_closed: bool,
+    pub(crate) is_closed: bool,
     /// The latest windows, in order.
-    pub(super) windows: Vec<Window>,
-    pub(super) deliveries: u64,
-    pub(super) confirmed: u64,
-    pub(super) rejected: u64,
-    pub(super) unknown: u64,
-    pub(super) latency: Latency,
+    pub(crate) windows: Vec<Window>,
+    pub(crate) deliveries: u64,
+    pub(crate) confirmed: u64,
+    pub(crate) rejected: u64,
+    pub(crate) unknown: u64,
+    pub(crate) latency: Latency,
     /// The least number of nanoseconds that its slowest settlement of a delivery before the capture has taken.
-    pub(super) slowest_unseen: Option<u64>,
+    pub(crate) slowest_unseen: Option<u64>,
     /// The number of deliveries that are unconfirmed unless its queue is a broadcast.
-    pub(super) unanswered: u64,
-    pub(super) unconfirmed: u64,
-    pub(super) most_unconfirmed: u64,
+    pub(crate) unanswered: u64,
+    pub(crate) unconfirmed: u64,
+    pub(crate) most_unconfirmed: u64,
     /// The nanoseconds with a full window.
-    pub(super) full: u64,
+    pub(crate) full: u64,
     /// The nanoseconds during which the window kept the broker from sending.
-    pub(super) held_back: u64,
+    pub(crate) held_back: u64,
     is_held_back: bool,
     /// The number of unconfirmed deliveries that are not merely in flight.
-    pub(super) stuck: u64,
+    pub(crate) stuck: u64,
     /// The number of those that it no longer holds.
-    pub(super) handed_back: u64,
+    pub(crate) handed_back: u64,
     /// The number of deliveries that it still holds, but that are not overdue.
     #[cfg_attr(not(feature = "cli"), allow(dead_code, reason = "only the program reports it"))]
-    pub(super) recent: u64,
+    pub(crate) recent: u64,
     /// The age of the oldest unconfirmed delivery at the end, in nanoseconds.
-    pub(super) oldest: Option<u64>,
+    pub(crate) oldest: Option<u64>,
     /// The times of the deliveries that are unconfirmed, and were not repeated.
     open: Vec<Time>,
     /// The times of such deliveries whose outcome is unknown, and the number of them that would be stuck and held.
     doubtful: Vec<Time>,
     maybe_held: u64,
     /// The time up to which the changes are applied.
-    pub(super) now: Option<Time>,
+    pub(crate) now: Option<Time>,
     /// The changes that are not applied yet, in any order.
     changes: Vec<(Time, Change)>,
     window: Option<Window>,
@@ -114,11 +114,11 @@ pub(super) struct Consumer {
 }
 
 impl Consumer {
-    pub(super) fn new(client: ClientId, queue: QueueId, app: Option<Box<str>>) -> Self {
+    pub(crate) fn new(client: ClientId, queue: QueueId, app: Option<Box<str>>) -> Self {
         Self { client, queue, app, ..Self::default() }
     }
 
-    pub(super) fn change(&mut self, time: Option<Time>, change: Change) {
+    pub(crate) fn change(&mut self, time: Option<Time>, change: Change) {
         match time {
             Some(time) => self.changes.push((time, change)),
             None => self.apply(change),
@@ -126,7 +126,7 @@ impl Consumer {
     }
 
     /// Counts a delivery.
-    pub(super) fn count(&mut self, delivery: &Delivery, size: usize, hold: Hold) {
+    pub(crate) fn count(&mut self, delivery: &Delivery, size: usize, hold: Hold) {
         self.deliveries += 1;
         self.confirmed += u64::from(delivery.outcome == Fate::Confirmed);
         self.rejected += u64::from(delivery.outcome == Fate::Rejected);
@@ -158,7 +158,7 @@ impl Consumer {
     }
 
     /// Applies the changes up to a time.
-    pub(super) fn advance(&mut self, until: Option<Time>) {
+    pub(crate) fn advance(&mut self, until: Option<Time>) {
         let mut changes = std::mem::take(&mut self.changes);
         changes.sort_by_key(|(time, _)| *time);
         let due = changes.partition_point(|(time, _)| Some(*time) <= until);
@@ -170,7 +170,7 @@ impl Consumer {
     }
 
     /// Applies the changes up to the end of the connection. Later ones are redeliveries to others.
-    pub(super) fn finish(&mut self, end: Option<Time>) {
+    pub(crate) fn finish(&mut self, end: Option<Time>) {
         let own = self.changes.iter().filter(|(_, change)| matches!(change, Change::Delivered(_)));
         let end = end.max(own.map(|(time, _)| *time).max());
         self.advance(end);
@@ -181,7 +181,7 @@ impl Consumer {
     }
 
     /// Counts the deliveries that are stuck when it has finished. `usual` is the longest time to confirm in its queue.
-    pub(super) fn find_stuck(&mut self, has_ended: bool, usual: Option<u64>) {
+    pub(crate) fn find_stuck(&mut self, has_ended: bool, usual: Option<u64>) {
         let [least, most] = PATIENCE;
         let usual = self.latency.max.or(usual).max(self.slowest_unseen);
         let patience = usual
@@ -203,7 +203,7 @@ impl Consumer {
     }
 
     /// Returns the numbers that rank it among the consumers that may hang, the most important first.
-    pub(super) fn trouble(&self) -> [u64; 7] {
+    pub(crate) fn trouble(&self) -> [u64; 7] {
         let held = self.stuck - self.handed_back;
         // In a late capture, the deliveries of a consumer that confirms nothing may all be unknown.
         let silent = if self.confirmed == 0 { self.unknown } else { 0 };

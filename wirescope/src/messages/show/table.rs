@@ -1,8 +1,8 @@
 //! Messages as text for people.
 
 use super::payload::Payload;
-use super::record::{Delivery, Fate, Id, Place};
-use super::{Ledger, Message};
+use crate::messages::state::record::{Delivery, Fate, Id, Place};
+use crate::messages::{Ledger, Message};
 use crate::text::json::{compact, without_mark};
 use crate::text::plain::{Plain, count};
 use crate::text::table::Table;

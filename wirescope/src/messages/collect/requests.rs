@@ -1,13 +1,13 @@
 //! Joins requests with their results where only the result tells which message is meant, or whether the request
 //! took effect. Either may be read first.
 
-use super::Ledger;
-use super::clients::Clients;
-use super::consumer::{Change, Window};
-use super::doubt::Doubt;
 use super::exchange::Kind;
-use super::ids::{ClientId, ConsumerId, QueueId};
-use super::record::{Answer, Id, Message, Place, SUCCESS, Settlement};
+use crate::messages::Ledger;
+use crate::messages::judge::doubt::Doubt;
+use crate::messages::state::clients::Clients;
+use crate::messages::state::consumer::{Change, Window};
+use crate::messages::state::ids::{ClientId, ConsumerId, QueueId};
+use crate::messages::state::record::{Answer, Id, Message, Place, SUCCESS, Settlement};
 use crate::model::Protocol;
 use crate::text::names::cut;
 use std::borrow::Cow;
@@ -19,7 +19,7 @@ const OVERHEAD: usize = 256;
 
 /// The value that a request and its results have in common on their connection.
 #[derive(Clone, PartialEq, Eq, Hash)]
-pub(super) enum Key {
+pub(crate) enum Key {
     /// BlazingMQ: the queue and the correlation id.
     Correlation(QueueId, u64),
     Number(i64),
@@ -27,7 +27,7 @@ pub(super) enum Key {
 }
 
 /// What an item of a request asks for.
-pub(super) enum Request {
+pub(crate) enum Request {
     Publish(Box<Message>),
     /// A settlement of a message or, in MessageX, of a delivery.
     Settle(Option<Id>, Settlement),
@@ -45,24 +45,24 @@ pub(super) enum Request {
 
 /// The result of an item.
 #[derive(Clone)]
-pub(super) struct Outcome {
-    pub(super) status: Cow<'static, str>,
-    pub(super) id: Option<Id>,
+pub(crate) struct Outcome {
+    pub(crate) status: Cow<'static, str>,
+    pub(crate) id: Option<Id>,
     /// MessageX: the number of queues that got a copy, or the window of a subscription.
-    pub(super) count: Option<u64>,
+    pub(crate) count: Option<u64>,
     /// The reason why a success may be none.
-    pub(super) doubt: Option<Doubt>,
+    pub(crate) doubt: Option<Doubt>,
 }
 
 impl Outcome {
-    pub(super) fn new(status: &str) -> Self {
+    pub(crate) fn new(status: &str) -> Self {
         let is_success = matches!(status, SUCCESS | "Ok" | "success");
         let status = if is_success { SUCCESS.into() } else { cut(status).to_owned().into() };
         Self { status, id: None, count: None, doubt: None }
     }
 }
 
-pub(super) enum Half {
+pub(crate) enum Half {
     Asked(Vec<Request>),
     /// A result for each item, or one for all.
     Answered(Vec<Outcome>),
@@ -88,16 +88,16 @@ type Waiting = (u64, Place, Half);
 
 /// The requests and results whose counterpart was not read yet. Those of one key are all of the same kind.
 #[derive(Default)]
-pub(super) struct Requests {
+pub(crate) struct Requests {
     waiting: HashMap<(ClientId, Key), VecDeque<Waiting>>,
     /// The number of halves so far. It keeps those of one frame in order.
     count: u64,
-    pub(super) cost: usize,
+    pub(crate) cost: usize,
 }
 
 impl Ledger {
     /// Adds a request or its results.
-    pub(super) fn join(&mut self, key: Key, at: Place, half: Half) {
+    pub(crate) fn join(&mut self, key: Key, at: Place, half: Half) {
         let key_cost = if let Key::Text(text) = &key { text.len() } else { 0 };
         let is_request = matches!(half, Half::Asked(_));
         // A result that is older than a request belongs to an earlier use of the id, or the clocks differ.
@@ -140,13 +140,13 @@ impl Ledger {
     }
 
     /// Stops waiting for all counterparts.
-    pub(super) fn give_up_requests(&mut self) {
+    pub(crate) fn give_up_requests(&mut self) {
         let mut all: Vec<_> = std::mem::take(&mut self.requests).waiting.into_values().flatten().collect();
         all.sort_by_key(|(number, ..)| *number);
         all.into_iter().for_each(|(_, at, half)| self.give_up(at, half));
     }
 
-    pub(super) fn give_up(&mut self, at: Place, half: Half) {
+    pub(crate) fn give_up(&mut self, at: Place, half: Half) {
         if let Half::Asked(requests) = half {
             requests.into_iter().for_each(|request| self.carry_out(request, at, None));
         }
@@ -204,7 +204,7 @@ impl Ledger {
         }
     }
 
-    pub(super) fn change(&mut self, consumer: ConsumerId, at: Place, change: Change) {
+    pub(crate) fn change(&mut self, consumer: ConsumerId, at: Place, change: Change) {
         if self.measures_consumers {
             self.records.cost += size_of::<(Place, Change)>();
             self.clients.consumers[consumer].change(at.time, change);
@@ -213,7 +213,7 @@ impl Ledger {
 
     /// Adds what a producer sent or was answered. A client counts more than a broker that forwards the message, and
     /// one success more than the refusals of other attempts.
-    pub(super) fn publish(&mut self, new: Message) {
+    pub(crate) fn publish(&mut self, new: Message) {
         let (Some(id), Some(queue)) = (new.id.clone(), new.queue) else { return self.records.push(new) };
         let Clients { all, queues, .. } = &mut self.clients;
         let mut puts = None;

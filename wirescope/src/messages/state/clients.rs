@@ -11,13 +11,13 @@ use crate::{Direction, Note, NoteKind};
 use std::collections::HashMap;
 
 /// The approximate memory of an entry in any of the tables.
-pub(super) const ENTRY: usize = 512;
+pub(crate) const ENTRY: usize = 512;
 
 #[derive(Default)]
-pub(super) struct Clients {
-    pub(super) all: Vec<Client>,
-    pub(super) queues: Queues,
-    pub(super) consumers: Vec<Consumer>,
+pub(crate) struct Clients {
+    pub(crate) all: Vec<Client>,
+    pub(crate) queues: Queues,
+    pub(crate) consumers: Vec<Consumer>,
     by_conn: HashMap<Option<u64>, ClientId>,
     by_name: HashMap<(Protocol, Box<str>), QueueId>,
     by_app: HashMap<(ClientId, QueueId, Option<Box<str>>), ConsumerId>,
@@ -26,19 +26,19 @@ pub(super) struct Clients {
     /// Fila: the queue of each subscription, by its connection and request id.
     subscriptions: HashMap<(ClientId, i64), QueueId>,
     /// True if frames may be in the wrong connection.
-    pub(super) is_mixed: bool,
-    pub(super) cost: usize,
+    pub(crate) is_mixed: bool,
+    pub(crate) cost: usize,
 }
 
 impl Clients {
-    pub(super) fn client(&mut self, conn: Option<u64>) -> ClientId {
+    pub(crate) fn client(&mut self, conn: Option<u64>) -> ClientId {
         *self.by_conn.entry(conn).or_insert_with(|| {
             self.cost += 2 * ENTRY;
             ClientId::push(&mut self.all, Client::new(conn))
         })
     }
 
-    pub(super) fn link(&mut self, link: &Link) {
+    pub(crate) fn link(&mut self, link: &Link) {
         let client = self.client(Some(link.conn));
         self.all[client].link(link);
         if link.is_over {
@@ -46,7 +46,7 @@ impl Clients {
         }
     }
 
-    pub(super) fn note(&mut self, note: &Note) {
+    pub(crate) fn note(&mut self, note: &Note) {
         self.is_mixed |= note.kind == NoteKind::Ambiguous;
         if matches!(note.kind, NoteKind::Duplicate | NoteKind::MidStream | NoteKind::Gap | NoteKind::Lost) {
             let client = self.client(note.conn);
@@ -55,7 +55,7 @@ impl Clients {
     }
 
     /// Returns the queue with this name.
-    pub(super) fn queue(&mut self, protocol: Protocol, name: &str) -> QueueId {
+    pub(crate) fn queue(&mut self, protocol: Protocol, name: &str) -> QueueId {
         *self.by_name.entry((protocol, name.into())).or_insert_with(|| {
             self.cost += ENTRY + 3 * name.len();
             self.queues.named(protocol, bounded(name))
@@ -63,7 +63,7 @@ impl Clients {
     }
 
     /// Sets the queue that has an id in the frames of `user` from now on.
-    pub(super) fn open(
+    pub(crate) fn open(
         &mut self,
         client: ClientId,
         [opener, user]: [Direction; 2],
@@ -76,7 +76,7 @@ impl Clients {
     }
 
     /// Returns the queue that has an id in the frames of `user`.
-    pub(super) fn numbered(
+    pub(crate) fn numbered(
         &mut self,
         client: ClientId,
         [opener, user]: [Direction; 2],
@@ -93,7 +93,7 @@ impl Clients {
 
     /// Returns the label of a queue that has only numbers. It is the same on all connections, and differs from that
     /// of any other queue.
-    pub(super) fn queue_label(&self, queue: QueueId) -> Option<String> {
+    pub(crate) fn queue_label(&self, queue: QueueId) -> Option<String> {
         let root = &self.queues[queue];
         if root.name.is_some() {
             return None;
@@ -107,7 +107,7 @@ impl Clients {
     }
 
     /// Returns the consumer of an application, whose name is empty in a queue that has only one.
-    pub(super) fn consumer(&mut self, client: ClientId, queue: QueueId, app: Option<&str>) -> ConsumerId {
+    pub(crate) fn consumer(&mut self, client: ClientId, queue: QueueId, app: Option<&str>) -> ConsumerId {
         let app: Option<Box<str>> = app.map(|app| cut(app).into());
         *self.by_app.entry((client, queue, app.clone())).or_insert_with(|| {
             let is_known = app.is_some();
@@ -124,21 +124,21 @@ impl Clients {
     }
 
     /// Returns the application that got a delivery, if it is known.
-    pub(super) fn app(&self, delivery: &Delivery) -> Option<&str> {
+    pub(crate) fn app(&self, delivery: &Delivery) -> Option<&str> {
         self.consumers[delivery.consumer?].app.as_deref()
     }
 
-    pub(super) fn subscribe(&mut self, client: ClientId, request: i64, queue: QueueId) {
+    pub(crate) fn subscribe(&mut self, client: ClientId, request: i64, queue: QueueId) {
         if self.subscriptions.insert((client, request), queue).is_none() {
             self.cost += ENTRY / 4;
         }
     }
 
-    pub(super) fn subscribed(&self, client: ClientId, request: i64) -> Option<QueueId> {
+    pub(crate) fn subscribed(&self, client: ClientId, request: i64) -> Option<QueueId> {
         self.subscriptions.get(&(client, request)).copied()
     }
 
-    pub(super) fn add_route(&mut self, via: Via, consumer: ConsumerId) {
+    pub(crate) fn add_route(&mut self, via: Via, consumer: ConsumerId) {
         let Consumer { client, queue, .. } = self.consumers[consumer];
         if self.routes.insert((client, queue, via), Some(consumer)).is_none() {
             self.cost += ENTRY / 4;
@@ -147,7 +147,7 @@ impl Clients {
 
     /// Returns the consumer that a frame names, if its application is known. With `may_guess`, the only one of the
     /// queue will do.
-    pub(super) fn route(
+    pub(crate) fn route(
         &self,
         client: ClientId,
         queue: QueueId,
@@ -162,7 +162,7 @@ impl Clients {
     }
 
     /// Like [`route`](Self::route), but adds a consumer whose start the input lacks.
-    pub(super) fn find(&mut self, client: ClientId, queue: QueueId, via: Via, may_guess: bool) -> ConsumerId {
+    pub(crate) fn find(&mut self, client: ClientId, queue: QueueId, via: Via, may_guess: bool) -> ConsumerId {
         // Only BlazingMQ has queues with several applications.
         let app = matches!(via, Via::Queue | Via::Tag(_)).then_some("");
         self.route(client, queue, via, may_guess).unwrap_or_else(|| self.consumer(client, queue, app))

@@ -1,9 +1,9 @@
 //! The tables of consumers and connections, for people.
 
-use super::Ledger;
-use super::client::Client;
-use super::consumer::Consumer;
 use super::row::ClientRow;
+use crate::messages::Ledger;
+use crate::messages::state::client::Client;
+use crate::messages::state::consumer::Consumer;
 use crate::text::table::Table;
 use crate::time::span;
 use std::cmp::Reverse;

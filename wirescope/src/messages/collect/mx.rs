@@ -1,12 +1,14 @@
 //! Reads what MessageX's frames say about messages and consumers.
 
-use super::Ledger;
-use super::clients::ENTRY;
 use super::exchange::Kind;
-use super::ids::{ClientId, QueueId};
-use super::record::{Content, Delivery, Fate, Id, Message, Place, Route, Settlement, Via, bounded};
 use super::requests::{Half, Key, Outcome, Request};
 use crate::Direction::{ClientToServer, ServerToClient};
+use crate::messages::Ledger;
+use crate::messages::state::clients::ENTRY;
+use crate::messages::state::ids::{ClientId, QueueId};
+use crate::messages::state::record::{
+    Content, Delivery, Fate, Id, Message, Place, Route, Settlement, Via, bounded,
+};
 use crate::model::Protocol::Mx;
 use crate::model::RequestId;
 use crate::protocol::ReadFrame;
@@ -22,7 +24,7 @@ use std::hash::{DefaultHasher, Hash, Hasher};
 use std::sync::Arc;
 
 impl Ledger {
-    pub(super) fn mx(&mut self, client: ClientId, frame: &ReadFrame<'_>) {
+    pub(crate) fn mx(&mut self, client: ClientId, frame: &ReadFrame<'_>) {
         let facts = frame.facts;
         let at = Place { client, offset: facts.offset, time: facts.origin.time };
         let name = facts.name().unwrap_or_default();
@@ -136,7 +138,7 @@ impl Ledger {
     }
 
     /// Gives each settlement to the message that was delivered with its tag.
-    pub(super) fn place_settlements(&mut self, messages: &mut [Message]) {
+    pub(crate) fn place_settlements(&mut self, messages: &mut [Message]) {
         if self.tagged.is_empty() {
             return;
         }
@@ -156,7 +158,7 @@ impl Ledger {
     }
 }
 
-pub(super) fn hash(value: &impl Hash) -> u64 {
+pub(crate) fn hash(value: &impl Hash) -> u64 {
     let mut hasher = DefaultHasher::new();
     value.hash(&mut hasher);
     hasher.finish()

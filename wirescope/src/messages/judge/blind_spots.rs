@@ -1,8 +1,8 @@
 //! The notes that say what a capture cannot show about its messages and consumers.
 
-use super::Ledger;
 use super::doubt::Doubt;
-use super::record::{Fate, Message};
+use crate::messages::Ledger;
+use crate::messages::state::record::{Fate, Message};
 use crate::model::{Origin, Protocol};
 use crate::text::plain::count;
 use crate::{Note, NoteKind};
@@ -12,7 +12,7 @@ const NAMED: usize = 5;
 
 /// The messages of a queue.
 #[derive(Default)]
-pub(super) struct Traffic {
+pub(crate) struct Traffic {
     accepted: u64,
     has_deliveries: bool,
 }
@@ -30,7 +30,7 @@ impl Traffic {
 
 impl Ledger {
     /// Counts a row for the notes.
-    pub(super) fn count_for_notes(&mut self, message: &Message) {
+    pub(crate) fn count_for_notes(&mut self, message: &Message) {
         if let Err(doubt) = message.fate {
             self.doubts.add(doubt);
         }
@@ -50,7 +50,7 @@ impl Ledger {
         }
     }
 
-    pub(super) fn blind_spots(&self) -> Vec<Note> {
+    pub(crate) fn blind_spots(&self) -> Vec<Note> {
         let mut notes = Vec::new();
         let mut add = |conn: Option<u64>, text: String| {
             notes.push(Note::new(NoteKind::BlindSpot, text).of(Origin { conn, ..Origin::default() }));
@@ -103,7 +103,10 @@ impl Ledger {
     ///
     /// This is no note, because the web page would list it as a problem, and healthy busy captures get it too.
     #[cfg(feature = "cli")]
-    pub(crate) fn recent_deliveries(&self, rows: &[super::row::ClientRow<'_>]) -> Option<String> {
+    pub(crate) fn recent_deliveries(
+        &self,
+        rows: &[crate::messages::show::row::ClientRow<'_>],
+    ) -> Option<String> {
         let mut holders = List::default();
         for consumer in rows.iter().flat_map(|row| &row.consumers) {
             if consumer.stuck > consumer.handed_back {

@@ -1,30 +1,30 @@
 //! The queues of an input. BlazingMQ's frames name a queue by a number, which each connection chooses. If the input
 //! lacks its `openQueue`, only the messages show which numbers mean the same queue.
 
-use super::blind_spots::Traffic;
 use super::ids::{ClientId, QueueId};
+use crate::messages::judge::blind_spots::Traffic;
 use crate::model::Protocol;
 use crate::model::control::short_queue;
 use std::collections::HashMap;
 use std::ops::{Index, IndexMut};
 
 #[derive(Default)]
-pub(super) struct Queue {
+pub(crate) struct Queue {
     /// The name or URI. If it is unknown, the queue belongs to one connection, and has a number there.
-    pub(super) name: Option<Box<str>>,
+    pub(crate) name: Option<Box<str>>,
     /// The protocol of the name. Only in BlazingMQ has a slash or a question mark a meaning.
-    pub(super) protocol: Option<Protocol>,
-    pub(super) number: Option<u64>,
-    pub(super) client: Option<ClientId>,
+    pub(crate) protocol: Option<Protocol>,
+    pub(crate) number: Option<u64>,
+    pub(crate) client: Option<ClientId>,
     /// Whether its messages need no settlement, if that is known.
-    pub(super) is_broadcast: Option<bool>,
+    pub(crate) is_broadcast: Option<bool>,
     /// True if a PUT names it by its number.
     has_puts: bool,
     /// Among the queues that are the same as this one, the one whose number labels them all.
-    pub(super) labelled_by: QueueId,
+    pub(crate) labelled_by: QueueId,
     /// True if another URI ends with the same name, or another queue is labelled by the same number.
-    pub(super) has_namesake: bool,
-    pub(super) traffic: Traffic,
+    pub(crate) has_namesake: bool,
+    pub(crate) traffic: Traffic,
     /// The queue that it has turned out to be, and the length of the longest chain that leads to it.
     same_as: Option<QueueId>,
     depth: u8,
@@ -32,20 +32,20 @@ pub(super) struct Queue {
 
 impl Queue {
     /// Returns the name without BlazingMQ's domain.
-    pub(super) fn short_name(&self) -> Option<&str> {
+    pub(crate) fn short_name(&self) -> Option<&str> {
         let name = self.name.as_deref()?;
         Some(if self.protocol == Some(Protocol::Bmq) { short_queue(name) } else { name })
     }
 }
 
 #[derive(Default)]
-pub(super) struct Queues {
+pub(crate) struct Queues {
     all: Vec<Queue>,
     by_short_name: HashMap<Box<str>, QueueId>,
 }
 
 impl Queues {
-    pub(super) fn named(&mut self, protocol: Protocol, name: &str) -> QueueId {
+    pub(crate) fn named(&mut self, protocol: Protocol, name: &str) -> QueueId {
         let is_broadcast = (protocol != Protocol::Bmq).then_some(false);
         let queue =
             Queue { name: Some(name.into()), protocol: Some(protocol), is_broadcast, ..Queue::default() };
@@ -58,7 +58,7 @@ impl Queues {
         index
     }
 
-    pub(super) fn numbered(&mut self, client: ClientId, number: u64) -> QueueId {
+    pub(crate) fn numbered(&mut self, client: ClientId, number: u64) -> QueueId {
         let queue = Queue { number: Some(number), client: Some(client), ..Queue::default() };
         let index = QueueId::push(&mut self.all, queue);
         self.all[index].labelled_by = index;
@@ -66,7 +66,7 @@ impl Queues {
     }
 
     /// Returns the queue that represents all that are the same as this one. It has their name.
-    pub(super) fn root(&self, mut queue: QueueId) -> QueueId {
+    pub(crate) fn root(&self, mut queue: QueueId) -> QueueId {
         while let Some(same) = self.all[queue].same_as {
             queue = same;
         }
@@ -74,7 +74,7 @@ impl Queues {
     }
 
     /// Makes two queues one. Returns false if their names, or their numbers on one connection, differ.
-    pub(super) fn unite(&mut self, one: QueueId, other: QueueId) -> bool {
+    pub(crate) fn unite(&mut self, one: QueueId, other: QueueId) -> bool {
         let mut roots = [one, other].map(|queue| self.root(queue));
         if roots[0] == roots[1] {
             return true;
@@ -92,12 +92,12 @@ impl Queues {
     }
 
     /// Records that a producer sends messages to a queue.
-    pub(super) fn add_put(&mut self, queue: QueueId) {
+    pub(crate) fn add_put(&mut self, queue: QueueId) {
         self.all[queue].has_puts = true;
     }
 
     /// Chooses the number that labels each queue without a name, and marks the queues that get the same one.
-    pub(super) fn choose_labels(&mut self) {
+    pub(crate) fn choose_labels(&mut self) {
         let ids: Vec<_> = QueueId::all(&self.all).map(|(id, _)| id).collect();
         for id in ids {
             // A producer's numbers tell its queues apart, while each consumer usually has only queue 0.
@@ -117,12 +117,12 @@ impl Queues {
         }
     }
 
-    pub(super) fn roots(&self) -> impl Iterator<Item = (QueueId, &Queue)> {
+    pub(crate) fn roots(&self) -> impl Iterator<Item = (QueueId, &Queue)> {
         QueueId::all(&self.all).filter(|(_, queue)| queue.same_as.is_none())
     }
 
     /// Returns a queue itself instead of its root.
-    pub(super) fn unmerged(&self, queue: QueueId) -> &Queue {
+    pub(crate) fn unmerged(&self, queue: QueueId) -> &Queue {
         &self.all[queue]
     }
 }

@@ -1,24 +1,24 @@
 //! Assigns each settlement of a message to one of its deliveries.
 
-use super::clients::Clients;
 use super::doubt::Doubt;
-use super::ids::ConsumerId;
-use super::record::{Delivery, Fate, Message, NEAR, Settlement, Via};
 use crate::Direction::ClientToServer;
+use crate::messages::state::clients::Clients;
+use crate::messages::state::ids::ConsumerId;
+use crate::messages::state::record::{Delivery, Fate, Message, NEAR, Settlement, Via};
 use crate::model::Protocol;
 use crate::time::Time;
 
 impl Clients {
     /// Returns the latest time at which a settlement may be missing on a Fila connection that only settles the
     /// deliveries of others.
-    pub(super) fn lacks_elsewhere(&self) -> Option<Time> {
+    pub(crate) fn lacks_elsewhere(&self) -> Option<Time> {
         let helpers = self.all.iter().filter(|client| client.settles && !client.consumes);
         helpers.filter_map(|client| client.lacks_until(ClientToServer)).max()
     }
 
     /// Recognises a proxy whose handshake is missing. The real broker sends SUB_QUEUE_INFOS only to brokers, but
     /// other servers send it to all. So it counts only if another connection gets the message without it.
-    pub(super) fn find_proxies(&mut self, message: &Message) {
+    pub(crate) fn find_proxies(&mut self, message: &Message) {
         if message.deliveries.iter().any(|one| one.is_seen && !one.has_infos) {
             for one in message.deliveries.iter().filter(|one| one.has_infos) {
                 let client = &mut self.all[one.at.client];
@@ -29,7 +29,7 @@ impl Clients {
 
     /// Finds the consumer and the outcome of each delivery, sorts them by time, and sets the copies to other brokers
     /// apart. `elsewhere` is the result of [`lacks_elsewhere`](Self::lacks_elsewhere).
-    pub(super) fn settle(&mut self, message: &mut Message, elsewhere: Option<Time>) {
+    pub(crate) fn settle(&mut self, message: &mut Message, elsewhere: Option<Time>) {
         // A name is better than a number, and a number is only valid on its own connection.
         message.queue = message
             .queue

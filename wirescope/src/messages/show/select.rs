@@ -1,9 +1,9 @@
 //! Selects the rows of queues and connections.
 
-use super::queues::Queue;
 use super::row::ClientRow;
-use super::{Ledger, Message};
 use crate::filter::WantedQueue;
+use crate::messages::state::queues::Queue;
+use crate::messages::{Ledger, Message};
 
 /// The rows to show. Each list that is not empty must contain a value that matches.
 pub(crate) struct Wanted<'w> {
