@@ -19,7 +19,7 @@ const WIRESCOPE: Layers = Layers(&[
     &["sink"],
     &["protocol"],
     &["input", "pairing", "filter", "output"],
-    &["messages"],
+    &["messages", "write"],
     &["stats", "generate", "dissector", "map"],
     &["cli"],
 ]);

@@ -59,7 +59,7 @@ impl Saver {
     /// # Errors
     /// Returns an error if the input is not that of the capture.
     pub fn feed(&mut self, chunk: &[u8]) -> Result<Vec<u8>, Failure> {
-        Ok(self.session.save(Some(chunk), &mut self.saver)?)
+        Ok(self.saver.save(&mut self.session, Some(chunk))?)
     }
 
     /// Ends the input, and returns the last bytes of the saved file.
@@ -71,7 +71,7 @@ impl Saver {
         while self.wanted_file().is_some() {
             bytes.extend(self.feed(&[])?);
         }
-        bytes.extend(self.session.save(None, &mut self.saver)?);
+        bytes.extend(self.saver.save(&mut self.session, None)?);
         Ok(bytes)
     }
 }

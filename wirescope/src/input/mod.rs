@@ -1,7 +1,6 @@
 //! Reads any input, from its bytes to frames: `files` detects the format, `capture` and `dump` unpack it, a
 //! `connection` detects the protocol, and a `stream` splits one direction into frames.
 
-mod audit;
 pub(crate) mod capture;
 pub(crate) mod connection;
 mod context;
@@ -13,9 +12,7 @@ mod format;
 mod session;
 pub(crate) mod stream;
 
-pub use audit::{Audit, Ignored};
-pub use capture::Saver;
-pub(crate) use context::{Context, Event, Shared};
+pub(crate) use context::{Context, Copier, Event, Placed, Shared};
 pub use dissect::{Dissection, Frame, dissect};
 pub use format::identify;
 pub use session::{Given, Session};

@@ -1,7 +1,7 @@
 //! The public way to read an input.
 
 use super::files::Files;
-use super::{Event, Saver, Shared};
+use super::{Copier, Event, Shared};
 use crate::time::Time;
 use crate::{Direction, Line, Note, Options};
 
@@ -109,19 +109,15 @@ impl Session {
         self.end(&mut |event| event.give(give));
     }
 
-    /// Returns a session that [saves](Self::save) the input of this one. It needs no [survey](Self::survey).
+    /// Returns a session that reads the input of this one again. It needs no [survey](Self::survey).
     #[doc(hidden)]
     #[must_use]
     pub fn again(&self) -> Self {
         Self { files: self.files.again(), ..Self::new(&self.shared.options) }
     }
 
-    /// Reads the next bytes, or without a chunk ends the input, and returns the next bytes of the saved file.
-    ///
-    /// # Errors
-    /// If the input is not the one that the saver's frames are from.
-    #[doc(hidden)]
-    pub fn save(&mut self, chunk: Option<&[u8]>, saver: &mut Saver) -> Result<Vec<u8>, &'static str> {
+    /// Reads the next bytes, or without a chunk ends the input, and passes what it finds to `saver`.
+    pub(crate) fn copy(&mut self, chunk: Option<&[u8]>, saver: &mut dyn Copier) {
         let mut ignore = |_: Event<'_>| {};
         let mut cx = self.shared.context(&mut ignore);
         cx.saver = Some(saver);
@@ -129,7 +125,6 @@ impl Session {
             Some(chunk) => self.files.read(chunk, &mut cx),
             None => self.files.finish(&mut cx),
         }
-        saver.take(chunk.is_none())
     }
 
     pub(crate) fn read(&mut self, chunk: &[u8], receive: &mut dyn FnMut(Event<'_>)) {

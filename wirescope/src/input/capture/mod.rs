@@ -13,15 +13,12 @@ mod packet;
 mod periods;
 mod pieces;
 mod redirects;
-mod save;
 mod skipped;
 mod source;
-mod splice;
 mod tcp;
 mod tracker;
 mod tunnel;
 mod twins;
-mod write;
 
 use super::Context;
 use crate::Format;
@@ -29,16 +26,12 @@ use crate::time::Time;
 #[cfg(feature = "cli")]
 pub(crate) use file::first_time;
 pub(crate) use merge::Merge;
-#[cfg(feature = "cli")]
 pub(crate) use packet::Segment;
-pub use save::Saver;
 use source::Source;
 use tracker::Tracker;
-#[cfg(feature = "cli")]
-pub(crate) use write::{CaptureWriter, Conversation, MadeUp, Start};
 
 /// The link type of packets that start with their IP header.
-const RAW_IP: u16 = 101;
+pub(crate) const RAW_IP: u16 = 101;
 
 /// Packet captures that are read in chunks, one after the other.
 #[derive(Default)]

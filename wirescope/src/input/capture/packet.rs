@@ -9,17 +9,17 @@ use std::net::{IpAddr, SocketAddr};
 /// A TCP segment.
 #[derive(Debug)]
 pub(crate) struct Segment<'a> {
-    pub(super) from: SocketAddr,
-    pub(super) to: SocketAddr,
-    pub(super) seq: u32,
-    pub(super) ack: Option<u32>,
-    pub(super) syn: bool,
-    pub(super) fin: bool,
-    pub(super) rst: bool,
+    pub(crate) from: SocketAddr,
+    pub(crate) to: SocketAddr,
+    pub(crate) seq: u32,
+    pub(crate) ack: Option<u32>,
+    pub(crate) syn: bool,
+    pub(crate) fin: bool,
+    pub(crate) rst: bool,
     /// The captured bytes of the payload.
-    pub(super) payload: &'a [u8],
+    pub(crate) payload: &'a [u8],
     /// The number of payload bytes that follow and were not captured.
-    pub(super) cut: usize,
+    pub(crate) cut: usize,
 }
 
 impl Segment<'_> {

@@ -3,13 +3,14 @@
 //! The frames alone are not enough for that: gaps, the bytes between frames, and connections without frames all decide
 //! what a reader finds. So the input is read a second time, and its segments or the parts of its streams are copied.
 
-use super::packet::Segment;
+use super::pcapng::{CaptureWriter, MadeUp, Start};
 use super::splice::Splice;
-use super::write::{CaptureWriter, MadeUp, Start};
+use crate::input::capture::Segment;
 use crate::input::stream::Part;
+use crate::input::{Copier, Placed};
 use crate::model::{Origin, Protocol};
 use crate::time::Time;
-use crate::{Direction, Format, hex};
+use crate::{Direction, Format, Session, hex};
 use std::collections::HashMap;
 use std::io::Write as _;
 use std::net::SocketAddr;
@@ -42,14 +43,6 @@ struct Stream {
     position: i64,
 }
 
-/// The place of a segment in a connection.
-pub(super) struct Placed {
-    pub(super) conn: u64,
-    pub(super) direction: Direction,
-    /// The offsets of its first byte and of its acknowledgement in their streams, if they are known.
-    pub(super) offsets: [Option<i64>; 2],
-}
-
 impl Saver {
     /// Creates a saver for a raw stream, a dump, or otherwise a pcapng file.
     #[must_use]
@@ -79,12 +72,16 @@ impl Saver {
         }
     }
 
-    /// Returns the bytes that were written since the last call.
-    pub(crate) fn take(&mut self, has_ended: bool) -> Result<Vec<u8>, &'static str> {
+    /// Reads the next bytes, or without a chunk ends the input, and returns the next bytes of the saved file.
+    ///
+    /// # Errors
+    /// If the input is not the one that the frames are from.
+    pub fn save(&mut self, session: &mut Session, chunk: Option<&[u8]>) -> Result<Vec<u8>, &'static str> {
+        session.copy(chunk, self);
         if let Some(failure) = self.failure {
             return Err(failure);
         }
-        if has_ended && !self.streams.values().all(|stream| stream.splice.is_applied()) {
+        if chunk.is_none() && !self.streams.values().all(|stream| stream.splice.is_applied()) {
             return Err("an edited frame is missing; the input must be the same as before");
         }
         Ok(std::mem::take(match &mut self.output {
@@ -92,9 +89,11 @@ impl Saver {
             Output::Capture(writer, ..) => writer.bytes(),
         }))
     }
+}
 
-    /// Copies a segment of a capture. Sequence numbers move with the length of the edited frames before them.
-    pub(super) fn segment(&mut self, segment: &Segment<'_>, placed: &Placed, time: Option<Time>) {
+impl Copier for Saver {
+    /// Sequence numbers move with the length of the edited frames before them.
+    fn segment(&mut self, segment: &Segment<'_>, placed: &Placed, time: Option<Time>) {
         let Placed { conn, direction, offsets: [offset, acked] } = *placed;
         let Output::Capture(writer, _, addresses) = &mut self.output else {
             self.failure = Some(UNEXPECTED);
@@ -120,14 +119,7 @@ impl Saver {
         let _ = writer.segment(&copy, time);
     }
 
-    /// Copies the next part of a stream that has no packets.
-    pub(crate) fn part(
-        &mut self,
-        conn: Option<u64>,
-        direction: Direction,
-        part: Part<'_>,
-        time: Option<Time>,
-    ) {
+    fn part(&mut self, conn: Option<u64>, direction: Direction, part: Part<'_>, time: Option<Time>) {
         let bytes;
         let mut part = part;
         if let Some(stream) = self.streams.get_mut(&(conn.unwrap_or(0), direction)) {

@@ -1,8 +1,7 @@
 //! Writes TCP connections as a pcapng capture.
 
-use super::RAW_IP;
-use super::packet::Segment;
 use crate::Direction;
+use crate::input::capture::{RAW_IP, Segment};
 use crate::input::stream::Part;
 use crate::model::{Origin, Protocol};
 use crate::time::Time;

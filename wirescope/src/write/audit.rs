@@ -1,7 +1,7 @@
 //! Finds edits of a line that its frame does not contain, by reading the frame again.
 
-use super::{Event, Stream};
 use crate::fields::equal;
+use crate::input::{Event, Stream};
 use crate::protocol::{self, Protocol, fila};
 use crate::sink::Sink;
 use crate::{Dialect, Options, hex};
