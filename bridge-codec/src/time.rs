@@ -1,4 +1,7 @@
 //! Points in time.
+//!
+//! The calendar is not that of jiff, which ends with the year 9999, although an AMQP timestamp can have any `i64`. Even without an
+//! allocator, jiff also needs compare-and-swap, which a Cortex-M0 lacks.
 
 use core::fmt;
 

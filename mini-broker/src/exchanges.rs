@@ -2,8 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet, HashMap};
 
-use mx_codec::json::{Object, Raw, RawBuf};
-use serde::de::IgnoredAny;
+use mx_codec::json::{Object, Raw, RawBuf, numbers};
 use serde_json::Value;
 use uuid::Uuid;
 
@@ -204,31 +203,16 @@ fn is_equal(one: Raw<'_>, other: Raw<'_>) -> bool {
 /// serde_json can round two spellings of one float differently. Its feature `float_roundtrip` would prevent that, but would
 /// also change the results in the tests of this crate's users.
 fn with_float_bits(json: Raw<'_>) -> Option<String> {
-    let mut rest = json.as_str();
+    let json = json.as_str();
     let mut replaced = String::new();
-    while let Some(start) = rest.find(|c| matches!(c, '"' | '-' | '0'..='9')) {
-        replaced.push_str(&rest[..start]);
-        rest = &rest[start..];
-        let len;
-        if rest.starts_with('"') {
-            len = string_len(rest)?;
-            replaced.push_str(&rest[..len]);
-        } else {
-            len = rest.find(|c| !matches!(c, '0'..='9' | '-' | '+' | '.' | 'e' | 'E')).unwrap_or(rest.len());
-            // Adding 0 turns -0 into 0, which has other bits.
-            let number = rest[..len].parse::<f64>().ok()? + 0.0;
-            replaced.push_str(&number.to_bits().to_string());
-        }
-        rest = &rest[len..];
+    let mut copied = 0;
+    for (start, number) in numbers(json) {
+        // Adding 0 turns -0 into 0, which has other bits.
+        let float = number.parse::<f64>().ok()? + 0.0;
+        replaced.extend([&json[copied..start], &float.to_bits().to_string()]);
+        copied = start + number.len();
     }
-    Some(replaced + rest)
-}
-
-/// Returns the length of the string at the start of `json`, with its quotes.
-fn string_len(json: &str) -> Option<usize> {
-    let mut values = serde_json::Deserializer::from_str(json).into_iter::<IgnoredAny>();
-    values.next()?.ok()?;
-    Some(values.byte_offset())
+    Some(replaced + &json[copied..])
 }
 
 #[cfg(test)]

@@ -1,6 +1,5 @@
 //! MessageX. gobridge does not support it, so this crate defines the mapping.
 
-mod number;
 mod receive;
 mod send;
 

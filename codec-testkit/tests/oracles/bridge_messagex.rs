@@ -1,12 +1,43 @@
-//! Compares the MessageX mappings of the bridge with recordings of the real broker and its clients.
+//! Compares the MessageX mappings of the bridge with our session, and with recordings of the real broker and its clients.
 
 use bridge_codec::{Envelope, Identity, MxSender, Timestamp, envelope_to_mx, mx_to_envelope};
 use codec_testkit::fixtures::{bins, outside, read};
 use mx_codec::json::Object;
+use mx_codec::payload::Publish;
+use mx_codec::session::client::{Settings, connect};
 use mx_codec::{LIMITS, Message, Split, split_frame};
+use proptest::prelude::*;
 use std::path::PathBuf;
+use std::time::Duration;
 
 const NOW: Timestamp = Timestamp::from_millis(0);
+
+/// Returns integers around 2^53 and far beyond it. A float keeps many of those that end in zeros.
+fn integer() -> impl Strategy<Value = String> {
+    prop_oneof![Just("1541815603606036481".into()), "-?900719925474099[0-9]", "-?[1-9][0-9]{0,18}0{0,5}"]
+}
+
+proptest! {
+    #[test]
+    fn the_session_takes_what_the_sender_returns_and_integers_keep_their_digits(
+        number in integer(), header in integer(), depth in prop_oneof![0..3_usize, 998..1002_usize],
+    ) {
+        let body = format!("{}{number}{}", "[".repeat(depth), "]".repeat(depth));
+        let delivered = format!(r#"{{"body":{body},"headers":{{"n":{header},"list":[{{"n":{header}}}]}}}}"#);
+        let envelope = mx_to_envelope(Object::new(&delivered).unwrap(), NOW, || Identity::new("i").unwrap()).value;
+        let sent = envelope_to_mx(&envelope, &MxSender { exchange: "x".into(), ..MxSender::default() }).unwrap();
+        let publish: Publish<'_> = sent.value.as_object().unwrap().deserialize().unwrap();
+        let (_, mut session) = connect(Settings::default(), Duration::ZERO);
+        prop_assert_eq!(session.send(&publish).err(), None);
+
+        // Below 10^21, Rust writes the same digits as the broker.
+        let is_kept = number.parse().is_ok_and(|float: f64| float.abs() < 1e21 && float.to_string() == number);
+        let is_text = !is_kept || depth > 1000;
+        prop_assert_eq!(publish.message.as_str(), if is_text { format!("\"{body}\"") } else { body });
+        prop_assert_eq!(sent.report.lost().iter().any(|lost| lost.name == "mx.body-type"), is_text);
+        prop_assert!(["n", "list"].iter().all(|name| publish.headers.get(name).unwrap().as_str().contains(&header)));
+    }
+}
 
 /// Calls `use_it` with each message of the recorded streams that end in `ending`.
 fn each_message(ending: &str, mut use_it: impl FnMut(&Message<'_>)) {

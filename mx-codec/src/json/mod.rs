@@ -13,7 +13,7 @@
 #[cfg(feature = "serde")]
 pub(crate) mod checked;
 mod grammar;
-mod integer;
+mod number;
 mod object;
 mod plain;
 mod raw;
@@ -28,8 +28,9 @@ mod typed;
 #[cfg(test)]
 mod tests;
 
-#[cfg(feature = "serde")]
-pub(crate) use integer::has_changing_integer;
+#[cfg(feature = "alloc")]
+pub use number::float_changes;
+pub use number::{has_changing_integer, numbers};
 pub use object::{Member, Members, Object};
 pub use raw::{Kind, Raw};
 #[cfg(feature = "alloc")]

@@ -1,6 +1,8 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { fromHex, parse, stringify, toHex } from "broker-codecs";
+import { load } from "broker-codecs/mx";
+import { wirescope } from "./fixtures.mjs";
 
 test("integers keep all digits", () => {
   const text = '{"a":18446744073709551615,"b":-9223372036854775808,"c":9007199254740991,"d":[9007199254740992]}';
@@ -12,6 +14,25 @@ test("integers keep all digits", () => {
     d: [9007199254740992n],
   });
   assert.equal(stringify(value), text);
+});
+
+test("a MessageX integer is a bigint exactly if mx-codec says that a float changes it", async () => {
+  const mx = await load();
+  const integers = [];
+  for (let base = 2n ** 52n; base < 2n ** 72n; base += base / 7n) {
+    for (const step of [1n, 10n, 1000n, 100_000n]) integers.push((base / step) * step, -(base / step + 1n) * step);
+    integers.push(2n ** 53n + BigInt(integers.length % 9) - 4n, 10n ** BigInt(base.toString().length));
+  }
+  // The bridge sends a body as text if mx-codec finds such an integer in it.
+  const input = integers.map((integer) => `{"body":${integer}}\n`).join("");
+  const mapped = wirescope(["map", "--from", "mx", "--to", "mx", "--options", '{"exchange":"x"}'], input);
+  const changes = mapped.trim().split("\n").map((line) => typeof JSON.parse(line).message.message === "string");
+  const isBigint = (message) => {
+    const [frame] = mx.decoder().feed(mx.encode({ type: "COMMAND", command: "PUBLISH", requestId: "1", payload: { message } }));
+    return typeof frame.payload.message === "bigint";
+  };
+  assert.deepEqual(integers.map(isBigint), changes);
+  assert.ok(changes.includes(true) && changes.includes(false));
 });
 
 test("JSON.stringify writes bigints as strings of digits", () => {

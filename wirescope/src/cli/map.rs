@@ -14,7 +14,7 @@ use std::time::SystemTime;
 pub(super) fn run(args: &MapArgs) -> Result<Outcome, Failure> {
     match (&args.cases, args.from, args.to) {
         (Some(cases), ..) => run_cases(cases, args),
-        (None, Some(from), Some(to)) => run_messages(from.into(), to.into(), args),
+        (None, Some(from), Some(to)) => run_messages(from, to, args),
         _ => Err(Failure::Usage("--from and --to are needed".into())),
     }
 }

@@ -44,8 +44,9 @@ fn unknown<'n>(what: &str, name: &str, known: impl Iterator<Item = &'n str>) -> 
 
 /// Returns the known name that is most similar to `name`, or `None` if all differ too much.
 pub(crate) fn nearest<'n>(name: &str, known: impl Iterator<Item = &'n str>) -> Option<&'n str> {
-    let name = name.to_lowercase();
-    let distance = |known: &&str| strsim::damerau_levenshtein(&name, &known.to_lowercase());
+    // The known names are ASCII, and the tables for other letters weigh 7 KB in WebAssembly.
+    let name = name.to_ascii_lowercase();
+    let distance = |known: &&str| strsim::damerau_levenshtein(&name, &known.to_ascii_lowercase());
     let most = name.chars().count() / 3 + 1;
     known
         // An anonymous choice of the schema has no name.

@@ -1,13 +1,13 @@
 //! Generates BlazingMQ events.
 
-use super::{GenerateError, Wanted, drawn};
+use super::{GenerateError, Wanted};
 use arbitrary::Unstructured;
 use bmq_codec::generate::AnyEvent;
 use bmq_codec::schema::{
     AuthenticationMessage, ClusterMessage, ControlMessage, ElectorMessage, Member, NegotiationMessage,
     Part as _, Shape,
 };
-use bmq_codec::{Body, Dialect, EncodingType, Event, EventType, SchemaEvent};
+use bmq_codec::{Body, Dialect, EncodingType, Event, EventType};
 
 /// Returns the event types. Those with a schema message have one entry for each, such as `CONTROL.openQueue`.
 pub(super) fn types() -> Vec<String> {
@@ -65,41 +65,32 @@ pub(super) fn frame(
     let path: Vec<&str> = path.collect();
     let shapes = shapes(event_type);
     let mut event = if path.is_empty() || shapes.is_empty() {
-        drawn(AnyEvent::of_type(event_type, source))?
+        AnyEvent::of_type(event_type, source).map_err(GenerateError::new)?
     } else if event_type == EventType::CLUSTER_STATE {
-        drawn(AnyEvent::cluster_state(&path, source))?
+        AnyEvent::cluster_state(&path, source).map_err(GenerateError::new)?
     } else {
         let named = |shape: &&&'static Shape| {
             choice(shape)
                 .is_some_and(|members| members.iter().any(|member| path.first() == Some(&member.name())))
         };
         let shape = shapes.iter().find(named).ok_or_else(|| GenerateError::new("nothing is selected"))?;
-        drawn(AnyEvent::schema(event_type, shape, &path, source))?
+        AnyEvent::schema(event_type, shape, &path, source).map_err(GenerateError::new)?
     };
     if let AnyEvent::Put(dialect, _) | AnyEvent::Push(dialect, _) = &mut event {
         // The realistic generator first decodes this event in the official dialect, and then sets the wanted one.
         *dialect = if wanted.realistic { Dialect::Official } else { wanted.dialect };
     }
-    let bytes = event.bytes().map_err(|error| GenerateError::new(error.to_string()))?;
+    let bytes = event.bytes().map_err(GenerateError::new)?;
     // Election messages are always in BER.
     if wanted.encoding == EncodingType::JSON
-        && let Some(json) = json(&bytes)
+        && let Ok(Body::Control(schema) | Body::Authentication(schema)) =
+            Event::decode(&bytes).and_then(|event| event.body())
     {
-        return json;
+        let mut json = Vec::new();
+        let mut space = Vec::new();
+        let message = schema.message(&mut space, &mut |_| {}).map_err(GenerateError::new)?;
+        message.build(&mut json, EncodingType::JSON).map_err(GenerateError::new)?;
+        return Ok(json);
     }
     Ok(bytes)
-}
-
-/// Converts the message of an event to JSON, or returns `None` if the event has no JSON form.
-fn json(event: &[u8]) -> Option<Result<Vec<u8>, GenerateError>> {
-    let body = Event::decode(event).and_then(|event| event.body()).ok()?;
-    let (Body::Control(schema) | Body::Authentication(schema)) = body else { return None };
-    let build = |schema: SchemaEvent<'_>| {
-        let mut out = Vec::new();
-        let mut space = Vec::new();
-        let message = schema.message(&mut space, &mut |_| {}).map_err(|error| error.to_string())?;
-        message.build(&mut out, EncodingType::JSON).map_err(|error| error.to_string())?;
-        Ok(out)
-    };
-    Some(build(schema).map_err(|error: String| GenerateError::new(error)))
 }

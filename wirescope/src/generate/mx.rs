@@ -1,6 +1,6 @@
 //! Generates MessageX frames.
 
-use super::{GenerateError, drawn};
+use super::GenerateError;
 use arbitrary::Unstructured;
 use mx_codec::generate::draft;
 use mx_codec::{Encode, LIMITS, MessageType};
@@ -12,8 +12,8 @@ pub(super) fn types() -> Vec<String> {
 /// Returns a frame with a message of this type.
 pub(super) fn frame(name: &str, source: &mut Unstructured<'_>) -> Result<Vec<u8>, GenerateError> {
     let kind = MessageType::ALL.into_iter().find(|kind| kind.name() == name).unwrap_or(MessageType::Event);
-    let draft = drawn(draft(kind, source))?;
+    let draft = draft(kind, source).map_err(GenerateError::new)?;
     let mut frame = Vec::new();
-    draft.message().encode(&mut frame, &LIMITS).map_err(|error| GenerateError::new(error.to_string()))?;
+    draft.message().encode(&mut frame, &LIMITS).map_err(GenerateError::new)?;
     Ok(frame)
 }

@@ -1,6 +1,7 @@
 //! Reads members of lines, which may have been edited.
 
 use crate::hex;
+use mx_codec::json::float_changes;
 use serde_json::{Map, Number, Value};
 use std::fmt;
 
@@ -153,11 +154,8 @@ pub(crate) fn equal(edited: &Value, read: &Value) -> bool {
 
 /// Returns whether a long integer is written as jq 1.6 and JavaScript would round it, or `None` if it is too short for that.
 pub(crate) fn looks_rounded(number: &Number) -> Option<bool> {
-    let float = number.as_f64().filter(|float| (2_f64.powi(53)..=2_f64.powi(64)).contains(&float.abs()))?;
-    let digits = |text: String| {
-        text.split('e').next().unwrap_or_default().replace('.', "").trim_end_matches('0').to_owned()
-    };
-    Some(digits(number.to_string()) == digits(Value::from(float).to_string()))
+    let is_long = (2_f64.powi(53)..=2_f64.powi(64)).contains(&number.as_f64()?.abs());
+    is_long.then(|| !float_changes(&number.to_string()))
 }
 
 /// Converts a number or a string of digits to an integer that fits `T`. JavaScript cannot write long integers as numbers.

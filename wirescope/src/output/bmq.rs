@@ -47,11 +47,13 @@ pub(super) fn describe<'q>(
                 .map_or(&mut rest, |(_, all)| all)
                 .push(text(ack.object().and_then(|ack| ack.get("status"))));
         }
-        let mut queues: Vec<_> = queues.into_iter().map(|(id, all)| (queue(id), all)).collect();
-        queues.extend((!rest.is_empty()).then(|| ("other queues".into(), rest)));
+        let queues = queues.into_iter().map(|(id, all)| (queue(id), all));
+        let queues = queues.chain((!rest.is_empty()).then(|| ("other queues".into(), rest)));
         // The row may be truncated, so refusals come first.
-        queues.sort_by_key(|(_, all)| all.iter().all(|status| *status == "SUCCESS"));
-        let described = queues.into_iter().map(|(name, all)| format!("{name}, {}", statuses(&all)));
+        let (refused, accepted): (Vec<_>, Vec<_>) =
+            queues.partition(|(_, all)| all.iter().any(|status| *status != "SUCCESS"));
+        let described =
+            refused.iter().chain(&accepted).map(|(name, all)| format!("{name}, {}", statuses(all)));
         return parts.push(described.collect::<Vec<_>>().join("; "));
     }
     match queue_id {

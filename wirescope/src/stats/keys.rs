@@ -3,10 +3,12 @@
 use crate::text::names::cut;
 use std::collections::HashMap;
 
+/// The maximum number of names that are counted separately.
+const MOST: usize = 1_000;
+
 /// Values by name. If there are too many names, the rest share one value.
-#[derive(Clone, Debug)]
+#[derive(Clone, Debug, Default)]
 pub(super) struct Keys<V> {
-    most: usize,
     known: Vec<(Box<str>, V)>,
     /// The index of each name.
     indices: HashMap<Box<str>, usize>,
@@ -16,17 +18,13 @@ pub(super) struct Keys<V> {
 }
 
 impl<V: Default> Keys<V> {
-    pub(super) fn new(most: usize) -> Self {
-        Self { most, known: Vec::new(), indices: HashMap::new(), last: 0, other: None }
-    }
-
     /// Returns the value of a name, or the shared one.
     pub(super) fn of(&mut self, name: &str) -> &mut V {
         let name = cut(name);
         if self.known.get(self.last).is_none_or(|(known, _)| **known != *name) {
             self.last = match self.indices.get(name) {
                 Some(index) => *index,
-                None if self.known.len() >= self.most => return self.other.get_or_insert_default(),
+                None if self.known.len() >= MOST => return self.other.get_or_insert_default(),
                 None => {
                     self.known.push((name.into(), V::default()));
                     self.indices.insert(name.into(), self.known.len() - 1);
@@ -52,10 +50,11 @@ mod tests {
 
     #[test]
     fn counts_names_beyond_the_limit_together() {
-        let mut keys = Keys::<u32>::new(2);
+        let mut keys = Keys::<u32>::default();
+        (2..MOST).for_each(|number| _ = keys.of(&number.to_string()));
         for name in ["b", "a", "c", "a", "d"] {
             *keys.of(name) += 1;
         }
-        assert_eq!(keys.sorted(), [(Some("a"), &2), (Some("b"), &1), (None, &2)]);
+        assert_eq!(keys.sorted()[MOST - 2..], [(Some("a"), &2), (Some("b"), &1), (None, &2)]);
     }
 }

@@ -19,9 +19,6 @@ use keys::Keys;
 use queue::{Extent, Rows};
 use std::collections::BTreeMap;
 
-/// The maximum number of names that are counted separately for each type.
-const NAMES: usize = 1_000;
-
 /// The maximum number of directions of connections that are counted separately.
 const CONNECTIONS: usize = 10_000;
 
@@ -38,7 +35,7 @@ const UNREADABLE: &str = "unreadable";
 /// assert_eq!(stats.frames(), 3);
 /// assert_eq!(stats.json()["types"][0]["type"], "HEARTBEAT_REQ");
 /// ```
-#[derive(Clone, Debug)]
+#[derive(Clone, Debug, Default)]
 pub struct Stats {
     frames: u64,
     bytes: u64,
@@ -60,7 +57,7 @@ pub struct Stats {
 }
 
 /// Counts for one type of frame.
-#[derive(Clone, Debug)]
+#[derive(Clone, Debug, Default)]
 struct Kind {
     sizes: Spread,
     messages: u64,
@@ -69,19 +66,6 @@ struct Kind {
     findings: u64,
     /// The names in frames or messages of this type: commands and statuses.
     names: Keys<u64>,
-}
-
-impl Default for Kind {
-    fn default() -> Self {
-        Self {
-            sizes: Spread::default(),
-            messages: 0,
-            payloads: Extent::default(),
-            errors: 0,
-            findings: 0,
-            names: Keys::new(NAMES),
-        }
-    }
 }
 
 /// Counts for one direction of a connection.
@@ -95,33 +79,11 @@ struct Connection {
     findings: u64,
 }
 
-impl Default for Stats {
-    fn default() -> Self {
-        Self::new()
-    }
-}
-
 impl Stats {
     /// Creates empty statistics.
     #[must_use]
     pub fn new() -> Self {
-        Self {
-            frames: 0,
-            bytes: 0,
-            unframed: 0,
-            unread: 0,
-            messages: 0,
-            payloads: Extent::default(),
-            errors: 0,
-            findings: 0,
-            types: std::array::from_fn(|_| Keys::new(NAMES)),
-            queues: Rows::default(),
-            reasons: std::array::from_fn(|_| Keys::new(NAMES)),
-            connections: BTreeMap::new(),
-            first: None,
-            last: None,
-            pairing: Pairing::new(),
-        }
+        Self::default()
     }
 
     /// Returns the number of complete frames, including malformed ones.

@@ -1,5 +1,6 @@
 //! Counts by queue.
 
+use crate::model::Protocol;
 use crate::model::queues::Numbers;
 use crate::text::names::cut;
 use std::collections::HashMap;
@@ -44,13 +45,14 @@ pub(super) enum Queue<'n> {
 }
 
 /// Counts for one queue.
-#[derive(Clone, Debug)]
+#[derive(Clone, Debug, Default)]
 pub(super) struct Row {
     /// The name or URI. `None` if only the queue id is known, and for queues that share one entry.
     pub(super) name: Option<Box<str>>,
     /// The connection and the queue id, if the URI is unknown.
     pub(super) number: Option<(Option<u64>, u64)>,
-    pub(super) protocol: &'static str,
+    /// `None` for queues that share one entry.
+    pub(super) protocol: Option<Protocol>,
     /// The number of messages and their payloads, by type of frame.
     pub(super) types: Vec<(Box<str>, u64, Extent)>,
 }
@@ -97,20 +99,18 @@ impl Rows {
                 }
                 _ => self.numbered(conn, number),
             },
-            Queue::Name(name) => self.named(name, "fila"),
+            Queue::Name(name) => self.named(name, Protocol::Fila),
         };
         let row = match index.and_then(|index| self.rows.get_mut(index)) {
             Some(row) => row,
-            None => self.other.get_or_insert_with(|| {
-                Box::new(Row { name: None, number: None, protocol: "", types: Vec::new() })
-            }),
+            None => self.other.get_or_insert_default(),
         };
         row.add(kind, payload);
     }
 
     /// Sets the URI of a queue id from now on.
     pub(super) fn opened(&mut self, conn: Option<u64>, number: u64, uri: &str) {
-        if let Some(index) = self.named(uri, "bmq") {
+        if let Some(index) = self.named(uri, Protocol::Bmq) {
             self.numbers.set(conn, number, index);
             self.last_number = None;
         }
@@ -126,7 +126,7 @@ impl Rows {
         let index = match self.numbers.get(conn, number) {
             Some(index) => *index,
             None => {
-                let index = self.push(None, Some((conn, number)), "bmq")?;
+                let index = self.push(Protocol::Bmq, None, Some((conn, number)))?;
                 self.numbers.set(conn, number, index);
                 index
             }
@@ -136,17 +136,17 @@ impl Rows {
     }
 
     /// Returns the index of the entry for a name. Creates it if there is space.
-    fn named(&mut self, name: &str, protocol: &'static str) -> Option<usize> {
+    fn named(&mut self, name: &str, protocol: Protocol) -> Option<usize> {
         let name = cut(name);
-        let is_last = |row: &&Row| row.protocol == protocol && row.name.as_deref() == Some(name);
+        let is_last = |row: &&Row| row.protocol == Some(protocol) && row.name.as_deref() == Some(name);
         if self.rows.get(self.last_name).filter(is_last).is_some() {
             return Some(self.last_name);
         }
-        let names = usize::from(protocol == "fila");
+        let names = usize::from(protocol == Protocol::Fila);
         self.last_name = match self.names[names].get(name) {
             Some(index) => *index,
             None => {
-                let index = self.push(Some(name.into()), None, protocol)?;
+                let index = self.push(protocol, Some(name.into()), None)?;
                 self.names[names].insert(name.into(), index);
                 index
             }
@@ -156,13 +156,13 @@ impl Rows {
 
     fn push(
         &mut self,
+        protocol: Protocol,
         name: Option<Box<str>>,
         number: Option<(Option<u64>, u64)>,
-        protocol: &'static str,
     ) -> Option<usize> {
         let index = self.rows.len();
         (index < MOST).then(|| {
-            self.rows.push(Row { name, number, protocol, types: Vec::new() });
+            self.rows.push(Row { name, number, protocol: Some(protocol), types: Vec::new() });
             index
         })
     }

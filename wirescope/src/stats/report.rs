@@ -4,7 +4,7 @@ use super::queue::{Extent, Row};
 use super::{Connection, Kind, Spread, Stats};
 use crate::pairing::{Summary, seconds};
 use crate::protocol::Protocol;
-use serde_json::{Map, Value, json};
+use serde_json::{Value, json};
 
 impl Stats {
     /// Returns all counts as one JSON object.
@@ -130,47 +130,37 @@ fn extent(extent: &Extent) -> Value {
 }
 
 fn queue(row: &Row) -> Value {
-    let mut json = Map::new();
-    if !row.protocol.is_empty() {
-        json.insert("protocol".into(), row.protocol.into());
-    }
-    match (&row.name, row.number) {
-        (Some(name), _) => drop(json.insert("queue".into(), (&**name).into())),
-        (None, Some((conn, number))) => {
-            if let Some(conn) = conn {
-                json.insert("conn".into(), conn.into());
-            }
-            json.insert("queueId".into(), number.into());
-        }
-        (None, None) => drop(json.insert("others".into(), true.into())),
-    }
     let types = row.types.iter().map(|(kind, messages, payloads)| {
         json!({ "type": **kind, "messages": messages, "payload": extent(payloads) })
     });
-    json.insert("types".into(), types.collect());
-    Value::Object(json)
+    without_nulls(json!({
+        "protocol": row.protocol.map(Protocol::name),
+        "queue": row.name,
+        "conn": row.number.and_then(|(conn, _)| conn),
+        "queueId": row.number.map(|(_, id)| id),
+        "others": row.protocol.is_none().then_some(true),
+        "types": types.collect::<Value>(),
+    }))
 }
 
 fn connection((conn, dir, counts): (Option<u64>, Option<&'static str>, &Connection)) -> Value {
-    let mut json = Map::new();
-    if let Some(conn) = conn {
-        json.insert("conn".into(), conn.into());
+    without_nulls(json!({
+        "conn": conn,
+        "dir": dir,
+        "protocols": counts.protocols.iter().map(|protocol| protocol.name()).collect::<Value>(),
+        "frames": counts.frames,
+        "bytes": counts.bytes,
+        "messages": counts.messages,
+        "errors": counts.errors,
+        "findings": counts.findings,
+    }))
+}
+
+fn without_nulls(mut json: Value) -> Value {
+    if let Value::Object(members) = &mut json {
+        members.retain(|_, value| !value.is_null());
     }
-    if let Some(dir) = dir {
-        json.insert("dir".into(), dir.into());
-    }
-    let protocols = counts.protocols.iter().map(|protocol| Value::from(protocol.name()));
-    json.insert("protocols".into(), protocols.collect());
-    for (name, count) in [
-        ("frames", counts.frames),
-        ("bytes", counts.bytes),
-        ("messages", counts.messages),
-        ("errors", counts.errors),
-        ("findings", counts.findings),
-    ] {
-        json.insert(name.into(), count.into());
-    }
-    Value::Object(json)
+    json
 }
 
 fn pairs(summary: &Summary) -> Value {

@@ -2,7 +2,7 @@
 
 use memchr::{memchr, memmem};
 use mx_codec::Limits;
-use mx_codec::json::Raw;
+use mx_codec::json::{Raw, numbers};
 use serde_json::Value;
 use std::borrow::Cow;
 
@@ -30,41 +30,27 @@ fn container(bytes: &[u8]) -> Option<&str> {
     }
 }
 
-/// Parses an object or an array. A number that a parser might round, or write in another way, keeps its [`SPELLING`].
+/// Parses an object or an array. A number that a parser would round, or write in another way, keeps its [`SPELLING`].
 pub(crate) fn parse(bytes: &[u8]) -> Option<Value> {
-    serde_json::from_str(&wrap_numbers(container(bytes)?, is_kept)).ok()
+    serde_json::from_str(&wrap_numbers(container(bytes)?, keeps_spelling)).ok()
 }
 
 /// Replaces each number that is not kept by an object with its [`SPELLING`].
 pub(crate) fn wrap_numbers(json: &str, is_kept: fn(&str) -> bool) -> Cow<'_, str> {
     let mut changed = String::new();
     let mut copied = 0;
-    let mut at = 0;
-    while let Some(rest @ [first, ..]) = json.as_bytes().get(at..) {
-        if !matches!(first, b'-' | b'0'..=b'9') {
-            at += if *first == b'"' { string_len(rest) } else { 1 };
-            continue;
-        }
-        let len = rest
-            .iter()
-            .take_while(|byte| matches!(byte, b'-' | b'+' | b'.' | b'e' | b'E' | b'0'..=b'9'))
-            .count();
-        let number = &json[at..at + len];
-        if !is_kept(number) {
-            changed.extend([&json[copied..at], "{\"", SPELLING, "\":\"", number, "\"}"]);
-            copied = at + len;
-        }
-        at += len;
+    for (at, number) in numbers(json).filter(|(_, number)| !is_kept(number)) {
+        changed.extend([&json[copied..at], "{\"", SPELLING, "\":\"", number, "\"}"]);
+        copied = at + number.len();
     }
     if copied > 0 { (changed + &json[copied..]).into() } else { json.into() }
 }
 
-/// Returns true for a number that a parser is sure to write as it is. A float has 15 exact digits.
-fn is_kept(number: &str) -> bool {
-    if !number.contains(['.', 'e', 'E']) {
-        return number.len() <= 18 && number != "-0";
-    }
-    number.len() <= 15 && !number.contains(['e', 'E']) && !number.ends_with('0') && !number.contains(".0000")
+/// Returns true for a number that a [`Value`] writes as it is.
+pub(crate) fn keeps_spelling(number: &str) -> bool {
+    // Integers of 64 bits can be written in only one way, except `-0`.
+    (number.parse::<i64>().is_ok() || number.parse::<u64>().is_ok()) && number != "-0"
+        || serde_json::from_str(number).is_ok_and(|value: Value| value.to_string().as_str() == number)
 }
 
 /// Returns true for the characters next to which JSON can have white space.

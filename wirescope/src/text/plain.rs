@@ -71,10 +71,7 @@ pub(crate) fn write_plain(text: &str, out: &mut impl io::Write) -> io::Result<()
     if is_printable(text) {
         return out.write_all(text.as_bytes());
     }
-    split(text, is_plain, |plain, odd| {
-        out.write_all(plain.as_bytes())?;
-        odd.map_or(Ok(()), |odd| write!(out, "{}", odd.escape_debug()))
-    })
+    write!(out, "{}", Plain(text))
 }
 
 /// Truncates text that has more than `width` characters.

@@ -1,6 +1,6 @@
 //! Times of captured packets.
 
-use bridge_codec::Timestamp;
+use jiff::Timestamp;
 use jiff::fmt::temporal::Pieces;
 use jiff::tz::Offset;
 use std::fmt;
@@ -11,11 +11,9 @@ use std::fmt;
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct Time(pub u64);
 
-const SECOND: u64 = 1_000_000_000;
-
 /// Parses a date with an optional time as people and programs write it: ISO 8601, also with a space before the time or
-/// the offset. Returns the nanoseconds since 1970, and whether the text has an offset. Without one, it is in UTC.
-pub(crate) fn parse_instant(text: &str) -> Option<(i128, bool)> {
+/// the offset. Returns the nanoseconds since 1970, and the offset if the text has one. Without one, it is in UTC.
+pub(crate) fn parse_instant(text: &str) -> Option<(i128, Option<Offset>)> {
     // Go, Ruby and Rust print these spaces and this word.
     let mut text = text.trim().trim_end_matches(" UTC").replace(" +", "+").replace(" -", "-");
     // RFC 3339 allows any number of digits, but the library only nine.
@@ -31,7 +29,7 @@ pub(crate) fn parse_instant(text: &str) -> Option<(i128, bool)> {
     let local = pieces.date().to_datetime(pieces.time().unwrap_or_default());
     let since = local.duration_since(jiff::civil::date(1970, 1, 1).into());
     let shift = offset.unwrap_or(Offset::UTC).duration_since(Offset::UTC);
-    Some(((since - shift).as_nanos(), offset.is_some()))
+    Some(((since - shift).as_nanos(), offset))
 }
 
 impl Time {
@@ -72,8 +70,7 @@ impl Time {
 
 impl fmt::Display for Time {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let second = Timestamp::from_millis((self.0 / SECOND * 1000).cast_signed()).to_string();
-        write!(f, "{}.{:09}Z", second.trim_end_matches('Z'), self.0 % SECOND)
+        write!(f, "{:.9}", Timestamp::from_nanosecond(self.0.into()).map_err(|_| fmt::Error)?)
     }
 }
 
@@ -91,6 +88,8 @@ pub(crate) fn span(nanos: u64) -> String {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    const SECOND: u64 = 1_000_000_000;
 
     #[test]
     fn every_day_reads_back_from_its_text() {
@@ -115,7 +114,8 @@ mod tests {
             ("2026-01-31 12:00:00 UTC", 0, false),
             ("1969-12-31T23:59:59.999999999z", -noon - 1, true),
         ] {
-            assert_eq!(parse_instant(text), Some((noon + after_noon, has_offset)), "{text}");
+            let (nanos, offset) = parse_instant(text).unwrap();
+            assert_eq!((nanos, offset.is_some()), (noon + after_noon, has_offset), "{text}");
         }
         for text in
             ["", "01/02/2026", "2026-02-30", "2026-01-31 +01:00", "2026-01-31T12:00[Europe/Berlin]", "1.é"]

@@ -74,7 +74,7 @@ fn mqtt_reason(item: &Value) -> Result<Value, FieldError> {
 fn amqp_outcome(item: &Value, settings: &Settings) -> Result<Value, FieldError> {
     let fields = Fields::of(item)?;
     let condition = fields.optional("condition").and_then(Value::as_str);
-    Ok(answer(AmqpOutcome { state: fields.text("state")?, condition }.check(settings.rejected)))
+    Ok(answer(AmqpOutcome { state: fields.text("state")?, condition }.check(settings.options.amqp_rejected)))
 }
 
 fn code(item: &Value) -> Result<Value, FieldError> {

@@ -25,7 +25,7 @@ pub(super) fn time(value: &Value) -> Result<Timestamp, FieldError> {
 
 /// Parses a time with a zone, and rounds it down to milliseconds.
 pub(super) fn parse_time(text: &str) -> Option<Timestamp> {
-    let (nanos, true) = parse_instant(text)? else { return None };
+    let (nanos, Some(_)) = parse_instant(text)? else { return None };
     nanos.div_euclid(1_000_000).try_into().ok().map(Timestamp::from_millis)
 }
 

@@ -1,6 +1,7 @@
 //! Keeps the digits of numbers that a JSON value cannot store.
 
-use crate::text::json::{SPELLING, wrap_numbers};
+use crate::text::json::{SPELLING, keeps_spelling, wrap_numbers};
+use mx_codec::json::float_changes;
 use serde_json::Value;
 
 /// Parses the text of a MessageX line again if `parsed` has lost digits or has failed. Returns `None` if `parsed` stands.
@@ -9,7 +10,7 @@ pub(crate) fn parse_again(text: &[u8], parsed: Option<&Value>) -> Option<Value> 
     if parsed.is_some_and(|line| !is_mx(line) || !has_float(&line["message"])) {
         return None;
     }
-    let wrapped = wrap_numbers(str::from_utf8(text).ok()?, |number| !is_lost(number));
+    let wrapped = wrap_numbers(str::from_utf8(text).ok()?, is_kept);
     if wrapped.len() == text.len() {
         return None;
     }
@@ -36,12 +37,7 @@ fn has_float(value: &Value) -> bool {
     }
 }
 
-/// Returns true if parsing changes the digits of a number, or gives an integer an exponent.
-fn is_lost(number: &str) -> bool {
-    let digits = |text: &str| {
-        let significand = text.split(['e', 'E']).next().unwrap_or_default();
-        significand.replace(['-', '.'], "").trim_matches('0').to_owned()
-    };
-    let Ok(parsed) = serde_json::from_str::<Value>(number) else { return true };
-    parsed.is_f64() && (!number.contains(['.', 'e', 'E']) || digits(&parsed.to_string()) != digits(number))
+/// Returns true if a [`Value`] keeps the digits of an integer, or the value of any other number.
+fn is_kept(number: &str) -> bool {
+    if number.contains(['.', 'e', 'E']) { !float_changes(number) } else { keeps_spelling(number) }
 }
