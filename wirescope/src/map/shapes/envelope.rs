@@ -37,7 +37,8 @@ pub(in super::super) fn headers(fields: Fields<'_>, name: &str) -> Result<Header
 
 /// Reads headers from a list of names and values.
 pub(in super::super) fn header_list(value: &Value) -> Result<Headers, FieldError> {
-    items(value)?.iter().map(|item| pair(item, header)).collect()
+    let read = |(index, item)| pair(item, header).map_err(|error| error.within(&format!("[{index}]")));
+    items(value)?.iter().enumerate().map(read).collect()
 }
 
 fn header(value: &Value) -> Result<HeaderValue, FieldError> {
