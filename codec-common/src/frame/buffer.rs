@@ -84,6 +84,11 @@ impl Buffer {
         self.memory.get_mut(self.filled..).and_then(|free| free.get_mut(..len)).unwrap_or_default()
     }
 
+    /// Returns the longest space that needs no new memory.
+    pub(super) const fn room(&self) -> usize {
+        self.memory.len().wrapping_sub(if self.head >= self.len() { self.len() } else { self.filled })
+    }
+
     /// Adds the first `len` bytes of the space, limited to the size of the memory.
     #[inline]
     pub(super) fn fill(&mut self, len: usize) {

@@ -425,3 +425,46 @@ fn debug_shows_only_lengths() {
     let text = alloc::format!("{:?}", decoder.frames(b"secret"));
     assert!(text.starts_with("Frames { chunk: 6, decoder: FrameDecoder { offset: 0, buffered: 0"), "{text}");
 }
+
+/// Reads frames as a session does. Returns the number of reads, and the largest memory.
+fn read_as_a_session(lens: &[usize], mut arrived: impl FnMut() -> usize) -> (usize, usize) {
+    let stream: Vec<u8> = lens.iter().flat_map(|len| frame(&vec![7; *len])).collect();
+    let mut decoder = FrameDecoder::<Test>::default();
+    decoder.expect(1 << 20);
+    let (mut rest, mut reads, mut memory) = (&stream[..], 0, 0);
+    while !rest.is_empty() {
+        let before = decoder.buffer.capacity();
+        let space = crate::session::space(&mut decoder);
+        let offered = space.len();
+        let len = offered.min(rest.len()).min(arrived());
+        space[..len].copy_from_slice(rest.split_off(..len).unwrap());
+        decoder.advance(len);
+        assert!(offered <= 256 << 10 || decoder.buffer.capacity() == before, "a long read has allocated");
+        reads += 1;
+        memory = memory.max(decoder.buffer.capacity());
+        while decoder.next().unwrap().is_some() {}
+    }
+    assert_eq!(decoder.finish(), Ok(()));
+    (reads, memory)
+}
+
+#[test]
+fn a_session_reads_a_long_frame_at_once_if_it_has_the_memory() {
+    if !crate::IS_MICROCONTROLLER {
+        let (reads, memory) = read_as_a_session(&[1 << 20; 20], || usize::MAX);
+        assert!(reads <= 30 && memory <= 3 << 19, "{reads} reads, {memory} bytes");
+    }
+}
+
+proptest! {
+    #![proptest_config(ProptestConfig::with_cases(32))]
+
+    #[test]
+    fn no_lengths_or_packets_make_a_long_read_allocate(
+        lens in collection::vec(0..1usize << 20, 2..8),
+        packets in collection::vec(10_000..1usize << 20, 1..8),
+    ) {
+        let mut packets = packets.into_iter().cycle();
+        read_as_a_session(&lens, || packets.next().unwrap());
+    }
+}
