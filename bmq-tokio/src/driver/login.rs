@@ -10,6 +10,7 @@ use tokio::io::{AsyncRead, AsyncReadExt, AsyncWrite, AsyncWriteExt};
 use tokio::time::{Instant, timeout};
 
 use super::transport::{lost, not_at_end};
+use crate::error::catch_panic;
 use crate::{Credentials, Error, Options};
 
 /// The most bytes that a session gets at once during a login. They fit into the receive buffer of any session.
@@ -28,12 +29,13 @@ pub(super) struct Fresh<S> {
 }
 
 impl<S: AsyncRead + AsyncWrite> Fresh<S> {
-    /// Gets credentials and a connection.
-    pub(super) async fn connect(
-        stream: impl Future<Output = io::Result<S>>,
+    /// Gets credentials and a connection. A panic only fails the attempt: tokio panics if it has no thread to look a name up.
+    pub(super) async fn connect<F: Future<Output = io::Result<S>>>(
+        open: impl FnOnce() -> F,
         options: &Options,
     ) -> Result<Self, Error> {
         let connecting = async {
+            let stream = open();
             let credentials = match &options.credentials {
                 Some(get) => Some(get().await?),
                 None => None,
@@ -41,7 +43,8 @@ impl<S: AsyncRead + AsyncWrite> Fresh<S> {
             let stream = Box::pin(stream.await?);
             Ok(Self { stream, credentials, login: Vec::new(), opened_at: Instant::now() })
         };
-        in_time("connecting", connecting, options.connect_timeout).await
+        in_time("connecting", async { catch_panic("connecting", connecting).await? }, options.connect_timeout)
+            .await
     }
 
     /// Logs in, and returns the host name of the node.

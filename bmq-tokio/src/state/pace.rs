@@ -15,8 +15,7 @@ use tokio::time::Instant;
 const PAUSE: Duration = Duration::from_millis(1);
 
 pub(crate) struct Pace {
-    /// False on a runtime of the application. Yielding does the same there, and a paused clock would show the pauses.
-    has_own_thread: bool,
+    is_on: bool,
     promised_turn: Option<Instant>,
     holds_reads: bool,
     /// True if the last post was the only message in flight.
@@ -24,8 +23,8 @@ pub(crate) struct Pace {
 }
 
 impl Pace {
-    pub(super) const fn new(has_own_thread: bool) -> Self {
-        Self { has_own_thread, promised_turn: None, holds_reads: false, was_alone: true }
+    pub(super) const fn new(is_on: bool) -> Self {
+        Self { is_on, promised_turn: None, holds_reads: false, was_alone: true }
     }
 
     pub(crate) fn start_turn(&mut self, now: Instant) {
@@ -38,7 +37,7 @@ impl Pace {
     pub(crate) fn took_bytes(&mut self, has_any: bool, now: Instant) {
         if self.holds_reads {
             self.promised_turn.get_or_insert(now + PAUSE);
-        } else if has_any && self.has_own_thread {
+        } else if has_any && self.is_on {
             self.promised_turn = Some(now + PAUSE);
         }
     }
@@ -54,7 +53,7 @@ impl Pace {
     }
 
     pub(super) const fn hold_reads(&mut self) {
-        self.holds_reads = self.has_own_thread;
+        self.holds_reads = self.is_on;
     }
 
     pub(crate) const fn resume_reads(&mut self) {

@@ -1,9 +1,9 @@
 //! `Error::Stalled` at the edges of a subscription's limit.
 
-use bmq_tokio::{Consumer, Error, Options, Producer, Subscription};
+use bmq_tokio::{Consumer, Error, MessageGuid, Options, Producer, Subscription};
 use tokio::time::timeout;
 
-use crate::scripted::{A, SECOND, Scripted};
+use crate::scripted::{A, Fault, SECOND, Scripted};
 use crate::soon;
 
 fn limit(max_unconfirmed_messages: i64) -> [Subscription; 1] {
@@ -97,4 +97,69 @@ async fn a_drop_after_a_configure_counts_towards_the_new_limit() {
     consumer.configure(&limit(1)).await.unwrap();
     drop_messages(&producer, &mut consumer, 1).await;
     assert_eq!(confirm_30_more(&producer, &mut consumer).await, (0, vec![2]));
+}
+
+/// Opens a queue with 30 messages that are unreadable as long as the broker has its fault.
+async fn with_damage(limit: &[Subscription]) -> (Scripted, Producer, Consumer) {
+    let broker = Scripted::default();
+    broker.fail(A, Fault::Damages);
+    (0..30).for_each(|_| broker.store(A, b"damaged"));
+    let (producer, consumer) =
+        broker.connect(Options::new()).await.unwrap().open_with(A, limit).await.unwrap();
+    (broker, producer, consumer)
+}
+
+async fn unreadable(consumer: &mut Consumer) -> MessageGuid {
+    match soon(consumer.receive()).await {
+        Err(Error::Unreadable(guid, _)) => guid,
+        other => panic!("{other:?}"),
+    }
+}
+
+#[tokio::test(start_paused = true)]
+async fn unreadable_messages_fill_the_limit_until_they_are_discarded() {
+    let bytes = Subscription { max_unconfirmed_bytes: 1, ..limit(1)[0].clone() };
+    for (limit, count) in [(limit(10), 10), ([bytes], 1)] {
+        let (broker, producer, mut consumer) = with_damage(&limit).await;
+        for round in 0..2 {
+            let mut guids = Vec::new();
+            for _ in 0..count {
+                guids.push(unreadable(&mut consumer).await);
+            }
+            assert!(matches!(soon(consumer.receive()).await, Err(Error::Stalled(found)) if found == count));
+            if round == 1 {
+                broker.fail(A, Fault::None);
+            }
+            guids.into_iter().for_each(|guid| consumer.discard(guid));
+        }
+        assert_eq!(confirm_30_more(&producer, &mut consumer).await, (60 - 2 * count as usize, vec![]));
+    }
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_discard_withdraws_an_error_that_no_receive_has_returned() {
+    let (broker, producer, mut consumer) = with_damage(&limit(1)).await;
+    // The drop of this clone counts the message.
+    let guid = unreadable(&mut consumer.clone()).await;
+    broker.fail(A, Fault::None);
+    consumer.discard(guid);
+    assert_eq!(confirm_30_more(&producer, &mut consumer).await, (59, vec![]));
+}
+
+#[tokio::test(start_paused = true)]
+async fn an_unreadable_message_counts_when_its_clone_is_dropped() {
+    let (_broker, _producer, mut consumer) = with_damage(&limit(1)).await;
+    unreadable(&mut consumer.clone()).await;
+    assert!(matches!(soon(consumer.receive()).await, Err(Error::Stalled(1))));
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_prompt_discard_gives_no_clone_the_error() {
+    let (_broker, _producer, mut consumer) = with_damage(&limit(1)).await;
+    let mut clone = consumer.clone();
+    for _ in 0..30 {
+        let guid = unreadable(&mut consumer).await;
+        assert!(timeout(SECOND, clone.receive()).await.is_err());
+        consumer.discard(guid);
+    }
 }

@@ -191,6 +191,15 @@ async fn an_unreadable_message_does_not_end_the_pool() {
     assert!(end.last_error.contains("cannot read message"), "{}", end.last_error);
 }
 
+#[tokio::test]
+async fn the_pool_fails_if_unreadable_messages_fill_the_limit() {
+    let broker = Scripted::default();
+    broker.fail(A, Fault::Damages);
+    add_jobs(&broker, 0..1100).await;
+    let pool = Pool::start(&broker.listen(0).await);
+    assert_drains_and_fails(&broker, pool, "Stalled(").await;
+}
+
 // The remaining tests need their own client, so they call `supervise`, whose result `main` returns.
 
 #[tokio::test(start_paused = true)]
