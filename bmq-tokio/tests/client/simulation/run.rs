@@ -120,8 +120,8 @@ pub async fn play(plan: &Plan) -> Record {
     broker.change(|state| state.is_eventual = plan.is_eventual);
     let world = World { start: Instant::now(), broker, record: Arc::default(), network: Arc::default() };
     let dialler = world.clone();
-    let client =
-        crate::here(plan.options.build()).connect_with(move || dialler.clone().dial()).await.unwrap();
+    let options = crate::here(plan.options.build()).paced(plan.is_paced);
+    let client = options.connect_with(move || dialler.clone().dial()).await.unwrap();
     world.network.lock().unwrap().client = Some(client.state());
     let (first, consumer) = client.open(URIS[0]).await.unwrap();
     let mut producers = vec![first];
