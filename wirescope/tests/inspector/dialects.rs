@@ -2,13 +2,13 @@
 
 use crate::library::lines_with;
 use crate::program::run;
-use bmq_codec::compression::{Deflater, Inflater};
-use bmq_codec::{Body, Event, NewProperty, NewPush, NewPut, PropertyValue, PushBuilder, PutBuilder};
+use bmq_codec::compression::Deflater;
+use bmq_codec::{NewProperty, NewPush, NewPut, PropertyValue, PushBuilder, PutBuilder, SchemaId};
 use codec_testkit::fixtures::{read_testdata, testdata};
 use proptest::prelude::*;
 use serde_json::{Value, json};
 use wirescope::Dialect::{self, NodeSdk, Official};
-use wirescope::protocol::{Protocol, bmq};
+use wirescope::protocol::Protocol;
 use wirescope::{Encoder, Line, Options, Stream, Strictness};
 
 type Texts = [(&'static str, &'static str); 2];
@@ -132,16 +132,45 @@ fn the_commands_show_what_the_real_sdk_wrote() {
 }
 
 #[test]
-fn the_library_reads_a_put_by_its_crc() {
-    for (dialect, texts) in [(NodeSdk, LENGTHS), (Official, OFFSETS)] {
-        let event = put_event(&[(dialect, texts)]);
-        let body = Event::decode(&event).unwrap().body_with(Strictness::Lenient);
-        let Ok(Body::Put(mut puts)) = body else { panic!() };
-        let mut inflater = Inflater::new();
-        let put = puts.next().unwrap().unwrap();
-        let reading = bmq::dialect::read(&put, None, &mut inflater, 0, &mut |_| {}).unwrap();
-        let read = reading.contents.properties.unwrap().iter().map(|one| (one.name(), one.raw()));
-        assert!(read.eq(texts.map(|(name, value)| (name.as_bytes(), value.as_bytes()))), "{dialect:?}");
+fn findings_in_inflated_data_have_the_offset_of_the_compressed_data() {
+    // A BOOL of 2, and padding bytes that differ.
+    let mut payload = vec![0x1B, 0, 0, 4, 0, 1, 0x04, 0, 0, 1, 0, 1, b'k', 2, 3, 2];
+    payload.resize(2048, b'p');
+    let mut event = PushBuilder::new(Vec::new());
+    let push = NewPush { payload: &payload, ..NewPush::default() };
+    event.push_compressed(&push, &mut Deflater::default()).unwrap();
+    let mut bytes = event.into_buffer();
+    // MESSAGE_PROPERTIES.
+    bytes[8] |= 0x20;
+    let line = line(&bytes, &Options::default());
+    let found =
+        line.json["findings"].as_array().unwrap().iter().map(|one| json!([one["reason"], one["offset"]]));
+    assert_eq!(found.collect::<Value>(), json!([["padding", 40], ["bad_bool", 40]]));
+}
+
+/// Writes a PUT in a dialect, optionally with the CRC of the other one, and returns the dialect that is found.
+fn found_dialect(put: &NewPut<'_>, written_in: Dialect, other_crc: bool) -> Value {
+    let mut event = PutBuilder::new(Vec::new());
+    event.set_dialect(written_in);
+    event.push(put).unwrap();
+    let mut bytes = event.into_buffer();
+    if other_crc {
+        let end = bytes.len() - usize::from(bytes[bytes.len() - 1]);
+        let crc = bmq_codec::crc32c(&bytes[44..end]);
+        bytes[36..40].copy_from_slice(&crc.to_be_bytes());
+    }
+    line(&bytes, &Options::default()).json["message"]["messages"][0]["dialect"].clone()
+}
+
+#[test]
+fn the_layout_of_properties_is_stronger_evidence_than_the_crc() {
+    let properties = properties(CLEAR);
+    let put = NewPut { properties: &properties, payload: b"hello", ..NewPut::default() };
+    assert_eq!(found_dialect(&put, NodeSdk, true), "node-sdk");
+    // Without properties, and in the old style, the dialects differ only in the CRC.
+    for put in [put, NewPut { properties: &[], ..put }, NewPut { schema_id: SchemaId(0), ..put }] {
+        assert_eq!(found_dialect(&put, NodeSdk, false), "node-sdk");
+        assert_eq!(found_dialect(&put, Official, false), "official");
     }
 }
 
