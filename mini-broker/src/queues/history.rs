@@ -6,7 +6,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use super::{MAX_BYTES, Queues, Refused, size};
+use super::{MAX_BYTES, Queue, Queues, Refused, size};
 use crate::message::Message;
 use crate::routing::{App, Stored};
 
@@ -14,7 +14,7 @@ use crate::routing::{App, Stored};
 #[derive(Default)]
 pub(super) struct History {
     entries: BTreeMap<u64, Entry>,
-    /// The messages that all applications have confirmed. Only these can make room.
+    /// The messages that all applications had confirmed, before any later one came. Only these can make room.
     confirmed: BTreeSet<u64>,
 }
 
@@ -42,14 +42,15 @@ impl History {
         self.entries.insert(number, Entry { message, holders });
     }
 
-    /// Returns the bytes that another application adds to the count.
-    pub(super) fn bytes_to_replay(&self) -> usize {
-        self.entries.values().filter(|entry| entry.holders > 0).map(|entry| size(&entry.message)).sum()
+    /// Returns the bytes that another application adds to the count: for confirmed messages, or for the others.
+    pub(super) fn bytes_to_replay(&self, is_confirmed: bool) -> usize {
+        let copied = self.entries.iter().filter(|(_, entry)| entry.holders > 0);
+        let chosen = copied.filter(|(number, _)| self.confirmed.contains(number) == is_confirmed);
+        chosen.map(|(_, entry)| size(&entry.message)).sum()
     }
 
     /// Returns a new application with all messages.
     pub(super) fn replay(&mut self) -> App {
-        self.confirmed.clear();
         let mut app = App::default();
         for (number, entry) in &mut self.entries {
             entry.holders += 1;
@@ -57,11 +58,21 @@ impl History {
         }
         app
     }
+}
 
-    /// Deletes the oldest confirmed message, and returns its size.
+impl Queue {
+    /// Deletes the oldest confirmed message, except for applications whose consumers have it. Returns the freed bytes.
     pub(super) fn drop_confirmed(&mut self) -> Option<usize> {
-        let entry = self.entries.remove(&self.confirmed.pop_first()?)?;
-        Some(size(&entry.message))
+        let number = self.history.confirmed.pop_first()?;
+        let entry = self.history.entries.get_mut(&number)?;
+        let taken =
+            self.apps.values_mut().filter_map(|app| app.take_waiting(&entry.message.id, number)).count();
+        let freed = size(&entry.message) * if entry.holders == 0 { 1 } else { taken };
+        entry.holders -= taken;
+        if entry.holders == 0 {
+            self.history.entries.remove(&number);
+        }
+        Some(freed)
     }
 }
 
@@ -87,7 +98,7 @@ impl Queues {
     pub(super) fn reserve(&mut self, bytes: usize) -> Result<(), Refused> {
         while self.bytes.saturating_add(bytes) > MAX_BYTES {
             let name = self.queues_with_confirmed.first().ok_or(Refused::Bytes)?;
-            match self.queues.get_mut(name).and_then(|queue| queue.history.drop_confirmed()) {
+            match self.queues.get_mut(name).and_then(Queue::drop_confirmed) {
                 Some(freed) => self.bytes -= freed,
                 None => _ = self.queues_with_confirmed.pop_first(),
             }
@@ -172,6 +183,39 @@ mod tests {
         assert_eq!(queues.open("q", Some("b")), Err(Refused::Bytes));
         queues.delete("other");
         assert_eq!(consume(&mut queues, "b", |_| true), [1]);
+    }
+
+    #[test]
+    fn inherited_messages_make_room_for_the_count_unless_a_consumer_has_them() {
+        let mut queues = without_application();
+        (0..MAX_MESSAGES).for_each(|id| post(&mut queues, "q", id, 0).unwrap());
+        consume(&mut queues, "a", |id| id < 3);
+        queues.open("q", Some("b")).unwrap();
+        let (sender, _receiver) = unbounded_channel();
+        let key =
+            queues.subscribe("q", "b", Capacity { priority: 0, messages: 1, bytes: usize::MAX }, sender);
+        let posted = [0, 1, 2].map(|more| post(&mut queues, "q", MAX_MESSAGES + more, 0));
+        assert_eq!(posted, [Ok(()), Ok(()), Err(Refused::Count)]);
+        queues.unsubscribe(&key);
+        assert_eq!(consume(&mut queues, "b", |_| true)[..3], [0, 3, 4]);
+        consume(&mut queues, "a", |_| true);
+        assert_eq!((queues.reserve(MAX_BYTES), queues.bytes), (Ok(()), MAX_BYTES));
+    }
+
+    #[test]
+    fn inherited_messages_make_room_for_the_bytes_of_messages_and_applications() {
+        let len = MAX_BYTES / 4;
+        let mut queues = without_application();
+        (1..=3).for_each(|id| post(&mut queues, "q", id, len).unwrap());
+        consume(&mut queues, "a", |_| true);
+        queues.open("q", Some("b")).unwrap();
+        assert_eq!(consume(&mut queues, "c", |_| false), [3]);
+        post(&mut queues, "q", 4, len).unwrap();
+        assert_eq!(post(&mut queues, "q", 5, len), Err(Refused::Bytes));
+        for app in ["a", "b", "c"] {
+            assert_eq!(consume(&mut queues, app, |_| true), [4]);
+        }
+        assert_eq!((queues.reserve(MAX_BYTES), queues.bytes), (Ok(()), MAX_BYTES));
     }
 
     #[test]
