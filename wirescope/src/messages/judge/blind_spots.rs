@@ -107,7 +107,7 @@ impl Ledger {
         &self,
         rows: &[crate::messages::show::row::ClientRow<'_>],
     ) -> Option<String> {
-        let mut holders = List::default();
+        let mut holders = Vec::new();
         for consumer in rows.iter().flat_map(|row| &row.consumers) {
             if consumer.stuck > consumer.handed_back {
                 return None;
@@ -116,70 +116,43 @@ impl Ledger {
             // BlazingMQ's heartbeats continue in a silence, so its captures show a hang.
             if consumer.recent > 0 && client.protocol != Some(Protocol::Bmq) {
                 let queue = self.clients.queues[consumer.queue].short_name().unwrap_or("a queue");
-                holders.add(&format!(
-                    "{} in {queue} on connection {}",
-                    consumer.recent,
-                    client.conn.unwrap_or(0)
-                ));
+                let conn = client.conn.unwrap_or(0);
+                holders.push(format!("{} in {queue} on connection {conn}", consumer.recent));
             }
         }
         let why = "A capture ends at its last packet, so it cannot show a hang after the traffic has stopped";
-        (holders.count > 0).then(|| {
-            format!("unconfirmed messages are too recent to count as stuck: {}. {why}", holders.text)
-        })
+        Some(format!("unconfirmed messages are too recent to count as stuck: {}. {why}", list(holders)?))
     }
 
     /// Describes the queues that accept messages and deliver none, and the connections that may be their consumers.
     fn stalled_queues(&self) -> Option<String> {
-        let mut queues = List::default();
+        let mut queues = Vec::new();
         for (id, queue) in self.clients.queues.roots().filter(|(_, queue)| queue.traffic.is_stalled()) {
-            let accepted = queue.traffic.accepted;
-            queues.add(&match queue.short_name() {
-                Some(name) => format!("{accepted} in {name}"),
-                None => format!("{accepted} in {}", self.clients.queue_label(id).unwrap_or_default()),
-            });
+            let name = queue.short_name().map(str::to_owned).or_else(|| self.clients.queue_label(id));
+            queues.push(format!("{} in {}", queue.traffic.accepted, name.unwrap_or_default()));
         }
         if self.unrouted.is_stalled() {
-            queues.add(&format!("{} in unknown queues", self.unrouted.accepted));
+            queues.push(format!("{} in unknown queues", self.unrouted.accepted));
         }
-        if queues.count == 0 {
-            return None;
-        }
-        let mut silent = List::default();
+        let queues = list(queues)?;
+        let mut silent = Vec::new();
         for client in self.clients.all.iter().filter(|one| one.is_late && one.ending.is_none()) {
             if client.published == 0 && !client.consumes && !client.is_broker && !client.is_copy {
-                silent.add(&format!(
-                    "{} ({})",
-                    client.conn.unwrap_or(0),
-                    client.address.as_deref().unwrap_or("-")
-                ));
+                let address = client.address.as_deref().unwrap_or("-");
+                silent.push(format!("{} ({address})", client.conn.unwrap_or(0)));
             }
         }
-        let silent =
-            if silent.count == 0 { String::new() } else { format!(" Silent connections: {}", silent.text) };
+        let silent = list(silent).map(|list| format!(" Silent connections: {list}")).unwrap_or_default();
         Some(format!(
-            "messages were accepted, but none of them was delivered: {}. Their consumer may be absent, slow, \
-             outside the capture, or stuck with a full window.{silent}",
-            queues.text
+            "messages were accepted, but none of them was delivered: {queues}. Their consumer may be absent, slow, \
+             outside the capture, or stuck with a full window.{silent}"
         ))
     }
 }
 
-/// The first few items of a list, as text.
-#[derive(Default)]
-struct List {
-    text: String,
-    count: usize,
-}
-
-impl List {
-    fn add(&mut self, item: &str) {
-        match self.count {
-            0 => self.text.push_str(item),
-            1..NAMED => self.text.extend([", ", item]),
-            NAMED => self.text.push_str(" and more"),
-            _ => {}
-        }
-        self.count += 1;
-    }
+/// Returns the first few items as text, if there are any.
+fn list(mut items: Vec<String>) -> Option<String> {
+    let more = if items.len() > NAMED { " and more" } else { "" };
+    items.truncate(NAMED);
+    (!items.is_empty()).then(|| items.join(", ") + more)
 }

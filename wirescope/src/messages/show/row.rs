@@ -8,6 +8,7 @@ use crate::messages::state::consumer::Consumer;
 use crate::messages::state::ids::QueueId;
 use crate::messages::state::record::{Fate, Id, Place};
 use crate::messages::{Ledger, Message};
+use crate::model::Protocol;
 use crate::pairing::seconds;
 use crate::sink::{Sink, Values};
 use crate::text::json::{compact, is_json};
@@ -103,32 +104,24 @@ impl Ledger {
         }
         sink.text("fate", message.fate().name());
         if let Some(route) = &message.content.route {
-            if let Some(exchange) = &route.exchange {
-                sink.text("exchange", exchange);
-            }
+            text("exchange", route.exchange.as_deref(), sink);
             sink.text("routingKey", &route.key);
         }
         if let Some(at) = message.producer {
             sink.object("producer");
             self.place(at, true, sink);
             let answered = message.answer.as_ref().and_then(|answer| answer.at.time);
-            if let Some((then, now)) = answered.zip(at.time) {
-                sink.value("latency", seconds(then.since(now)));
-            }
+            duration("latency", answered.zip(at.time).map(|(then, now)| then.since(now)), sink);
             sink.end();
         }
-        if let Some(answer) = &message.answer {
-            sink.text("status", &answer.status);
-        }
+        text("status", message.answer.as_ref().map(|answer| &*answer.status), sink);
         sink.list("deliveries");
         for delivery in &message.deliveries {
             sink.object("");
             self.place(delivery.at, delivery.is_seen, sink);
             app(self.clients.app(delivery), sink);
             sink.text("outcome", delivery.outcome.name());
-            if let Some(nanos) = delivery.latency() {
-                sink.value("latency", seconds(nanos));
-            }
+            duration("latency", delivery.latency(), sink);
             sink.end();
         }
         sink.end();
@@ -155,14 +148,9 @@ impl Ledger {
             return sink.text("queue", name);
         }
         sink.value("queue", Value::Null);
-        let number = queue.and_then(|queue| self.clients.queues.unmerged(queue).number);
-        if let Some(number) = &number {
-            sink.number("queueId", *number);
-        }
-        if self.is_for_page
-            && let Some(label) = queue.and_then(|queue| self.clients.queue_label(queue))
-        {
-            sink.text("queueLabel", &label);
+        number("queueId", queue.and_then(|queue| self.clients.queues.unmerged(queue).number), sink);
+        if self.is_for_page {
+            text("queueLabel", queue.and_then(|queue| self.clients.queue_label(queue)).as_deref(), sink);
         }
     }
 
@@ -177,18 +165,10 @@ impl Ledger {
 
     pub(crate) fn write_client(&self, ClientRow { client, consumers }: &ClientRow<'_>, sink: &mut dyn Sink) {
         identity(client, sink);
-        if let Some(pid) = &client.pid {
-            sink.number("pid", *pid);
-        }
-        if let Some(host) = &client.host {
-            sink.text("host", host);
-        }
-        if let Some([_, server]) = &client.ends {
-            sink.text("server", &server.to_string());
-        }
-        if let Some(protocol) = &client.protocol {
-            sink.text("protocol", protocol.name());
-        }
+        number("pid", client.pid, sink);
+        text("host", client.host.as_deref(), sink);
+        text("server", client.server().map(|server| server.to_string()).as_deref(), sink);
+        text("protocol", client.protocol.map(Protocol::name), sink);
         sink.value("isBroker", client.is_broker.into());
         sink.text("end", client.end());
         time("endTime", client.ending.and_then(|ending| ending.time), sink);
@@ -200,16 +180,12 @@ impl Ledger {
             sink.object("");
             self.queue(Some(consumer.queue), sink);
             app(consumer.app.as_deref(), sink);
-            if let Some(window) = consumer.windows.last() {
-                sink.number("window", window.messages);
-            }
+            number("window", consumer.windows.last().map(|window| window.messages), sink);
             sink.list("windows");
             for window in &consumer.windows {
                 sink.object("");
                 sink.number("messages", window.messages);
-                if let Some(bytes) = &window.bytes {
-                    sink.number("bytes", *bytes);
-                }
+                number("bytes", window.bytes, sink);
                 sink.end();
             }
             sink.end();
@@ -225,9 +201,7 @@ impl Ledger {
                 consumer.trouble().into_iter().for_each(|number| sink.number("", number));
                 sink.end();
             }
-            if let Some(nanos) = &consumer.oldest {
-                sink.value("oldestUnconfirmed", seconds(*nanos));
-            }
+            duration("oldestUnconfirmed", consumer.oldest, sink);
             if consumer.now.is_some() {
                 sink.number("mostUnconfirmed", consumer.most_unconfirmed);
                 sink.value("fullWindow", seconds(consumer.full));
@@ -261,25 +235,34 @@ impl Client {
 }
 
 fn identity(client: &Client, sink: &mut dyn Sink) {
-    if let Some(conn) = &client.conn {
-        sink.number("conn", *conn);
-    }
-    if let Some(address) = &client.address {
-        sink.text("address", address);
-    }
-    if let Some(process) = &client.process {
-        sink.text("process", process);
-    }
+    number("conn", client.conn, sink);
+    text("address", client.address.as_deref(), sink);
+    text("process", client.process.as_deref(), sink);
 }
 
 fn app(app: Option<&str>, sink: &mut dyn Sink) {
-    if let Some(app) = app.filter(|app| !app.is_empty()) {
-        sink.text("app", app);
-    }
+    text("app", app.filter(|app| !app.is_empty()), sink);
 }
 
 fn time(name: &str, time: Option<Time>, sink: &mut dyn Sink) {
-    if let Some(time) = &time {
-        sink.text(name, &time.to_string());
+    text(name, time.map(|time| time.to_string()).as_deref(), sink);
+}
+
+/// Writes a member if the input shows it, as [`number`] and [`duration`] do.
+fn text(name: &str, text: Option<&str>, sink: &mut dyn Sink) {
+    if let Some(text) = text {
+        sink.text(name, text);
+    }
+}
+
+fn number(name: &str, number: Option<u64>, sink: &mut dyn Sink) {
+    if let Some(number) = number {
+        sink.number(name, number);
+    }
+}
+
+fn duration(name: &str, nanos: Option<u64>, sink: &mut dyn Sink) {
+    if let Some(nanos) = nanos {
+        sink.value(name, seconds(nanos));
     }
 }
