@@ -6,7 +6,7 @@ use crate::messages::Ledger;
 use crate::messages::state::client::Client;
 use crate::messages::state::clients::Clients;
 use crate::messages::state::ids::{ConsumerId, QueueId};
-use crate::messages::state::record::{Message, NEAR};
+use crate::messages::state::record::{Fate, Message, NEAR};
 use crate::model::{Period, Protocol};
 use crate::time::Time;
 use std::collections::HashMap;
@@ -14,8 +14,7 @@ use std::collections::HashMap;
 /// The deliveries that the input may lack.
 #[derive(Default)]
 pub(crate) struct Blind {
-    /// Those to the known applications of each queue.
-    by_queue: HashMap<QueueId, Vec<(Box<str>, Unseen)>>,
+    by_queue: HashMap<QueueId, Audience>,
     /// Those to consumers whose queue is unknown.
     pub(crate) unplaced: HashMap<Protocol, Unseen>,
     /// Those to any consumer.
@@ -32,6 +31,26 @@ pub(crate) struct Blind {
     skew: u64,
 }
 
+/// The applications of a queue.
+#[derive(Default)]
+pub(crate) struct Audience {
+    /// Those whose names are unknown share one with an empty name.
+    pub(crate) apps: Vec<Application>,
+    /// The number of applications that one message shows at most.
+    pub(crate) count: usize,
+}
+
+#[derive(Default)]
+pub(crate) struct Application {
+    pub(crate) name: Box<str>,
+    pub(crate) unseen: Unseen,
+    /// In a fan-out queue, the time of the newest message that it was seen to get, and to confirm.
+    pub(crate) newest: Option<Time>,
+    pub(crate) newest_confirmed: Option<Time>,
+    /// True if it is known to get only some of the messages.
+    pub(crate) is_selective: bool,
+}
+
 /// The times at which the input does not show some consumers.
 #[derive(Clone, Copy, Default)]
 pub(crate) struct Unseen {
@@ -41,8 +60,6 @@ pub(crate) struct Unseen {
     /// The last time before their captures began, and the time at which these ended.
     before_start: Option<Time>,
     end: Option<Time>,
-    /// In a fan-out queue, the time of the newest message that they were seen to get.
-    pub(crate) newest: Option<Time>,
 }
 
 impl Blind {
@@ -54,7 +71,7 @@ impl Blind {
         let gap = client.lacks_until(ServerToClient).min(Some(closed));
         let double_gap = gap.min(client.lacks_until(ClientToServer).max(client.unplaced_until));
         let before_start = client.late_start().map(|start| Time(start.0.saturating_sub(1)));
-        let unseen = Unseen { gap, double_gap, before_start, end, newest: None };
+        let unseen = Unseen { gap, double_gap, before_start, end };
         if let Some(protocol) = client.protocol {
             self.all.entry(protocol).or_default().add(unseen);
             if !is_placed {
@@ -64,9 +81,18 @@ impl Blind {
         unseen
     }
 
-    pub(crate) fn apps(&self, message: &Message) -> impl Iterator<Item = &(Box<str>, Unseen)> {
-        let queue = message.queue.map(|queue| self.roots.get(&queue).copied().unwrap_or(queue));
-        queue.and_then(|queue| self.by_queue.get(&queue)).into_iter().flatten()
+    pub(crate) fn audience(&self, message: &Message) -> &Audience {
+        static NOBODY: Audience = Audience { apps: Vec::new(), count: 0 };
+        self.root(message).and_then(|queue| self.by_queue.get(&queue)).unwrap_or(&NOBODY)
+    }
+
+    pub(crate) fn audience_mut(&mut self, message: &Message) -> Option<&mut Audience> {
+        let queue = self.root(message)?;
+        self.by_queue.get_mut(&queue)
+    }
+
+    fn root(&self, message: &Message) -> Option<QueueId> {
+        message.queue.map(|queue| self.roots.get(&queue).copied().unwrap_or(queue))
     }
 
     /// Checks that the input shows some consumers from the PUT of a message on.
@@ -98,7 +124,6 @@ impl Blind {
 
 impl Unseen {
     pub(crate) fn add(&mut self, other: Self) {
-        self.newest = self.newest.max(other.newest);
         self.gap = self.gap.max(other.gap);
         self.double_gap = self.double_gap.max(other.double_gap);
         self.before_start = self.before_start.max(other.before_start);
@@ -133,7 +158,7 @@ impl Ledger {
         let mut newest = HashMap::new();
         for message in messages {
             for one in message.deliveries.iter().filter(|_| message.is_fan_out) {
-                let time = newest.entry(one.consumer).or_insert(None);
+                let time = newest.entry((one.consumer, one.outcome == Fate::Confirmed)).or_insert(None);
                 *time = message.time.max(*time);
             }
             let delivered = message.deliveries.first().and_then(|one| one.at.time);
@@ -145,15 +170,18 @@ impl Ledger {
         for (id, consumer) in ConsumerId::all(&self.clients.consumers) {
             let is_placed = self.queue_name(Some(consumer.queue)).is_some();
             let client = &self.clients.all[consumer.client];
-            let newest = newest.get(&Some(id)).copied().flatten();
-            let unseen = Unseen { newest, ..blind.add(client, is_placed, client.coverage.until()) };
+            let unseen = blind.add(client, is_placed, client.coverage.until());
             // The broker may have refused the application. Without its answer, the name says nothing about the queue.
-            let app = consumer.app.as_deref().filter(|_| consumer.is_granted).unwrap_or_default();
-            let apps = blind.by_queue.entry(self.clients.queues.root(consumer.queue)).or_default();
-            match apps.iter().position(|(known, _)| **known == *app).or((apps.len() >= NEAR).then_some(0)) {
-                Some(at) => apps[at].1.add(unseen),
-                None => apps.push((app.into(), unseen)),
-            }
+            let name = consumer.app.as_deref().filter(|_| consumer.is_granted).unwrap_or_default();
+            let apps = &mut blind.by_queue.entry(self.clients.queues.root(consumer.queue)).or_default().apps;
+            let known = apps.iter().position(|app| *app.name == *name).or((apps.len() >= NEAR).then_some(0));
+            let at = known.unwrap_or(apps.len());
+            apps.extend(known.is_none().then(|| Application { name: name.into(), ..Application::default() }));
+            let newest = |is_confirmed| newest.get(&(Some(id), is_confirmed)).copied().flatten();
+            let app = &mut apps[at];
+            app.unseen.add(unseen);
+            app.newest_confirmed = app.newest_confirmed.max(newest(true));
+            app.newest = app.newest.max(newest(false)).max(newest(true));
         }
         // A missing request may have opened any queue.
         for client in

@@ -45,9 +45,9 @@ impl Ledger {
             // Other brokers get only copies.
             message.producer.is_some() || message.answer.is_some() || !message.deliveries.is_empty()
         });
-        let blind = self.blind(&messages);
-        messages.iter_mut().for_each(|message| message.fate = self.fate(message, &blind));
         sort(&mut messages);
+        let mut blind = self.blind(&messages);
+        self.decide(&mut messages, &mut blind);
         (messages, blind)
     }
 

@@ -14,6 +14,7 @@ pub(crate) enum Doubt {
     EqualContents,
     MixedDump,
     Doubled,
+    PassedOver,
     Limit,
 }
 
@@ -23,7 +24,7 @@ pub(crate) fn need(has_evidence: bool, doubt: Doubt) -> Result<(), Doubt> {
 }
 
 /// For each doubt in order: what the input lacks, and how to get it.
-const TEXTS: [&str; 9] = [
+const TEXTS: [&str; 10] = [
     "no answer to the producer and no delivery \
      (unless the broker has stalled, capture both directions, and ask for ACKs)",
     "missing bytes that may be a delivery or a settlement (capture both directions, with `tcpdump -s 0 -B 65536`)",
@@ -35,6 +36,8 @@ const TEXTS: [&str; 9] = [
     "the same contents as another MessageX message (capture the bindings, and start with empty queues)",
     "connections that the dump does not tell apart (capture with tcpdump)",
     "a connection that the input has twice (capture only on the broker's host)",
+    "an application that gets only some messages, because of an expression or an expiry \
+     (see the `subscriptions` of its domain and its consumers)",
     "an early row because of the limit on memory (--max-memory)",
 ];
 
