@@ -22,6 +22,7 @@ pub use save::Saver;
 use serde_json::{Map, Value};
 use sorted::Sorted;
 use wirescope::pairing::Pairing;
+use wirescope::protocol::Protocol;
 use wirescope::{Line, Note, NoteKind, Options, Session, spans};
 
 /// The number of bytes to read before complete messages are collected.
@@ -258,11 +259,11 @@ impl Capture {
     /// Returns an error if the frame does not exist.
     pub fn explain(&self, index: usize) -> Result<String, Failure> {
         let bytes = self.bytes(index)?;
-        match self.frames.protocol(index) {
-            Some(protocol) => {
-                let line = self.object(index)?;
-                Ok(explained(spans::explain_line(protocol, &line, bytes, &self.options)))
-            }
+        let line = self.object(index)?;
+        // Only its line names the protocol of a frame whose end is missing.
+        let truncated = || line.get("partial").and(Protocol::from_name(line.get("protocol")?.as_str()?));
+        match self.frames.protocol(index).or_else(truncated) {
+            Some(protocol) => Ok(explained(spans::explain_line(protocol, &line, bytes, &self.options))),
             None => Ok(r#"{"fields":[]}"#.to_owned()),
         }
     }

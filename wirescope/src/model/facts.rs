@@ -17,6 +17,8 @@ pub(crate) struct Facts {
     pub(crate) length: u64,
     /// True for bytes that are not a whole frame.
     pub(crate) is_unframed: bool,
+    /// Fila: the layout of the stream of such bytes, if it is known.
+    pub(crate) layout: Option<&'static crate::Layout>,
     /// The name of the type, or its number. Empty if it cannot be read.
     pub(crate) kind: Cow<'static, str>,
     /// False if the message is malformed or continues in another frame.

@@ -2,8 +2,8 @@
 
 use super::secrets::{Secrets, redacted};
 use super::spans::Structure;
-use super::{Buffers, FrameReader, Protocol};
-use crate::model::{Facts, Fault, Origin};
+use super::{Buffers, FrameReader, Protocol, truncated};
+use crate::model::{Facts, Origin};
 use crate::sink::{Sink, Values};
 use crate::{Layout, Line, Options};
 use serde_json::{Map, Value};
@@ -61,10 +61,16 @@ impl ReadFrame<'_> {
         time.iter().for_each(|time| sink.text("time", &time.to_string()));
         sink.text("protocol", self.protocol.name());
         self.decoded.iter().for_each(|decoded| decoded.write(sink));
-        if self.protocol == Protocol::Bmq && error.as_ref().is_some_and(Fault::is_truncation) {
-            super::bmq::partial(self.bytes, self.options)
-                .into_iter()
-                .for_each(|start| sink.value("partial", start));
+        if let Some(error) = error.as_ref().filter(|error| error.is_truncation()) {
+            let layout = self.facts.layout.unwrap_or(Layout::DEPLOYED);
+            if self.protocol == Protocol::Fila && layout != Layout::SPECIFIED {
+                sink.text("layout", layout.name());
+            }
+            let shown =
+                self.secrets().shown_start(Structure::start(layout, self.facts.offset, &error.reason));
+            if let Some(partial) = truncated::partial(self.protocol, self.bytes, shown, self.options) {
+                sink.value("partial", partial);
+            }
         }
         if !findings.is_empty() {
             sink.list("findings");

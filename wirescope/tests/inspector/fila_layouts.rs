@@ -87,6 +87,15 @@ fn detects_the_layout_from_the_first_message_that_fits_only_one() {
 }
 
 #[test]
+fn assumes_the_deployed_layout_but_a_stored_line_keeps_its_meaning() {
+    let empty = frame(&deployed::AckResult { results: [fila_codec::ErrorCode::Ok; 0][..].into() }, 2);
+    let lines = read(&empty, &Options::default());
+    assert_eq!([all(&lines, "type"), all(&lines, "layout")], [["AckResult"], ["deployed"]]);
+    let stored = serde_json::json!({"protocol": "fila", "type": "Ack", "opcode": "0x17", "request_id": 2, "message": {"items": []}});
+    assert_eq!(Encoder::new().encode(stored.as_object().unwrap()).unwrap(), empty);
+}
+
+#[test]
 fn a_client_with_the_specified_handshake_continues_in_the_layout_of_its_server() {
     let capture = codec_testkit::fixtures::read_testdata("fila/own-client.pcapng");
     let lines: Vec<_> = wirescope::dissect(&capture, &Options::default())

@@ -302,7 +302,7 @@ fn the_fields_cover_all_bytes_of_a_frame() {
     }
     for (name, frame, vector) in with_bytes("good.jsonl", "frame") {
         let mut leaves = Leaves::default();
-        inspect(Protocol::Fila, &frame, &Options::default(), &mut leaves).unwrap();
+        inspect(Protocol::Fila, &frame, &options(&vector, false), &mut leaves).unwrap();
         let trailing = vector["trailing"].as_str().map_or(0, |hex| hex.len() / 2);
         let end = leaves.0.iter().map(|span| span.end).max().unwrap();
         assert!(end <= frame.len() - trailing, "{name}");

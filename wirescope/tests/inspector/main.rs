@@ -49,5 +49,6 @@ mod status;
 mod terminal;
 mod texts;
 mod translated;
+mod truncated;
 mod truth;
 mod views;

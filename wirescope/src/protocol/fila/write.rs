@@ -103,12 +103,19 @@ pub(super) fn message<'b>(
 }
 
 /// Writes the fields of a message as the member `message` of a line.
-struct Writer<'w> {
+pub(crate) struct Writer<'w> {
     json: &'w mut dyn Sink,
     body: &'w [u8],
     style: Style,
     /// The offset in the frame at which the last group ended.
     end: usize,
+}
+
+impl<'w> Writer<'w> {
+    /// Creates a writer for the fields of any protocol. It shows no secrets.
+    pub(crate) fn new(json: &'w mut dyn Sink) -> Self {
+        Self { json, body: &[], style: Style { secrets: false, names: true }, end: 0 }
+    }
 }
 
 impl Visitor for Writer<'_> {
@@ -123,7 +130,7 @@ impl Visitor for Writer<'_> {
             Field::Unsigned(number) => json.number(name, number),
             Field::Signed(number) | Field::Named(number, _) => json.signed(name, number),
             Field::Bytes(bytes) => json.bytes(name, bytes),
-            Field::Text(bytes) => json.text(name, text(bytes)),
+            Field::Text(bytes) => json.text_or_hex(name, bytes),
             Field::Float(number) if number.is_finite() => json.value(name, number.into()),
             Field::Float(number) => json.bytes(name, &number.to_be_bytes()),
             Field::Bool(value) => json.value(name, value.into()),

@@ -1,0 +1,157 @@
+//! The fields of frames whose end a log or a capture lacks.
+
+use crate::program::run;
+use serde_json::{Value, json};
+use wirescope::generate::{Generator, Wanted};
+use wirescope::protocol::Protocol;
+use wirescope::spans::Span;
+use wirescope::{Encoder, Layout, Line, Options, Stream};
+
+/// Returns the last line of a stream.
+fn last(protocol: Protocol, bytes: &[u8], options: &Options) -> Line {
+    let mut lines = Vec::new();
+    let mut stream = Stream::new(protocol, options);
+    stream.feed(bytes, &mut |line| lines.push(line));
+    stream.finish(&mut |line| lines.push(line));
+    lines.pop().unwrap()
+}
+
+fn encode(line: &Value) -> Vec<u8> {
+    Encoder::new().encode(line.as_object().unwrap()).unwrap()
+}
+
+/// Returns the first 256 bytes of a frame as BlazingMQ logs them.
+fn logged(frame: &[u8]) -> String {
+    let word = |bytes: &[u8]| wirescope::hex::encode(bytes).to_uppercase();
+    let row = |(at, bytes): (usize, &[u8])| {
+        format!(
+            "{:6}:   {}     |................|\n",
+            16 * at,
+            bytes.chunks(4).map(word).collect::<Vec<_>>().join(" ")
+        )
+    };
+    let rows: String = frame[..256].chunks(16).enumerate().map(row).collect();
+    format!("{rows}\t+ {} more bytes. ({} total)\n", frame.len() - 256, frame.len())
+}
+
+fn put(payload_lens: &[usize]) -> Vec<u8> {
+    let properties = json!([{"name": "region", "type": "STRING", "value": "eu"}]);
+    let message = |len: &usize| json!({"queueId": 7, "guid": "40".repeat(16), "properties": properties, "payload": "61".repeat(*len)});
+    let messages: Vec<_> = payload_lens.iter().map(message).collect();
+    encode(&json!({"protocol": "bmq", "type": "PUT", "message": {"messages": messages}}))
+}
+
+fn enqueue(count: usize, len: usize) -> Vec<u8> {
+    let messages =
+        vec![json!({"queue": "orders", "headers": [["region", "eu"]], "payload": "61".repeat(len)}); count];
+    encode(
+        &json!({"protocol": "fila", "layout": "deployed", "opcode": "0x10", "request_id": 7, "message": {"messages": messages}}),
+    )
+}
+
+fn framed(text: &str) -> Vec<u8> {
+    [&(text.len() as u32).to_be_bytes(), text.as_bytes()].concat()
+}
+
+#[test]
+fn a_shortened_frame_shows_its_captured_fields_with_their_bytes() {
+    let payload = "a".repeat(1000);
+    let publish = format!(
+        r#"{{"version":1,"type":"COMMAND","command":"PUBLISH","requestId":"7","payload":{{"message":"{payload}"}}}}"#
+    );
+    let huge = put(&[1 << 20]);
+    let words = json!((huge.len() - 8) / 4);
+    for (frame, path, value, bytes) in [
+        (put(&[4, 1000]), "messages/0/queueId", json!(7), &[0, 0, 0, 7][..]),
+        (put(&[4, 1000]), "truncated/queueId", json!(7), &[0, 0, 0, 7]),
+        (put(&[1000]), "truncated/properties/0/value", json!("eu"), b"eu"),
+        (huge.clone(), "truncated/messageWords", words, &huge[8..12]),
+        (enqueue(1, 1 << 20), "truncated/messages/0/queue", json!("orders"), b"\0\x06orders"),
+        (enqueue(500, 4), "truncated/messages/2/headers/0/1", json!("eu"), b"\0\x02eu"),
+        (framed(&publish), "truncated/command", json!("PUBLISH"), b"\"PUBLISH\""),
+    ] {
+        let (path, log) = (format!("/partial/{path}"), logged(&frame));
+        let found = wirescope::dissect(log.as_bytes(), &Options::default()).frames.remove(0);
+        assert_eq!(Value::from(found.line.json).pointer(&path), Some(&value), "{path}");
+        let span = found.spans.iter().find(|span| span.path == path).unwrap();
+        assert_eq!(&frame[span.range.clone()], bytes, "{path}");
+        let shown = run(&["explain"], log).text().to_owned();
+        assert!(shown.contains(&format!(" {} {}\n", span.name, span.value)), "{shown}");
+    }
+}
+
+#[test]
+fn every_start_of_a_frame_has_only_fields_of_the_whole_one() {
+    let options = Options::default();
+    for (protocol, kind) in [
+        (Protocol::Bmq, "PUT"),
+        (Protocol::Bmq, "PUSH"),
+        (Protocol::Bmq, "ACK"),
+        (Protocol::Bmq, "STORAGE"),
+        (Protocol::Fila, "Enqueue"),
+        (Protocol::Fila, "Delivery"),
+    ] {
+        let mut generator = Generator::new(protocol, kind, 1, &Wanted::default()).unwrap();
+        let mut compared = 0;
+        for _ in 0..4 {
+            let frame = generator.frame().unwrap();
+            let whole = last(protocol, &frame, &options).spans(&options).0;
+            for len in (1..frame.len().min(400)).step_by(3) {
+                let spans = last(protocol, &frame[..len], &options).spans(&options).0;
+                assert_eq!(spans.iter().map(|span| span.range.end).max(), Some(len));
+                // The last field may lack its end.
+                for span in spans.iter().filter(|span| !span.value.is_empty() && span.range.end < len) {
+                    let is_same = |one: &Span| {
+                        (&one.name, &one.range, &one.value) == (&span.name, &span.range, &span.value)
+                    };
+                    assert!(whole.iter().any(is_same), "{len} bytes of {kind}: {span:?}");
+                    compared += 1;
+                }
+            }
+        }
+        assert!(compared > 100, "{kind}: {compared}");
+    }
+}
+
+#[test]
+fn a_truncated_fila_frame_has_the_layout_of_its_stream() {
+    for (layout, other) in [(Layout::SPECIFIED, Layout::DEPLOYED), (Layout::DEPLOYED, Layout::SPECIFIED)] {
+        let mut wanted = Wanted::default();
+        wanted.layout = layout;
+        let frame = Generator::new(Protocol::Fila, "Ack", 1, &wanted).unwrap().frame().unwrap();
+        for (chosen, is_ack) in [(layout, true), (other, false)] {
+            let mut options = Options::default();
+            options.layout = Some(chosen);
+            let line = last(Protocol::Fila, &frame[..12], &options);
+            assert_eq!(line.json["partial"]["type"] == "Ack", is_ack);
+            assert_eq!(line.spans(&options).0[1].value.starts_with("Ack ("), is_ack);
+        }
+    }
+}
+
+#[test]
+fn a_shortened_frame_shows_no_credential() {
+    let secret = "mellon".repeat(100);
+    let auth = format!(
+        r#"{{"version":1,"type":"COMMAND","command":"AUTH","requestId":"1","payload":{{"password":"{secret}"}}}}"#
+    );
+    let hello = json!({"protocol_version": 1, "api_key": secret});
+    let request = json!({"authenticationRequest": {"mechanism": "BASIC", "data": wirescope::hex::encode(secret.as_bytes())}});
+    for frame in [
+        framed(&auth),
+        encode(
+            &json!({"protocol": "fila", "layout": "deployed", "opcode": "0x01", "request_id": 0, "message": hello}),
+        ),
+        encode(
+            &json!({"protocol": "bmq", "type": "AUTHENTICATION", "message": {"encoding": "BER", "control": request}}),
+        ),
+    ] {
+        for args in [&["explain"][..], &["decode", "--json"]] {
+            let shown = run(args, logged(&frame)).text().to_owned();
+            assert!(
+                shown.contains("redacted") && !shown.contains("mellon") && !shown.contains("6d656c6c"),
+                "{shown}"
+            );
+        }
+    }
+}
