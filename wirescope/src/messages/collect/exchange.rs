@@ -1,4 +1,7 @@
 //! Finds the queues of a MessageX message from the bindings of its exchange.
+//!
+//! A MessageX message that was not delivered has a queue only if the captured bindings that match its key explain all its
+//! copies. Bindings by headers do not count. Deleting a queue or an exchange removes its bindings.
 
 use crate::messages::state::ids::QueueId;
 use crate::messages::state::record::Route;

@@ -1,4 +1,6 @@
 //! Reads what MessageX's frames say about messages and consumers.
+//!
+//! The names of MessageX queues and exchanges lose their outer white space, as in the broker.
 
 use super::exchange::Kind;
 use super::requests::{Half, Key, Outcome, Request};

@@ -1,5 +1,9 @@
 //! Joins requests with their results where only the result tells which message is meant, or whether the request
 //! took effect. Either may be read first.
+//!
+//! A Fila or MessageX settlement needs the broker's result. Without one, its outcome is `unknown`, or it settles nothing if the
+//! broker had closed or reset the connection before it was sent. The leader of a Fila cluster
+//! answers a successful `Ack` or `Nack` with `MessageNotFound`, so that is a refusal only if the handshake shows a single server.
 
 use super::exchange::Kind;
 use crate::messages::Ledger;

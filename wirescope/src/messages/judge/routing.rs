@@ -1,6 +1,9 @@
 //! Follows a MessageX message from its exchange to queues.
 //!
-//! A producer never learns the id of its message, so only the contents connect a PUBLISH with its deliveries.
+//! A MessageX producer never learns the id of its message. So a delivery belongs to the oldest PUBLISH with the same
+//! routing key, body and headers that can have reached its queue. Each queue's copy is a row. They are not connected if
+//! `createdAt` is older than the PUBLISH, if equal messages went to several exchanges with unknown bindings, or if the
+//! consumer's clock is more than a second slow.
 
 use crate::messages::collect::mx::hash;
 use crate::messages::state::ids::QueueId;

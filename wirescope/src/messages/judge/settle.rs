@@ -1,4 +1,9 @@
 //! Assigns each settlement of a message to one of its deliveries.
+//!
+//! - A PUSH to a broker is no delivery. Without its handshake, a connection counts as a broker's if it gets a message with
+//!   the option `SUB_QUEUE_INFOS` that another one gets without it.
+//! - A Fila `Ack` can come from any connection, and ends all deliveries of its message. If its connection had none, it
+//!   counts for the latest.
 
 use super::doubt::Doubt;
 use crate::Direction::ClientToServer;

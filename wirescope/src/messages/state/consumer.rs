@@ -1,4 +1,21 @@
 //! Measures a consumer: its unconfirmed messages over time, and how long its window was full.
+//!
+//! A message is *overdue* if it has waited much longer than the slowest confirmation of its consumer took, or else of its
+//! queue. So a busy worker with a large window is not stuck.
+//!
+//! | slowest confirmation | overdue after |
+//! |---|---|
+//! | up to 0.1 s | ten times as long, and at least 0.1 s |
+//! | up to 0.5 s, or none | 1 s |
+//! | longer | twice as long |
+//!
+//! `clients` lists the consumers in this order:
+//!
+//! 1. those that still hold stuck messages;
+//! 2. those that may hold some, because they have deliveries with an unknown outcome: they have confirmed nothing, or they
+//!    are connected and such a delivery is overdue;
+//! 3. those that have left with unconfirmed messages, by `oldest`;
+//! 4. the others, by the deliveries that they have not confirmed, and then by `held back`.
 
 use super::ids::{ClientId, QueueId};
 use super::record::{Delivery, Fate};

@@ -1,5 +1,13 @@
 //! Finds the time that the files of an input cover. Files that continue each other, as the parts that `tcpdump -C`
 //! writes, count as one capture.
+//!
+//! A part may begin shortly before the earlier parts end. That overlap is limited to a tenth of the time that they cover, but the limit is
+//! never below 1 ms or above 0.1 s. A file is the next part if one of these holds:
+//!
+//! - A connection continues in it, or is silent during it and continues in a later part.
+//! - All its connections are new, and no earlier one is open.
+//! - All its connections are new, it follows within a minute, and it seems to be of the same host: a known client address connects to the same server
+//!   again, or the capture already has clients of several addresses at that server.
 
 use super::clients::Clients;
 use super::record::NEAR;
