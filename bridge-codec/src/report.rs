@@ -1,7 +1,6 @@
 //! Reports of what is lost in a conversion.
 
-use alloc::collections::{BTreeMap, BTreeSet};
-use alloc::{string::String, vec::Vec};
+use alloc::{collections::BTreeMap, string::String, vec::Vec};
 use core::fmt;
 
 use crate::Counter;
@@ -95,7 +94,8 @@ pub struct Lost {
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Report {
     lost: Vec<Lost>,
-    became_text: BTreeSet<String>,
+    /// False for a header whose type a sender has restored.
+    became_text: BTreeMap<String, bool>,
 }
 
 impl Report {
@@ -112,8 +112,10 @@ impl Report {
     ///
     /// Where lists and maps keep their type, this also covers their items, keys that are not text, and lists and maps below 16
     /// levels. It does not cover other types that a mapping's table turns into text, such as UUIDs.
+    ///
+    /// A receiver names them. A sender to the same transport restores their types, so appending its report removes their names.
     pub fn became_text(&self) -> impl Iterator<Item = &str> {
-        self.became_text.iter().map(String::as_str)
+        self.became_text.iter().filter(|(_, is_text)| **is_text).map(|(name, _)| name.as_str())
     }
 
     /// Returns true if nothing was left out. A value can still have [become text](Self::became_text).
@@ -142,10 +144,19 @@ impl Report {
     /// Records whether the value of a header became text. If a name is repeated, the last value counts, as in the headers.
     pub(crate) fn set_became_text(&mut self, name: &str, became_text: bool) {
         if became_text {
-            self.became_text.insert(name.into());
+            self.became_text.insert(name.into(), true);
         } else {
             self.became_text.remove(name);
         }
+    }
+
+    /// Records that a sender has restored the type of a value that became text.
+    pub(crate) fn set_restored(&mut self, name: &str) {
+        self.became_text.insert(name.into(), false);
+    }
+
+    pub(crate) fn retain(&mut self, keep: impl FnMut(&Lost) -> bool) {
+        self.lost.retain(keep);
     }
 
     pub(crate) fn leave_out(&mut self, name: impl Into<String>, why: Why) {

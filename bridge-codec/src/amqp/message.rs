@@ -17,6 +17,8 @@ pub struct AmqpMessage {
     pub application_properties: Option<Vec<(String, AmqpValue)>>,
     /// The body.
     pub body: Option<AmqpBody>,
+    /// The keys of the annotations and the footer. Only for received messages, whose report names those of the application.
+    pub annotation_keys: Vec<String>,
 }
 
 /// The `header` section. Missing fields are `None`.

@@ -21,24 +21,21 @@ mod send;
 mod value;
 
 #[cfg(feature = "alloc")]
-pub(crate) use header::{nested, set_header, simple};
+pub(crate) use self::{
+    header::{crossing, is_simple, nested, restored, set_header, simple},
+    original::{LARGEST_TTL, Original},
+    print::{hex, uuid},
+};
 #[cfg(feature = "alloc")]
-pub use message::{AmqpBody, AmqpHeader, AmqpMessage, AmqpProperties};
-#[cfg(feature = "alloc")]
-pub(crate) use original::{LARGEST_TTL, Original};
+pub use self::{
+    message::{AmqpBody, AmqpHeader, AmqpMessage, AmqpProperties},
+    receive::{AmqpReceiver, amqp_to_envelope},
+    send::{AmqpSender, Unclassified, envelope_to_amqp},
+    value::{AmqpArray, AmqpId, AmqpValue},
+};
 pub use outcome::{AmqpOutcome, RejectedRule};
-#[cfg(feature = "alloc")]
-pub(crate) use print::{hex, uuid};
-#[cfg(feature = "alloc")]
-pub(crate) use receive::receive;
-#[cfg(feature = "alloc")]
-pub use receive::{AmqpReceiver, amqp_to_envelope};
 #[cfg(feature = "amqp")]
 pub use sections::{AmqpAnnotations, AmqpSections};
-#[cfg(feature = "alloc")]
-pub use send::{AmqpSender, Unclassified, envelope_to_amqp};
-#[cfg(feature = "alloc")]
-pub use value::{AmqpArray, AmqpId, AmqpValue};
 
 /// The prefix of headers for AMQP 1.0 properties.
 #[cfg(feature = "alloc")]

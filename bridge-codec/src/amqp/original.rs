@@ -1,16 +1,15 @@
 //! The parts of a received AMQP 1.0 message that headers have no place for.
 
-use alloc::{boxed::Box, vec::Vec};
-
-use super::{AmqpId, AmqpProperties, print};
+use super::AmqpId;
+use crate::envelope::Form;
 use crate::{Envelope, Timestamp};
 
 /// Only senders can tell whether an envelope has these, so they do not count for equality.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Original {
-    /// The ids that were not strings, by the names of their headers.
-    ids: Box<[(&'static str, AmqpId)]>,
-    ttl: Option<Ttl>,
+    /// Whether the body was anything but one data section.
+    pub(super) has_other_body: bool,
+    pub(super) ttl: Option<Ttl>,
 }
 
 /// The largest `ttl`, of 49.7 days. Azure's SDKs write it for every longer lifetime, so it limits nothing.
@@ -36,30 +35,13 @@ impl PartialEq for Original {
     }
 }
 
-impl Original {
-    pub(super) fn new(properties: &AmqpProperties, ttl: Option<Ttl>) -> Self {
-        let mut ids = Vec::new();
-        for (name, id) in [
-            ("amqp10.message-id", &properties.message_id),
-            ("amqp10.correlation-id", &properties.correlation_id),
-        ] {
-            match id {
-                None | Some(AmqpId::String(_)) => {}
-                Some(id) => ids.push((name, id.clone())),
-            }
-        }
-        Self { ids: ids.into(), ttl }
-    }
-
-    pub(crate) fn forget_ids(&mut self) {
-        self.ids = Box::default();
-    }
-}
-
 impl Envelope {
-    /// Returns the ids that arrived with another type than string, and whose headers are unchanged.
-    pub(crate) fn typed_ids(&self) -> impl Iterator<Item = &(&'static str, AmqpId)> {
-        self.original.ids.iter().filter(|(name, id)| self.headers.text(name) == Some(&print::id(id)))
+    /// Returns the id in a header, if it arrived with another type than string.
+    pub(crate) fn typed_id(&self, name: &str) -> Option<&AmqpId> {
+        match self.headers.entries.get(name)?.form.as_deref()? {
+            Form::AmqpId(id) => Some(id),
+            _ => None,
+        }
     }
 
     /// Returns the `ttl` that arrived, if the expiry is unchanged.

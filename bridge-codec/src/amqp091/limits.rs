@@ -39,6 +39,23 @@ pub(super) fn table_room(message: &Amqp091Message) -> usize {
     (MAX_FRAME_PAYLOAD - FIXED).saturating_sub(total(texts.chain(numbers.into_iter().flatten())))
 }
 
+/// Returns true if RabbitMQ accepts a value in a table, and has its type.
+pub(super) fn is_field(value: &AmqpValue) -> bool {
+    use AmqpValue::{Binary, Boolean, Byte, Int, Long, Null, Short, String, Ubyte, Uint, Ushort};
+    match value {
+        Null | Boolean(_) | String(_) | Binary(_) => true,
+        Byte(_) | Short(_) | Int(_) | Long(_) | Ubyte(_) | Ushort(_) | Uint(_) => true,
+        AmqpValue::Float(number) => number.is_finite(),
+        AmqpValue::Double(number) => number.is_finite(),
+        AmqpValue::Timestamp(time) => time.as_millis() >= 0,
+        AmqpValue::List(items) => items.iter().all(is_field),
+        AmqpValue::Map(entries) => entries
+            .iter()
+            .all(|(name, value)| matches!(name, String(name) if name.len() <= MAX_SHORT) && is_field(value)),
+        _ => false,
+    }
+}
+
 /// Returns the encoded length of an entry of a table.
 pub(super) fn entry_len(name: &str, value: &AmqpValue) -> usize {
     total([1, name.len(), value_len(value)])

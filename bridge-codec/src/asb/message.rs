@@ -25,6 +25,8 @@ pub struct AsbMessage {
     pub to: Option<String>,
     /// `ReplyTo`
     pub reply_to: Option<String>,
+    /// `ReplyToSessionId`
+    pub reply_to_session_id: Option<String>,
     /// `TimeToLive`, in milliseconds
     pub time_to_live: Option<u64>,
     /// `ApplicationProperties`. If a name is repeated, the last one is used.

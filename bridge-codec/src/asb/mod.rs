@@ -11,3 +11,6 @@ pub use send::{AsbSender, envelope_to_asb};
 
 /// The prefix of headers for Service Bus properties.
 const PREFIX: &str = "asb.";
+
+/// The header with `ReplyToSessionId`, which gobridge does not convert.
+const REPLY_SESSION: &str = "asb.reply-to-session-id";

@@ -1,12 +1,14 @@
 //! Converts Azure Service Bus messages to envelopes.
 
-use alloc::{format, string::String, vec};
+use alloc::{format, string::String};
 
-use super::{AsbMessage, PREFIX};
+use super::limits::MAX_PROPERTY;
+use super::{AsbMessage, PREFIX, REPLY_SESSION};
 use crate::amqp::{LARGEST_TTL, nested, set_header};
 use crate::amqp091::ROUTING_HEADERS;
-use crate::names::{ASB_DELIVERY_COUNT, GENERATED_ID, is_reserved};
-use crate::{AmqpValue, Envelope, HeaderValue, Headers, Identity, Mapped, Report, Timestamp, Why};
+use crate::envelope::Role;
+use crate::names::{ASB_DELIVERY_COUNT, is_reserved};
+use crate::{AmqpValue, Envelope, HeaderValue, Headers, Identity, Mapped, Report, Rules, Timestamp, Why};
 
 /// The property with the identity of a message that gobridge has scheduled again.
 const ORIGINAL_ID: &str = "x-bridge.original-message-id";
@@ -34,6 +36,7 @@ pub struct AsbReceiver {
 /// | receive time | creation time |
 /// | `ExpiresAt`, else `TimeToLive` after `EnqueuedTime` or the receive time, unless it is 0, the largest `ttl` of AMQP (2^32 - 1), or means "never" | expiry |
 /// | `MessageId`, `CorrelationId`, `SessionId`, `PartitionKey`, `ContentType`, `To`, `ReplyTo` | headers `asb.message-id`, `.correlation-id`, `.session-id`, `.partition-key`, `.content-type`, `.to`, `.reply-to` |
+/// | `ReplyToSessionId` | header `asb.reply-to-session-id`, except with gobridge's rules |
 /// | `TimeToLive`, `EnqueuedTime`, `SequenceNumber` | headers `asb.ttl` (nanoseconds), `asb.enqueued-time`, `asb.sequence-number` |
 /// | `DeliveryCount` plus application property `x-bridge.retry-attempt` | header `asb.delivery-count`, used to count retries |
 /// | other application properties | headers of the same name and type, also lists and maps. UUIDs and symbols become text. Decimals, characters, arrays and described values, such as .NET's dates and spans, also do, and are [reported](Report::became_text). Names that start with `x-bridge.` are left out, as are the names of headers that the message's own fields have set, and lists named `CC` or `BCC`, by which RabbitMQ would route |
@@ -46,68 +49,83 @@ pub fn asb_to_envelope(
     now: Timestamp,
     new_id: impl FnOnce() -> Identity,
 ) -> Mapped<Envelope> {
-    let mut report = Report::default();
-    let mut headers = Headers::new();
-    let id = identity(&message, options).unwrap_or_else(|| {
-        headers.insert(GENERATED_ID, "true");
-        new_id()
-    });
-    let earlier = earlier_deliveries(&message);
-    let deliveries = i64::from(message.delivery_count).saturating_add(earlier.unwrap_or(0));
-    let mut fields = vec![(String::from(ASB_DELIVERY_COUNT), HeaderValue::from(deliveries))];
-    let subject = message.subject.clone().unwrap_or_default();
-    for (name, text) in [
-        ("message-id", Some(message.message_id.unwrap_or_default())),
-        ("correlation-id", message.correlation_id),
-        ("session-id", message.session_id),
-        ("partition-key", message.partition_key),
-        ("content-type", message.content_type),
-        ("subject", message.subject),
-        ("to", message.to),
-        ("reply-to", message.reply_to),
-    ] {
-        if let Some(text) = text {
-            fields.push((format!("{PREFIX}{name}"), text.into()));
-        }
-    }
-    let ttl = message.time_to_live.map(|millis| HeaderValue::Uint(millis.saturating_mul(1_000_000)));
-    for (name, value) in [
-        ("asb.ttl", ttl),
-        ("asb.enqueued-time", message.enqueued_time.map(HeaderValue::Time)),
-        ("asb.sequence-number", message.sequence_number.map(HeaderValue::Int)),
-    ] {
-        if let Some(value) = value {
-            fields.push((name.into(), value));
-        }
-    }
-    for (name, value) in message.application_properties {
-        match (name.as_str(), value) {
-            // These two have become the identity and a part of the count.
-            (ORIGINAL_ID, AmqpValue::String(text)) if id == *text => {}
-            (EARLIER_DELIVERIES, _) if earlier.is_some() => {}
-            // A publisher must not replace the broker's count, or move the copy to another session.
-            _ if fields.iter().any(|(field, _)| *field == name) => report.leave_out(name, Why::Superseded),
-            _ if is_reserved(&name) => report.leave_out(name, Why::Reserved),
-            (key, AmqpValue::List(_)) if ROUTING_HEADERS.contains(&key) => {
-                report.leave_out(name, Why::TransportName)
+    Rules::default().asb_to_envelope(message, options, now, new_id)
+}
+
+impl Rules {
+    /// Runs [`asb_to_envelope`] with these rules.
+    #[must_use]
+    pub fn asb_to_envelope(
+        self,
+        message: AsbMessage,
+        options: &AsbReceiver,
+        now: Timestamp,
+        new_id: impl FnOnce() -> Identity,
+    ) -> Mapped<Envelope> {
+        let mut report = Report::default();
+        let mut headers = Headers::new();
+        let id = identity(&message, options);
+        let earlier = earlier_deliveries(&message);
+        let deliveries = i64::from(message.delivery_count).saturating_add(earlier.unwrap_or(0));
+        let subject = message.subject.clone().unwrap_or_default();
+        let note_if = |is_note| if is_note { Role::Note } else { Role::Data };
+        let message_id = message.message_id.unwrap_or_default();
+        let text = |text: Option<String>| text.map(HeaderValue::Text);
+        let ttl = message.time_to_live.map(|millis| HeaderValue::Uint(millis.saturating_mul(1_000_000)));
+        let fields = [
+            (note_if(message_id.is_empty()), "asb.message-id", Some(message_id.into())),
+            // The header is only a copy if the subject can be sent.
+            (note_if((1..=MAX_PROPERTY).contains(&subject.len())), "asb.subject", text(message.subject)),
+            (Role::Data, "asb.correlation-id", text(message.correlation_id)),
+            (Role::Data, "asb.session-id", text(message.session_id)),
+            (Role::Data, "asb.partition-key", text(message.partition_key)),
+            (Role::Data, "asb.content-type", text(message.content_type)),
+            (Role::Data, "asb.to", text(message.to)),
+            (Role::Data, "asb.reply-to", text(message.reply_to)),
+            (
+                Role::Data,
+                REPLY_SESSION,
+                if self == Self::Preserve { text(message.reply_to_session_id) } else { None },
+            ),
+            (Role::Note, ASB_DELIVERY_COUNT, Some(deliveries.into())),
+            (Role::Note, "asb.ttl", ttl),
+            (Role::Note, "asb.enqueued-time", message.enqueued_time.map(HeaderValue::Time)),
+            (Role::Note, "asb.sequence-number", message.sequence_number.map(HeaderValue::Int)),
+        ];
+        for (name, value) in message.application_properties {
+            match (name.as_str(), value) {
+                // These two have become the identity and a part of the count.
+                (ORIGINAL_ID, AmqpValue::String(text)) if id.as_deref() == Some(&text) => {}
+                (EARLIER_DELIVERIES, _) if earlier.is_some() => {}
+                // A publisher must not replace the broker's count, or move the copy to another session.
+                _ if fields.iter().any(|(_, field, value)| *field == name && value.is_some()) => {
+                    report.leave_out(name, Why::Superseded)
+                }
+                _ if is_reserved(&name) => report.leave_out(name, Why::Reserved),
+                (key, AmqpValue::List(_)) if ROUTING_HEADERS.contains(&key) => {
+                    report.leave_out(name, Why::TransportName)
+                }
+                (_, value) => set_header(&mut headers, PREFIX, name, value, &mut report),
             }
-            (_, value) => set_header(&mut headers, name, value, nested, &mut report),
         }
-    }
-    for (name, value) in fields {
-        headers.insert(name, value);
-    }
-    let mut envelope = Envelope::new(id, message.body, now);
-    envelope.set_subject(subject);
-    envelope.headers = headers;
-    envelope.expires_at = message.expires_at.or_else(|| {
-        let millis = i64::try_from(message.time_to_live?).ok()?;
-        if millis == 0 || millis == i64::from(LARGEST_TTL) || millis >= NEVER_MILLIS {
-            return None;
+        for (role, name, value) in fields {
+            match (value, headers.entries.get_mut(name)) {
+                (Some(value), _) => _ = headers.insert_as(role, name, value),
+                (None, Some(header)) => header.role = Role::Namesake,
+                (None, None) => {}
+            }
         }
-        Some(message.enqueued_time.unwrap_or(now).plus_millis(millis))
-    });
-    Mapped { value: envelope, report }
+        let mut envelope = Envelope::received(id, new_id, message.body, headers, now).with_rules(self);
+        envelope.set_subject(subject);
+        envelope.expires_at = message.expires_at.or_else(|| {
+            let millis = i64::try_from(message.time_to_live?).ok()?;
+            if millis == 0 || millis == i64::from(LARGEST_TTL) || millis >= NEVER_MILLIS {
+                return None;
+            }
+            Some(message.enqueued_time.unwrap_or(now).plus_millis(millis))
+        });
+        Mapped { value: envelope, report }
+    }
 }
 
 fn identity(message: &AsbMessage, options: &AsbReceiver) -> Option<Identity> {

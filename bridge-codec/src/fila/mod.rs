@@ -8,7 +8,6 @@ mod wire;
 
 pub use message::{FilaDelivery, FilaEnqueue};
 pub use receive::fila_to_envelope;
-pub(crate) use receive::receive;
 pub use send::{FilaSender, MAX_STRING, envelope_to_fila};
 
 /// The prefix of headers for Fila.

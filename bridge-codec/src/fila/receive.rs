@@ -3,9 +3,10 @@
 use alloc::string::ToString;
 
 use super::{FAIRNESS_KEY, FilaDelivery, PREFIX, WEIGHT};
+use crate::envelope::{Header, Role};
 use crate::names::FILA_ATTEMPT_COUNT;
 use crate::own::Incoming;
-use crate::{Envelope, HeaderValue, Identity, Mapped, Report, Rules, Timestamp, Why, amqp};
+use crate::{Envelope, Identity, Mapped, Report, Rules, Timestamp, Why, amqp};
 
 /// Converts a Fila message to an envelope.
 ///
@@ -25,42 +26,47 @@ use crate::{Envelope, HeaderValue, Identity, Mapped, Report, Rules, Timestamp, W
 /// | `leased_at`, `lease_expires_at` | left out |
 #[must_use]
 pub fn fila_to_envelope(delivery: FilaDelivery) -> Mapped<Envelope> {
-    receive(delivery, Rules::default())
+    Rules::default().fila_to_envelope(delivery)
 }
 
-pub(crate) fn receive(mut delivery: FilaDelivery, rules: Rules) -> Mapped<Envelope> {
-    let mut report = Report::default();
-    let mut incoming = Incoming::default();
-    for (name, text) in core::mem::take(&mut delivery.headers) {
-        if rules == Rules::Gobridge || !stands_for_field(&name, &text, &delivery) {
-            incoming.take(&name, HeaderValue::Text(text), PREFIX, &mut report);
-        } else if incoming.headers.insert(&name, text).is_some() {
-            report.leave_out(name, Why::Superseded);
+impl Rules {
+    /// Runs [`fila_to_envelope`] with these rules.
+    #[must_use]
+    pub fn fila_to_envelope(self, mut delivery: FilaDelivery) -> Mapped<Envelope> {
+        let mut report = Report::default();
+        let mut incoming = Incoming::default();
+        for (name, text) in core::mem::take(&mut delivery.headers) {
+            if self == Self::Gobridge || !stands_for_field(&name, &text, &delivery) {
+                incoming.take(&name, Header::new(text, None), PREFIX, &mut report);
+            } else if incoming.headers.insert(&name, text).is_some() {
+                report.leave_out(name, Why::Superseded);
+            }
         }
+        let Incoming { mut headers, id, subject } = incoming;
+        let uuid = amqp::uuid(delivery.message_id);
+        headers.insert_as(Role::Note, "fila.message-id", uuid.as_str());
+        headers.insert_as(Role::Address, "fila.queue", delivery.queue);
+        if !delivery.fairness_key.is_empty() && headers.get(FAIRNESS_KEY).is_none() {
+            let role = if delivery.fairness_key == "default" { Role::Note } else { Role::Data };
+            headers.insert_as(role, FAIRNESS_KEY, delivery.fairness_key);
+        }
+        if headers.get(WEIGHT).is_none() {
+            let role = if delivery.weight <= 1 { Role::Note } else { Role::Data };
+            headers.insert_as(role, WEIGHT, u64::from(delivery.weight));
+        }
+        headers.insert_as(Role::Note, "fila.redrive-count", u64::from(delivery.redrive_count));
+        headers.insert_as(Role::Note, FILA_ATTEMPT_COUNT, u64::from(delivery.attempt_count));
+        let given = Some(delivery.enqueued_at).filter(|time| time.as_millis() != 0);
+        let enqueued_at = given.or_else(|| time_of(delivery.message_id));
+        if let Some(time) = enqueued_at {
+            headers.insert_as(Role::Note, "fila.enqueued-at", time);
+        }
+        let id = id.unwrap_or_else(|| Identity::of_text(uuid));
+        let mut envelope = Envelope::new(id, delivery.payload, enqueued_at.unwrap_or_default());
+        envelope.set_subject(subject);
+        envelope.headers = headers;
+        Mapped { value: envelope.with_rules(self), report }
     }
-    let Incoming { mut headers, id, subject } = incoming;
-    let uuid = amqp::uuid(delivery.message_id);
-    headers.insert("fila.message-id", uuid.as_str());
-    headers.insert("fila.queue", delivery.queue);
-    if !delivery.fairness_key.is_empty() && headers.get(FAIRNESS_KEY).is_none() {
-        headers.insert(FAIRNESS_KEY, delivery.fairness_key);
-    }
-    if headers.get(WEIGHT).is_none() {
-        headers.insert(WEIGHT, u64::from(delivery.weight));
-    }
-    headers.insert("fila.redrive-count", u64::from(delivery.redrive_count));
-    headers.insert(FILA_ATTEMPT_COUNT, u64::from(delivery.attempt_count));
-    let given = Some(delivery.enqueued_at).filter(|time| time.as_millis() != 0);
-    let enqueued_at = given.or_else(|| time_of(delivery.message_id));
-    if let Some(time) = enqueued_at {
-        headers.insert("fila.enqueued-at", time);
-    }
-    let id = id.unwrap_or_else(|| Identity::of_text(uuid));
-    let mut envelope = Envelope::new(id, delivery.payload, enqueued_at.unwrap_or_default());
-    envelope.set_subject(subject);
-    envelope.headers = headers;
-    envelope.rules = rules;
-    Mapped { value: envelope, report }
 }
 
 /// Returns true if a header carries a field that the producer could not set, and the server has not set it differently.

@@ -56,8 +56,8 @@ pub fn envelope_to_fila(envelope: &Envelope, options: &FilaSender) -> Result<Map
     if let Some(subject) = envelope.subject() {
         made.headers.push((SUBJECT.to_string(), subject.to_string()));
     }
-    for (name, value) in outgoing(envelope, PREFIX, &mut report) {
-        match as_text(value) {
+    for (name, header) in outgoing(envelope, PREFIX, &mut report) {
+        match as_text(&header.value) {
             Ok(text) => made.headers.push((name.to_string(), text)),
             Err(why) => report.leave_out(name, why),
         }
@@ -67,7 +67,7 @@ pub fn envelope_to_fila(envelope: &Envelope, options: &FilaSender) -> Result<Map
         Rules::Gobridge => set_specified_fields(envelope, &mut made, &mut report),
     }
     check(&made)?;
-    Ok(Mapped { value: made, report })
+    Ok(envelope.sent(made, report))
 }
 
 /// Sends fairness key and weight as headers, which a queue's script can read. Other headers `fila.*` are left out.

@@ -14,6 +14,8 @@ pub(super) const GENERATED: &str = "mqtt.generated-id";
 pub(crate) const CONTENT_TYPE: &str = "mqtt.content-type";
 /// The Correlation Data, in the form of the module `correlation`.
 pub(super) const CORRELATION_DATA: &str = "mqtt.correlation-data";
+/// True if the Payload Format Indicator is 1.
+pub(super) const IS_TEXT: &str = "mqtt.payload-is-text";
 /// The Response Topic.
 pub(super) const RESPONSE_TOPIC: &str = "mqtt.response-topic";
 /// The subject.

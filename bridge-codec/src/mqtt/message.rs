@@ -14,7 +14,7 @@ pub struct MqttPublish {
     pub qos: u8,
     /// The RETAIN flag.
     pub retain: bool,
-    /// Application Message.
+    /// Application Message, with the [Payload Format Indicator](Payload::marked_as_text).
     pub payload: Payload,
     /// User Properties: the order counts, and names may repeat.
     pub user_properties: Vec<(MqttText, MqttText)>,

@@ -27,28 +27,23 @@ mod text;
 mod user;
 
 #[cfg(feature = "alloc")]
-pub use content_hash::ContentHash;
-#[cfg(feature = "alloc")]
-pub use limits::{MAX_FIELD, check_topic};
-#[cfg(feature = "alloc")]
-pub use message::MqttPublish;
+pub use self::{
+    content_hash::ContentHash,
+    limits::{MAX_FIELD, check_topic},
+    message::MqttPublish,
+    receive::{MqttProtocol, MqttReceiver, mqtt_to_envelope},
+    send::{MqttSender, envelope_to_mqtt},
+    size::{MAX_METADATA, MAX_REMAINING, metadata_len, packet_len},
+    text::{MAX_TEXT, MqttText, is_safe},
+    user::MAX_USER_PROPERTIES,
+};
 #[cfg(feature = "mqtt")]
 pub use packet::{MqttPacket, MqttPacketError};
 pub use reason::{disconnect_reason, publish_reason, subscribe_reason};
-#[cfg(feature = "alloc")]
-pub(crate) use receive::receive;
-#[cfg(feature = "alloc")]
-pub use receive::{MqttProtocol, MqttReceiver, mqtt_to_envelope};
-#[cfg(feature = "alloc")]
-pub use send::{MqttSender, envelope_to_mqtt};
-#[cfg(feature = "alloc")]
-pub use size::{MAX_METADATA, MAX_REMAINING, metadata_len, packet_len};
-#[cfg(feature = "alloc")]
-pub use text::{MAX_TEXT, MqttText, is_safe};
-#[cfg(feature = "alloc")]
-pub use user::MAX_USER_PROPERTIES;
 
 #[cfg(feature = "alloc")]
 pub(crate) use header::CONTENT_TYPE;
 #[cfg(feature = "alloc")]
-use header::{CORRELATION_DATA, GENERATED, MESSAGE_ID, QOS, RESPONSE_TOPIC, RETAINED, SUBJECT, TOPIC};
+use header::{
+    CORRELATION_DATA, GENERATED, IS_TEXT, MESSAGE_ID, QOS, RESPONSE_TOPIC, RETAINED, SUBJECT, TOPIC,
+};

@@ -16,7 +16,7 @@ pub fn metadata_len(publish: &MqttPublish) -> usize {
 
 /// Returns the length of the encoded packet, with its fixed header.
 ///
-/// It does not count the properties that an `MqttPacket` adds to the publish, such as `payload_is_text`.
+/// It does not count the properties that an `MqttPacket` adds to the publish, such as `topic_alias`.
 #[must_use]
 pub fn packet_len(publish: &MqttPublish) -> usize {
     let rest = remaining_len(publish);
@@ -26,7 +26,8 @@ pub fn packet_len(publish: &MqttPublish) -> usize {
 /// Returns the number of bytes after the fixed header.
 pub(super) fn remaining_len(publish: &MqttPublish) -> usize {
     let packet_id = if publish.qos > 0 { 2 } else { 0 };
-    let properties = properties_len(publish);
+    let indicator = if publish.payload.is_marked_as_text() { 2 } else { 0 };
+    let properties = properties_len(publish).saturating_add(indicator);
     [publish.topic.len(), packet_id, integer_len(properties), properties, publish.payload.len()]
         .into_iter()
         .fold(2, usize::saturating_add)

@@ -4,7 +4,6 @@ mod receive;
 mod send;
 
 pub use receive::mx_to_envelope;
-pub(crate) use receive::receive;
 pub use send::{MAX_PAYLOAD_TEXT, MxSender, envelope_to_mx};
 
 /// The prefix of headers for MessageX.

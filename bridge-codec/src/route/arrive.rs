@@ -3,11 +3,12 @@
 use alloc::string::String;
 
 use super::{Lifted, Route, retry};
+use crate::envelope::Role;
 use crate::names::{
     CORRELATION_ID, GENERATED_ID, LIFTED, ROUTE_ID, ROUTE_OVERRIDE, SOURCE_ID, is_internal_only, is_reserved,
     retry_counts,
 };
-use crate::{Envelope, HeaderValue, Identity, Report, Why};
+use crate::{Envelope, Identity, Report, Rules, Why};
 
 impl Route {
     /// Applies the rules on arrival. `new_id` is called only if the message has no correlation id.
@@ -16,7 +17,7 @@ impl Route {
         let own = self.source.as_deref().filter(|source| !source.is_empty());
         let own = own.map(|source| retry::count_of_source(source.trim()));
         let headers = &mut envelope.headers;
-        headers.retain(|name, _| {
+        headers.entries.retain(|name, header| {
             let why = if name == GENERATED_ID {
                 None
             } else if is_internal_only(name) {
@@ -25,21 +26,24 @@ impl Route {
                 Some(Why::Reserved)
             } else {
                 // All counts stay if the source has no name.
-                let others =
-                    own.is_some_and(|own| retry_counts().any(|count| count == name) && own != Some(name));
+                let others = own.is_some_and(|own| {
+                    retry_counts().any(|count| count == name) && own != Some(name.as_str())
+                });
                 others.then_some(Why::RetryCount)
             };
-            if let Some(why) = why {
+            if let Some(why) = why
+                && (header.role != Role::Note || envelope.rules == Rules::Gobridge)
+            {
                 report.leave_out(name, why);
             }
             why.is_none()
         });
         if headers.get(CORRELATION_ID).is_none() {
-            headers.insert(CORRELATION_ID, new_id().into_string());
+            headers.insert_as(Role::Note, CORRELATION_ID, new_id().into_string());
         }
         let mut stamp = |name: &str, value: &String| {
             if !value.is_empty() {
-                headers.insert(name, HeaderValue::Text(value.clone()));
+                headers.insert_as(Role::Note, name, value.as_str());
             }
         };
         stamp(ROUTE_ID, &self.route_id);

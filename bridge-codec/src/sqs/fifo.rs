@@ -1,6 +1,7 @@
 //! Message groups and deduplication IDs of FIFO queues.
 
 use alloc::string::{String, ToString};
+use codec_common::invariant::lossless;
 use md5::{Digest, Md5};
 
 use super::{SqsSender, limits::is_id};
@@ -9,9 +10,9 @@ use crate::{Code, Envelope, MapError, Rules};
 
 const NO_ID: &str = "must have 1 to 128 ASCII letters, digits or punctuation marks";
 
-/// Returns the deduplication id for a message that has none: the MD5 of payload, subject and identity, joined.
+/// Returns gobridge's deduplication id for a message that has none: the MD5 of payload, subject and identity, joined.
 ///
-/// Different messages can get the same id, as with `("ab", "c")` and `("a", "bc")`. This is how gobridge does it.
+/// Different messages can get the same id, as with `("ab", "c")` and `("a", "bc")`. So only [`Rules::Gobridge`] uses it.
 ///
 /// ```
 /// assert_eq!(bridge_codec::sqs::dedup_id(b"p", "evt.x", "id-1"), "b438e6930fe900a767e879c6ab9e57f5");
@@ -20,6 +21,20 @@ const NO_ID: &str = "must have 1 to 128 ASCII letters, digits or punctuation mar
 pub fn dedup_id(payload: &[u8], subject: &str, id: &str) -> String {
     let hash = Md5::new().chain_update(payload).chain_update(subject).chain_update(id).finalize();
     crate::amqp::hex(&hash)
+}
+
+/// Returns the deduplication id for a message that has none. By default, the lengths keep the parts apart.
+fn computed_id(envelope: &Envelope) -> String {
+    let subject = envelope.subject().unwrap_or_default();
+    if envelope.rules == Rules::Gobridge {
+        return dedup_id(&envelope.payload, subject, envelope.id());
+    }
+    let mut hash = Md5::new();
+    for part in [&*envelope.payload, subject.as_bytes(), envelope.id().as_bytes()] {
+        hash.update(lossless::<u64>(part.len()).to_be_bytes());
+        hash.update(part);
+    }
+    crate::amqp::hex(&hash.finalize())
 }
 
 /// Checks that the settings do not contradict each other.
@@ -68,7 +83,8 @@ pub(super) fn fields(
     sender: &SqsSender,
 ) -> Result<(Option<String>, Option<String>), MapError> {
     if !is_fifo(sender) && configured_group(sender).is_none() {
-        return Ok((None, None));
+        // A standard queue needs no group, and a publisher on another transport must not choose one.
+        return Ok((source_group(envelope).filter(|group| is_id(group)).map(String::from), None));
     }
     let header = |name| envelope.headers.text(name).filter(|text| !text.is_empty());
     let group = header(ORDERING_KEY).or(source_group(envelope)).or_else(|| configured_group(sender));
@@ -90,7 +106,7 @@ pub(super) fn fields(
     let dedup = match header(DEDUP_ID) {
         Some(id) if !is_id(id) => return Err(MapError::new(Code::InvalidPayload, "deduplication id", NO_ID)),
         Some(id) => id.to_string(),
-        None => dedup_id(&envelope.payload, envelope.subject().unwrap_or_default(), envelope.id()),
+        None => computed_id(envelope),
     };
     Ok((Some(group.to_string()), Some(dedup)))
 }

@@ -17,9 +17,9 @@ pub struct SqsMessage {
     pub body: String,
     /// `MessageAttributes`.
     pub attributes: Vec<(String, SqsAttribute)>,
-    /// System attributes (`Attributes`). Only for received messages.
+    /// System attributes (`Attributes`). A message that is sent can have only `AWSTraceHeader`.
     pub system_attributes: Vec<(String, String)>,
-    /// `MessageGroupId`, for messages that are sent to a FIFO queue.
+    /// `MessageGroupId`, for messages that are sent to a FIFO queue or a fair queue.
     pub message_group_id: Option<String>,
     /// `MessageDeduplicationId`, for messages that are sent to a FIFO queue.
     pub message_deduplication_id: Option<String>,

@@ -20,18 +20,19 @@ mod send;
 #[cfg(feature = "alloc")]
 mod sns;
 
+#[cfg(feature = "alloc")]
+pub use self::{
+    fifo::dedup_id,
+    limits::{MAX_ATTRIBUTES, MAX_MESSAGE_BYTES, is_allowed, is_attribute_name},
+    message::{SqsAttribute, SqsMessage, SqsValue},
+    receive::{SqsReceiver, sqs_to_envelope},
+    send::{SqsSender, envelope_to_sqs},
+    sns::{Notification, unwrap_sns},
+};
 pub use failure::SqsFailure;
 #[cfg(feature = "alloc")]
-pub use fifo::dedup_id;
-#[cfg(feature = "alloc")]
-pub use limits::{MAX_ATTRIBUTES, MAX_MESSAGE_BYTES, is_allowed, is_attribute_name};
-#[cfg(feature = "alloc")]
-pub use message::{SqsAttribute, SqsMessage, SqsValue};
-#[cfg(feature = "alloc")]
 pub(crate) use number::float as float_text;
+
+/// The only system attribute that an application can set.
 #[cfg(feature = "alloc")]
-pub use receive::{SqsReceiver, sqs_to_envelope};
-#[cfg(feature = "alloc")]
-pub use send::{SqsSender, envelope_to_sqs};
-#[cfg(feature = "alloc")]
-pub use sns::{Notification, unwrap_sns};
+const TRACE_HEADER: &str = "AWSTraceHeader";

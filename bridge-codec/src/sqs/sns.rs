@@ -4,7 +4,7 @@ use alloc::{string::String, vec::Vec};
 use base64::{Engine, engine::general_purpose::STANDARD};
 use mx_codec::json::{Object, Raw};
 
-use super::{SqsAttribute, SqsValue};
+use super::SqsAttribute;
 use crate::{Report, Why};
 
 /// The member of a notification with its attributes.
@@ -69,14 +69,15 @@ pub(super) fn attributes(body: &str, report: &mut Report) -> Vec<(String, SqsAtt
 }
 
 /// Reads `{"Type": …, "Value": …}`. The value is text for all types; that of `Binary` is base64.
+///
+/// Anyone can write a notification, so SQS might refuse its types. They become `String` or `Binary`.
 fn attribute(value: Raw<'_>) -> Result<SqsAttribute, Why> {
     let text = |name| Some(value.as_object()?.get(name)?.as_text()?.to_cow().into_owned());
     let data_type = text("Type").ok_or(Why::UnsupportedType)?;
     let text = text("Value").ok_or(Why::NotText)?;
-    let value = match data_type.split('.').next() {
-        Some("String" | "Number") => SqsValue::Text(text),
-        Some("Binary") => SqsValue::Binary(STANDARD.decode(text).map_err(|_| Why::Undecodable)?.into()),
-        _ => return Err(Why::UnsupportedType),
-    };
-    Ok(SqsAttribute { data_type, value })
+    match data_type.split('.').next() {
+        Some("String" | "Number") => Ok(SqsAttribute::string(text)),
+        Some("Binary") => STANDARD.decode(text).map(SqsAttribute::binary).map_err(|_| Why::Undecodable),
+        _ => Err(Why::UnsupportedType),
+    }
 }

@@ -10,6 +10,8 @@
 mod accepted;
 mod preserved;
 mod reported;
+#[cfg(all(feature = "amqp", feature = "mqtt"))]
+mod unchanged;
 
 use bridge_codec::{
     Amqp091Sender, AmqpBody, AmqpId, AmqpSender, AmqpValue, AsbReceiver, AsbSender, Code, DeliveryMode,
@@ -78,9 +80,10 @@ proptest! {
                 prop_assert!(size <= max.max(unavoidable));
                 // Every header is either sent or in the report.
                 let skipped = usize::from(message.attribute("Subject").is_none() && made.subject().is_some());
-                let subject = usize::from(message.attribute("Subject").is_some());
+                let subject = usize::from(message.attribute("Subject").is_some() && made.subject().is_some());
+                let expiry = usize::from(made.expires_at.is_some());
                 prop_assert_eq!(
-                    made.headers.len() + skipped, message.attributes.len() - subject + sent.report.lost().len()
+                    made.headers.len() + skipped + expiry, message.attributes.len() - subject + sent.report.lost().len()
                 );
             }
         }

@@ -103,6 +103,10 @@ fn receive(from: Transport, wish: &Wish) -> (Mapped<Envelope>, Values) {
     if matches!(from, Mqtt | Fila | Mx) {
         headers.retain(|(_, value)| !matches!(value, AmqpValue::Binary(_)));
     }
+    if from == Amqp091 {
+        // RabbitMQ has no such type.
+        headers.retain(|(_, value)| !matches!(value, AmqpValue::Ulong(_)));
+    }
     let mut set = texts(&headers);
     let as_text = set.clone().into_iter();
     let content_type = Some(wish.content_type.clone());
@@ -155,6 +159,7 @@ fn receive(from: Transport, wish: &Wish) -> (Mapped<Envelope>, Values) {
                 }),
                 application_properties: Some(headers),
                 body: Some(AmqpBody::Data(vec!["p".into()])),
+                annotation_keys: Vec::new(),
             };
             amqp_to_envelope(message, &AmqpReceiver::default(), NOW, new_id).unwrap()
         }

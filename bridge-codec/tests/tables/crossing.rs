@@ -151,6 +151,7 @@ fn amqp_properties_reach_sqs_as_attributes() {
             ("short".into(), AmqpValue::Short(1)),
         ]),
         body: Some(AmqpBody::Data(vec!["p".into()])),
+        annotation_keys: Vec::new(),
     };
     let received = Gobridge.amqp_to_envelope(message, &Default::default(), NOW, no_id).unwrap().value;
     let sent = to_sqs(&carried("amqp10", received));

@@ -20,6 +20,7 @@ mod fila;
 mod mqtt_in;
 mod mqtt_out;
 mod mx;
+mod origins;
 mod routes;
 mod rules;
 mod sqs_in;

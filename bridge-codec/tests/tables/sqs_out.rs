@@ -2,7 +2,7 @@
 
 use super::{at, bytes, envelope, lost, text};
 use bridge_codec::{
-    Code, Counter, Envelope, HeaderValue, Identity, Mapped, SqsMessage, SqsSender, envelope_to_sqs,
+    Code, Counter, Envelope, HeaderValue, Identity, Mapped, Rules, SqsMessage, SqsSender, envelope_to_sqs,
 };
 
 fn send(envelope: &Envelope) -> Mapped<SqsMessage> {
@@ -56,7 +56,7 @@ fn rejects_bodies_that_sqs_refuses() {
 #[test]
 fn subject_is_an_attribute() {
     let mut made = envelope(&[("Subject", text("stray")), ("subject", text("kept"))]);
-    assert_eq!(names(&send(&made)), ["subject"]);
+    assert_eq!(names(&send(&made)), ["Subject", "subject"]);
     made.set_subject("order.created");
     let sent = send(&made).value;
     assert_eq!(sent.attribute("Subject").unwrap().as_text(), Some("order.created"));
@@ -194,6 +194,8 @@ fn fifo_queues_have_group_and_deduplication_id() {
     made.set_subject("evt.x");
     let sent = envelope_to_sqs(&made, &fifo).unwrap().value;
     assert_eq!(sent.message_group_id.as_deref(), Some("own"));
+    assert_eq!(sent.message_deduplication_id.as_deref(), Some("6bcc42a0035da97b3522c22b6968c0df"));
+    let sent = envelope_to_sqs(&made.clone().with_rules(Rules::Gobridge), &fifo).unwrap().value;
     assert_eq!(sent.message_deduplication_id.as_deref(), Some("b438e6930fe900a767e879c6ab9e57f5"));
     made.headers.insert("x-bridge.ordering-key", "g");
     made.headers.insert("x-bridge.dedup-id", "d");

@@ -201,6 +201,7 @@ pub fn amqp(u: &mut Unstructured<'_>) -> Result<AmqpMessage> {
                 _ => AmqpBody::Data(several(u, 3, bytes)?),
             })
         })?,
+        annotation_keys: Vec::new(),
     })
 }
 

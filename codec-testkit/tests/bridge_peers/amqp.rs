@@ -1,9 +1,9 @@
 //! Tests with Qpid Proton.
 
-use super::{NOW, awkward_messages, envelope, new_id};
+use super::{NOW, awkward_messages, bridged, envelope, new_id};
 use bridge_codec::{
     AmqpBody, AmqpMessage, AmqpReceiver, AmqpSections, AmqpSender, AmqpValue, Envelope, HeaderValue, Limits,
-    PoisonClass, Settle, amqp_to_envelope, envelope_to_amqp,
+    PoisonClass, Route, Settle, amqp_to_envelope, envelope_to_amqp,
 };
 use codec_testkit::fixtures::{hex, to_hex};
 use codec_testkit::peers::process::{free_port, run, script};
@@ -136,6 +136,23 @@ fn reads_messages_from_proton() {
     assert_eq!((received(read[3].clone()).payload.len(), &read[3].message.body), (0, &None));
     let poison = amqp_to_envelope(read[4].clone().into(), &AmqpReceiver::default(), NOW, new_id).unwrap_err();
     assert_eq!((poison.class, poison.settle), (PoisonClass::Body, Settle::Rejected));
+}
+
+#[test]
+#[ignore = "needs Qpid Proton: cargo xtask test --only peers"]
+fn a_message_from_proton_returns_with_its_types_and_a_report_of_the_rest() {
+    let mut originals = through_proton(&["full", "text"].map(|name| json!({ "sample": name })));
+    let bridge = |got: &Value| {
+        let received = amqp_to_envelope(sections(got).into(), &AmqpReceiver::default(), NOW, new_id).unwrap();
+        bridged(received, &Route::default(), |made| envelope_to_amqp(made, &AmqpSender::default(), NOW))
+    };
+    assert_eq!(bridge(&originals[1]).1, ["body"]);
+    let (copy, lost) = bridge(&originals[0]);
+    assert_eq!(lost, ["x-bridge.tenant-id", "x-opt-hop", "x-opt-a", "user-id"]);
+    let mut got = through_proton(&[raw(&copy.into())]).remove(0);
+    got["properties"].as_object_mut().unwrap().remove("x-bridge.correlation-id");
+    originals[0]["properties"].as_object_mut().unwrap().remove("x-bridge.tenant-id");
+    assert_eq!(got["properties"], originals[0]["properties"]);
 }
 
 #[test]

@@ -9,7 +9,7 @@ mod rabbitmq;
 mod raw_mqtt;
 mod sqs;
 
-use bridge_codec::{Envelope, HeaderValue, Identity, MapError, Mapped};
+use bridge_codec::{Envelope, HeaderValue, Identity, MapError, Mapped, Route};
 use codec_testkit::awkward::{self, NOW};
 use proptest::strategy::{Strategy, ValueTree};
 use proptest::test_runner::TestRunner;
@@ -40,6 +40,19 @@ fn envelope() -> Envelope {
     .into_iter()
     .collect();
     envelope
+}
+
+/// Returns the message that a sender makes after a route, and the names in the reports of all steps.
+fn bridged<M>(
+    mut received: Mapped<Envelope>,
+    route: &Route,
+    send: impl FnOnce(&Envelope) -> Result<Mapped<M>, MapError>,
+) -> (M, Vec<String>) {
+    let carried = route.carry(received.value, NOW, new_id).unwrap();
+    let sent = send(&carried.envelope).unwrap();
+    received.report.append(carried.report);
+    received.report.append(sent.report);
+    (sent.value, received.report.lost().iter().map(|lost| lost.name.clone()).collect())
 }
 
 /// Returns 300 messages that a sender makes of awkward envelopes and addresses. The seed is fixed.

@@ -1,7 +1,7 @@
 //! Tests with the broker mosquitto and the client Paho.
 
 use super::raw_mqtt::RawMqtt;
-use super::{NOW, awkward_messages, envelope, new_id};
+use super::{NOW, awkward_messages, bridged, envelope, new_id};
 use bridge_codec::{
     HeaderValue, MqttPacket, MqttProtocol, MqttPublish, MqttReceiver, MqttSender, Route, envelope_to_mqtt,
     mqtt_to_envelope,
@@ -65,7 +65,7 @@ fn paho_receives_our_publishes() {
                 ["when", "2026-03-01T12:00:00Z"],
             ],
             "correlation_data": "636f72722d31", "content_type": "text/plain", "response_topic": "back/here",
-            "message_expiry_interval": 3600,
+            "message_expiry_interval": 3600, "payload_format": 1,
         })
     );
     let odd = next();
@@ -156,6 +156,39 @@ fn a_publish_from_paho_returns_to_paho_with_all_its_properties() {
     assert_eq!(got["user_properties"].as_array().unwrap()[1..], user);
     assert_eq!([&got["content_type"], &got["correlation_data"]], ["text/plain", "00ff"]);
     assert_eq!(got["qos"], 1);
+}
+
+#[test]
+#[ignore = "needs Mosquitto and Paho: cargo xtask test --only peers"]
+fn a_retained_text_reaches_a_second_broker_with_only_the_tenant_of_the_route() {
+    let source = broker();
+    let properties =
+        json!({ "PayloadFormatIndicator": 1, "UserProperty": [["tenant", "other"], ["tenant", "acme"]] });
+    let original =
+        json!({ "topic": "state", "qos": 1, "retain": true, "payload": "c3a5", "properties": properties });
+    run(script("mqtt_peer.py", &["send", &source.port.to_string()]), &[original]);
+    let mut raw = RawMqtt::connect(source.port);
+    raw.subscribe("state");
+    let publish = MqttPacket::decode(&raw.packet()).unwrap().publish;
+
+    let destination = broker();
+    let mut raw = RawMqtt::connect(destination.port);
+    let route = Route { binding_headers: [("tenant", "acme")].into_iter().collect(), ..Route::default() };
+    for (topic, expected) in [("other", &["tenant", "mqtt.retained"][..]), ("state", &["tenant"])] {
+        let received = mqtt_to_envelope(publish.clone(), &MqttReceiver::default(), NOW, new_id).unwrap();
+        let sender = MqttSender { address: Some(topic.into()), ..MqttSender::default() };
+        let (copy, lost) = bridged(received, &route, |made| envelope_to_mqtt(made, &sender, NOW));
+        assert_eq!(lost, expected);
+        raw.send(&MqttPacket { packet_id: NonZeroU16::new(1), ..copy.into() }.encode().unwrap());
+        assert_eq!(raw.packet()[0], 0x40, "PUBACK");
+    }
+    // A later subscriber gets only retained messages, and the older one would come first.
+    let port = destination.port.to_string();
+    let mut peer = Running::start(&mut script("mqtt_peer.py", &["receive", &port, "#", "1"]));
+    let line = peer.lines().lines().map(Result::unwrap).find(|line| line != "ready").unwrap();
+    let got: Value = serde_json::from_str(&line).unwrap();
+    assert_eq!(json!([got["topic"], got["retain"], got["payload_format"]]), json!(["state", true, 1]));
+    assert_eq!(got["user_properties"], json!([["mqtt.message-id", "fresh"], ["tenant", "acme"]]));
 }
 
 /// This is why the sender leaves out such a property, even if it came from MQTT.

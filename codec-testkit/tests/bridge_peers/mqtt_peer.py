@@ -34,6 +34,7 @@ def show(message):
         "payload": message.payload.hex(),
         "user_properties": getattr(properties, "UserProperty", []),
         "correlation_data": None if correlation is None else correlation.hex(),
+        "payload_format": getattr(properties, "PayloadFormatIndicator", None),
         "content_type": getattr(properties, "ContentType", None),
         "response_topic": getattr(properties, "ResponseTopic", None),
         "message_expiry_interval": getattr(properties, "MessageExpiryInterval", None),

@@ -1,6 +1,6 @@
 //! Tests with the broker RabbitMQ, and the clients pika and Qpid Proton.
 
-use super::{NOW, awkward_messages, envelope, new_id};
+use super::{NOW, awkward_messages, bridged, envelope, new_id};
 use bridge_codec::{
     Amqp091Message, Amqp091Sender, AmqpHeader, AmqpMessage, AmqpReceiver, AmqpSections, AmqpSender,
     AmqpValue, Envelope, MqttPublish, Route, Rules, amqp091_to_envelope, envelope_to_amqp,
@@ -74,6 +74,11 @@ fn typed(value: &AmqpValue) -> Value {
         AmqpValue::Null => Value::Null,
         AmqpValue::Boolean(value) => json!(value),
         AmqpValue::String(text) => json!(text),
+        AmqpValue::Ubyte(number) => json!(["raw", "B", to_hex(&number.to_be_bytes())]),
+        AmqpValue::Ushort(number) => json!(["raw", "u", to_hex(&number.to_be_bytes())]),
+        AmqpValue::Uint(number) => json!(["raw", "i", to_hex(&number.to_be_bytes())]),
+        AmqpValue::Short(number) => json!(["raw", "s", to_hex(&number.to_be_bytes())]),
+        AmqpValue::Float(number) => json!(["raw", "f", to_hex(&number.to_be_bytes())]),
         AmqpValue::Long(number) => json!(["l", to_hex(&number.to_be_bytes())]),
         AmqpValue::Double(number) => json!(["d", to_hex(&number.to_be_bytes())]),
         AmqpValue::Timestamp(time) => json!(["T", to_hex(&(time.as_millis() / 1000).to_be_bytes())]),
@@ -148,6 +153,40 @@ fn a_bridged_message_with_cc_does_not_return_to_its_source() {
         let counts: Vec<_> = send(&copy.value).iter().map(|found| found.as_array().unwrap().len()).collect();
         assert_eq!(counts, [0, 1]);
     });
+}
+
+#[test]
+#[ignore = "needs RabbitMQ and pika: cargo xtask test --only peers"]
+fn rabbitmq_delivers_a_bridged_message_with_the_types_and_the_priority_of_the_original() {
+    let inner = AmqpValue::Map(vec![(AmqpValue::String("k".into()), AmqpValue::Short(-2))]);
+    let nested = AmqpValue::List(vec![AmqpValue::Ushort(2), AmqpValue::Float(0.5), inner]);
+    let original = Amqp091Message {
+        routing_key: "q".into(),
+        message_id: Some("m".into()),
+        delivery_mode: Some(2),
+        priority: Some(0),
+        headers: vec![
+            ("a".into(), AmqpValue::Ubyte(200)),
+            ("b".into(), AmqpValue::Uint(u32::MAX)),
+            ("c".into(), nested),
+        ],
+        ..Amqp091Message::default()
+    };
+    let sender = Amqp091Sender { address: Some("q".into()), ..Amqp091Sender::default() };
+    let received = amqp091_to_envelope(original.clone(), NOW, new_id);
+    let (mut copy, lost) =
+        bridged(received, &Route::default(), |made| envelope_to_amqp091(made, &sender, NOW));
+    assert_eq!(lost, [""; 0]);
+    copy.headers.retain(|(name, _)| name != "x-bridge.correlation-id");
+    let steps = [
+        json!({"take": "q"}),
+        json!({"publish": show(&original)}),
+        json!({"publish": show(&copy)}),
+        json!({"bytes": "q"}),
+    ];
+    let delivered = with_broker(|port| use_queues(port, &steps)).remove(1);
+    assert!(delivered[0].as_str().unwrap().contains(&to_hex(b"\x01aB\xc8")), "{delivered}");
+    assert_eq!(delivered[0], delivered[1]);
 }
 
 #[test]

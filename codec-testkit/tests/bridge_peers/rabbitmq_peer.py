@@ -6,6 +6,7 @@
 import json
 import struct
 import sys
+from dataclasses import dataclass
 from datetime import datetime, timezone
 from typing import Any
 
@@ -16,6 +17,23 @@ from pika.adapters.blocking_connection import BlockingChannel
 LAST_DATETIME = 253_402_300_799
 
 
+@dataclass
+class Raw:
+    """An encoded value with its type. pika has no classes for the narrow numbers."""
+
+    encoded: bytes
+
+
+def encode_value(pieces: list[bytes], value: Any, depth: int, other: Any = pika.data._encode_value) -> int:
+    if not isinstance(value, Raw):
+        return int(other(pieces, value, depth))
+    pieces.append(value.encoded)
+    return len(value.encoded)
+
+
+pika.data._encode_value = encode_value
+
+
 def read(value: Any) -> Any:
     """Converts [type, contents] to the value that pika writes with this type."""
     match value:
@@ -23,6 +41,8 @@ def read(value: Any) -> Any:
             return {name: read(entry) for name, entry in entries.items()}
         case ["array", items]:
             return [read(item) for item in items]
+        case ["raw", kind, digits]:
+            return Raw(kind.encode() + bytes.fromhex(digits))
         case ["bytes", digits]:
             return bytes.fromhex(digits)
         case ["l", digits]:

@@ -6,11 +6,13 @@
 - {"send": queue, "raw": hex}: sends these sections with AMQP 1.0.
 - {"sleep": seconds}
 - {"take": queue}: declares and empties the queue, and prints the headers of its messages.
+- {"bytes": queue}: empties the queue, and prints the properties of its messages as the broker has encoded them.
 """
 
 import json
 import sys
 import time
+from unittest import mock
 
 import pika
 from proton import Message
@@ -44,6 +46,12 @@ def main(port: int) -> None:
                 while (properties := channel.basic_get(queue, auto_ack=True)[1]) is not None:
                     found.append(properties.headers)
                 print(json.dumps(found, default=repr))
+            case {"bytes": queue}:
+                decode = pika.BasicProperties.decode
+                with mock.patch.object(pika.BasicProperties, "decode", autospec=True, side_effect=decode) as spy:
+                    while channel.basic_get(queue, auto_ack=True)[0] is not None:
+                        pass
+                print(json.dumps([bytes(call.args[1]).hex() for call in spy.call_args_list]))
             case _:
                 raise SystemExit(f"unknown step {step}")
 

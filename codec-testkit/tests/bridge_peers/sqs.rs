@@ -1,12 +1,13 @@
 //! Tests with moto's SQS server and the client boto3.
 
-use super::{NOW, awkward_messages, envelope, new_id};
+use super::{NOW, awkward_messages, bridged, envelope, new_id};
 use bridge_codec::sqs::api::{
     SqsBackstop, SqsDestination, read_error, read_receive_message, read_send_message,
     read_send_message_batch, receive_message, send_message, send_message_batch,
 };
 use bridge_codec::{
-    Code, HeaderValue, Route, SqsMessage, SqsReceiver, SqsSender, envelope_to_sqs, sqs_to_envelope,
+    Code, Envelope, HeaderValue, Identity, Route, SqsMessage, SqsReceiver, SqsSender, envelope_to_sqs,
+    sqs_to_envelope,
 };
 use codec_testkit::peers::process::{Running, free_port, python, run, script};
 use serde_json::{Value, json};
@@ -179,6 +180,57 @@ fn a_message_keeps_its_group_between_fifo_queues() {
     let got = server.boto3("receive", &[queue_url, "1"], &[]).remove(0);
     assert_eq!(got["Attributes"]["MessageGroupId"], "order-7");
     assert_eq!(got["MessageAttributes"]["largest"]["StringValue"], u64::MAX.to_string());
+}
+
+#[test]
+#[ignore = "needs moto and boto3: cargo xtask test --only peers"]
+fn a_message_keeps_its_types_its_fair_group_and_its_trace_header() {
+    let server = server();
+    let trace = "Root=1-5759e988-bd862e3fe1be46a994272793;Sampled=1";
+    let attributes = json!({
+        "Subject": {"DataType": "Binary", "BinaryValue": "01"},
+        "count": {"DataType": "Number", "StringValue": "42"},
+        "doc": {"DataType": "String.json", "StringValue": "{}"},
+        "packed": {"DataType": "Binary.gzip", "BinaryValue": "00ff"},
+    });
+    let original = json!({
+        "MessageBody": "p", "MessageAttributes": attributes, "MessageGroupId": "tenant-7",
+        "MessageSystemAttributes": {"AWSTraceHeader": text(trace)},
+    });
+    server.boto3("send", &[&server.plain], &[original]);
+    let response = server.post("ReceiveMessage", &receive_message(&server.plain, 1, 0));
+    let received = read_receive_message(&response, &SqsBackstop::default()).unwrap().messages.remove(0);
+    let received = sqs_to_envelope(received.message.unwrap(), &SqsReceiver::default(), NOW, new_id);
+    let (copy, lost) =
+        bridged(received, &Route::default(), |made| envelope_to_sqs(made, &SqsSender::default()));
+    assert_eq!(lost, [""; 0]);
+
+    let created: Value =
+        serde_json::from_slice(&server.post("CreateQueue", r#"{"QueueName":"second"}"#)).unwrap();
+    let to = SqsDestination { queue_url: created["QueueUrl"].as_str().unwrap(), delay_seconds: None };
+    assert!(read_send_message(&server.post("SendMessage", &send_message(&copy, &to))).unwrap().is_of(&copy));
+    let mut got = server.boto3("receive", &[to.queue_url, "1"], &[]).remove(0);
+    got["MessageAttributes"].as_object_mut().unwrap().remove("x-bridge.correlation-id");
+    assert_eq!(got["MessageAttributes"], attributes);
+    assert_eq!(
+        [&got["Attributes"]["MessageGroupId"], &got["Attributes"]["AWSTraceHeader"]],
+        ["tenant-7", trace]
+    );
+}
+
+#[test]
+#[ignore = "needs moto and boto3: cargo xtask test --only peers"]
+fn two_readings_with_the_same_digits_both_reach_a_fifo_queue() {
+    let server = server();
+    let sender = SqsSender { fifo: true, message_group_id: Some("g".into()), ..SqsSender::default() };
+    let to = SqsDestination { queue_url: &server.fifo, delay_seconds: None };
+    for (payload, id) in [("21", "5"), ("21", "5"), ("2", "15")] {
+        let message =
+            envelope_to_sqs(&Envelope::new(Identity::new(id).unwrap(), payload, NOW), &sender).unwrap();
+        read_send_message(&server.post("SendMessage", &send_message(&message.value, &to))).unwrap();
+    }
+    let got = server.boto3("receive", &[&server.fifo, "2"], &[]);
+    assert_eq!(got.iter().map(|message| &message["Body"]).collect::<Vec<_>>(), ["21", "2"]);
 }
 
 #[test]

@@ -43,7 +43,8 @@ pub struct MqttPacket {
     pub dup: bool,
     /// Packet Identifier, for QoS 1 and 2.
     pub packet_id: Option<NonZeroU16>,
-    /// Payload Format Indicator: whether the payload is marked as UTF-8 text.
+    /// Payload Format Indicator: whether the payload is marked as UTF-8 text. The payload of `publish` has
+    /// [this mark](crate::Payload::marked_as_text) too, which `encode` uses if this field is `None`.
     pub payload_is_text: Option<bool>,
     /// Topic Alias.
     pub topic_alias: Option<NonZeroU16>,
@@ -54,7 +55,11 @@ pub struct MqttPacket {
 impl From<MqttPublish> for MqttPacket {
     /// Without a Packet Identifier, which a publish needs at QoS 1 and 2.
     fn from(publish: MqttPublish) -> Self {
-        Self { publish, ..Self::default() }
+        Self {
+            payload_is_text: publish.payload.is_marked_as_text().then_some(true),
+            publish,
+            ..Self::default()
+        }
     }
 }
 

@@ -57,7 +57,10 @@ impl MqttPacket {
     fn take(&mut self, property: &Property) -> Result<(), &'static str> {
         let publish = &mut self.publish;
         match property {
-            Property::PayloadFormatIndicator(format) => self.payload_is_text = Some(format.val() != 0),
+            Property::PayloadFormatIndicator(format) => {
+                self.payload_is_text = Some(format.val() != 0);
+                publish.payload = publish.payload.clone().marked_as_text(format.val() != 0);
+            }
             Property::MessageExpiryInterval(interval) => {
                 publish.message_expiry_interval = Some(interval.val());
             }

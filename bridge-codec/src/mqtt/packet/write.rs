@@ -95,7 +95,7 @@ impl MqttPacket {
             made.push(property.map_err(|_| refused(part))?);
             Ok(())
         };
-        if let Some(is_text) = self.payload_is_text {
+        if let Some(is_text) = self.payload_is_text.or(publish.payload.is_marked_as_text().then_some(true)) {
             let format = if is_text { PayloadFormat::String } else { PayloadFormat::Binary };
             put(
                 "Payload Format Indicator",

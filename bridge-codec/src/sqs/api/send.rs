@@ -10,6 +10,7 @@ use base64::{Engine, engine::general_purpose::STANDARD};
 use super::value::Members;
 use super::{SqsResponseError, attributes_md5, body_md5};
 use crate::json::{Members as Json, quoted};
+use crate::sqs::TRACE_HEADER;
 use crate::{SqsAttribute, SqsFailure, SqsMessage, SqsValue};
 
 /// The maximum number of messages in a `SendMessageBatch` request.
@@ -26,7 +27,7 @@ pub struct SqsDestination<'a> {
 
 /// Returns the body of a `SendMessage` request.
 ///
-/// `message_id` and the system attributes are not sent, as SQS sets them.
+/// `message_id` and the system attributes other than `AWSTraceHeader` are not sent, as SQS sets them.
 ///
 /// ```
 /// use bridge_codec::{SqsAttribute, SqsMessage, sqs::api::{SqsDestination, send_message}};
@@ -76,6 +77,11 @@ fn put(message: &SqsMessage, to: &SqsDestination<'_>, members: &mut Json) {
             attributes.json(name, &show(attribute));
         }
         members.json("MessageAttributes", &attributes.finish());
+    }
+    if let Some((name, text)) = message.system_attributes.iter().rfind(|(name, _)| name == TRACE_HEADER) {
+        let mut attributes = Json::new();
+        attributes.json(name, &show(&SqsAttribute::string(text)));
+        members.json("MessageSystemAttributes", &attributes.finish());
     }
     if let Some(id) = &message.message_deduplication_id {
         members.text("MessageDeduplicationId", id);

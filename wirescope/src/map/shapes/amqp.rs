@@ -8,7 +8,12 @@ use serde_json::{Map, Value, json};
 
 pub(in super::super) fn read(value: &Value) -> Result<AmqpMessage, FieldError> {
     let fields = Fields::of(value)?;
-    known(fields, &["header", "properties", "application_properties", "body"])?;
+    const ANNOTATIONS: [&str; 3] = ["delivery_annotations", "message_annotations", "footer"];
+    known(fields, &[&["header", "properties", "application_properties", "body"][..], &ANNOTATIONS].concat())?;
+    let mut annotation_keys = Vec::new();
+    for section in ANNOTATIONS {
+        annotation_keys.extend(fields.each(section, |item| Ok(pair(item, typed::read)?.0))?);
+    }
     let application = fields.optional("application_properties").is_some();
     let properties = fields.each("application_properties", |item| pair(item, typed::read))?;
     Ok(AmqpMessage {
@@ -16,6 +21,7 @@ pub(in super::super) fn read(value: &Value) -> Result<AmqpMessage, FieldError> {
         properties: maybe(fields, "properties", properties_of)?,
         application_properties: application.then_some(properties),
         body: maybe(fields, "body", body)?,
+        annotation_keys,
     })
 }
 

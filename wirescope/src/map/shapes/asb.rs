@@ -1,6 +1,6 @@
 //! Azure Service Bus messages.
 
-use super::{known, maybe, maybe_text, pair, time, typed};
+use super::{known, maybe, maybe_text, pair, time, typed, with};
 use crate::fields::{FieldError, Fields, number};
 use crate::hex;
 use bridge_codec::AsbMessage;
@@ -20,6 +20,7 @@ pub(in super::super) fn read(value: &Value) -> Result<AsbMessage, FieldError> {
             "content_type",
             "to",
             "reply_to",
+            "reply_to_session_id",
             "time_to_live",
             "application_properties",
             "delivery_count",
@@ -39,6 +40,7 @@ pub(in super::super) fn read(value: &Value) -> Result<AsbMessage, FieldError> {
         content_type: text("content_type")?,
         to: text("to")?,
         reply_to: text("reply_to")?,
+        reply_to_session_id: text("reply_to_session_id")?,
         time_to_live: maybe(fields, "time_to_live", number)?,
         application_properties: fields.each("application_properties", |item| pair(item, typed::read))?,
         delivery_count: fields.number_or("delivery_count", 1)?,
@@ -52,7 +54,7 @@ pub(in super::super) fn read(value: &Value) -> Result<AsbMessage, FieldError> {
 pub(in super::super) fn show(message: &AsbMessage) -> Value {
     let properties =
         message.application_properties.iter().map(|(name, value)| json!([name, typed::show(value)]));
-    json!({
+    let shown = json!({
         "message_id": message.message_id,
         "body": hex::encode(&message.body),
         "subject": message.subject,
@@ -64,5 +66,6 @@ pub(in super::super) fn show(message: &AsbMessage) -> Value {
         "reply_to": message.reply_to,
         "time_to_live": message.time_to_live,
         "application_properties": properties.collect::<Vec<_>>(),
-    })
+    });
+    with(shown, "reply_to_session_id", message.reply_to_session_id.as_deref())
 }

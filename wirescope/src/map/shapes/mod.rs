@@ -33,6 +33,14 @@ pub(super) fn show_time(time: Timestamp) -> Value {
     format!("{time:.3}").into()
 }
 
+/// Adds a member only if it has a value, because stored cases expect no other members than theirs.
+fn with(mut object: Value, name: &str, value: Option<impl Into<Value>>) -> Value {
+    if let Some(value) = value {
+        object[name] = value.into();
+    }
+    object
+}
+
 /// Shows the error that stopped a message.
 pub(super) fn error(failure: Failure) -> Value {
     json!({ "code": failure.code.name(), "kind": failure.kind.name(), "retry": failure.kind.retry() })
