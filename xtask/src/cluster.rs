@@ -17,7 +17,7 @@ pub(crate) struct Args {
     checkout: PathBuf,
     /// The broker that you have built from it, usually bmqbrkr.tsk
     broker: PathBuf,
-    /// Run only this scenario; repeat for several. docs/cluster.md lists them
+    /// Run only this scenario; repeat for several. xtask/cluster/README.md lists them
     #[arg(long, value_name = "SCENARIO")]
     only: Vec<String>,
     /// The number of clusters that run side by side
