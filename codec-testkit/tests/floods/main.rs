@@ -1,4 +1,14 @@
 //! The memory that one client can make a server's connection take. `docs/untrusted-clients.md` has the figures.
+//!
+//! They are the highest peaks that an allocator counted on x86-64 while a client filled the limits, sent the longest frames, and
+//! then stopped reading. The server answered PUTs and Fila's batches at once, and kept other requests up to the limit. Its refusals
+//! had short reasons, which repeated no text of the client. A reallocation counts only as its growth.
+//!
+//! This command prints the table, for which it needs about 4 GiB and two minutes. The step `long` of CI runs the floods with the preset.
+//!
+//! ```sh
+//! cargo test --release -p codec-testkit --features bmq,fila,mx --test floods -- --ignored --nocapture table
+//! ```
 
 mod bmq;
 mod fila;

@@ -2,6 +2,7 @@
 //!
 //! Opcodes, the names of enums and flags, Fila's layouts and BlazingMQ's schema come from the tables of the
 //! codecs. The Lua files in this folder read these tables, and BlazingMQ's packed headers.
+//! The script is Lua 5.2 to 5.4, and uses Wireshark's library `bit`.
 //!
 //! ```
 //! use wirescope::{dissector, protocol::Protocol};
