@@ -135,7 +135,7 @@ fn the_crc_chooses_the_dialect_for_reading_and_forwarding() {
     let text = |name, value: &'static str| NewProperty::new(name, value.into());
     // The SDK's bytes of the first list are the official bytes of the second, apart from the CRC.
     let lists = [[text("note", ""), text("user", "alice")], [text("note", "u"), text("sera", "lice")]];
-    for properties in [&lists[0][..], &lists[1], &PROPERTIES] {
+    for properties in [&lists[0][..], &lists[1], &lists[0][..1], &lists[0][1..], &PROPERTIES] {
         for dialect in [Dialect::Official, Dialect::NodeSdk] {
             for payload in [b"short", PAYLOAD] {
                 let mut event = PutBuilder::new(vec![]);
