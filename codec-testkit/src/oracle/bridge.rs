@@ -10,11 +10,12 @@ use bridge_codec::amqp::sections::MAX_DEPTH;
 use bridge_codec::sqs::api::{SqsDestination, attributes_md5, send_message};
 use bridge_codec::{
     Amqp091Sender, AmqpBody, AmqpMessage, AmqpReceiver, AmqpSections, AmqpSender, AmqpValue, AsbReceiver,
-    AsbSender, BmqMessage, BmqSender, ContentHash, Envelope, FilaSender, Identity, Limits, MapError, Mapped,
-    MqttPacket, MqttPacketError, MqttProtocol, MqttReceiver, MqttSender, MxSender, Payload, Poison, Report,
-    Route, Rules, SqsReceiver, SqsSender, Timestamp, amqp_to_envelope, bmq_to_envelope, envelope_to_amqp,
-    envelope_to_amqp091, envelope_to_asb, envelope_to_bmq, envelope_to_fila, envelope_to_mqtt,
-    envelope_to_mx, envelope_to_sqs, fila_to_envelope, mqtt, mqtt_to_envelope, mx_to_envelope, names,
+    AsbSender, BmqMessage, BmqSender, Code, ContentHash, Envelope, FilaSender, Identity, Limits, MapError,
+    Mapped, MqttPacket, MqttPacketError, MqttProtocol, MqttReceiver, MqttSender, MxSender, Payload, Poison,
+    Report, Route, Rules, SqsReceiver, SqsSender, Timestamp, amqp_to_envelope, bmq_to_envelope,
+    envelope_to_amqp, envelope_to_amqp091, envelope_to_asb, envelope_to_bmq, envelope_to_fila,
+    envelope_to_mqtt, envelope_to_mx, envelope_to_sqs, fila_to_envelope, mqtt, mqtt_to_envelope,
+    mx_to_envelope, names,
 };
 use bytes::Bytes;
 use fila_codec::message::{DeliveredMessage, EnqueueMessage};
@@ -343,13 +344,18 @@ pub fn bridge_mqtt_publish(data: &[u8]) {
     match read {
         Ok(mut packet) => {
             show(&packet);
-            // Brokers pass such a topic on, although MQTT forbids sending it.
-            packet.publish.response_topic.take_if(|topic| topic.is_empty() || topic.contains(['+', '#']));
+            let got = mqtt_to_envelope(packet.publish.clone(), &MqttReceiver::default(), NOW, new_id);
+            sends_mqtt(&got.expect("the default has no limits").value);
+            // Brokers pass such a topic on, so we read it. But MQTT forbids sending it, so writing must fail for that reason.
+            let topic = packet.publish.response_topic.as_deref();
+            if topic.is_some_and(|topic| topic.is_empty() || topic.contains(['+', '#'])) {
+                let error = packet.encode().expect_err("a forbidden Response Topic is written");
+                assert_eq!((error.code(), error.part()), (Code::InvalidTopic, "Response Topic"));
+                packet.publish.response_topic = None;
+            }
             let again: Bytes = packet.encode().expect("what is read can be written").into();
             assert!(again.len() <= data.len(), "the shortest form is no longer");
             assert_eq!(MqttPacket::decode(&again).as_ref(), Ok(&packet));
-            let got = mqtt_to_envelope(packet.publish, &MqttReceiver::default(), NOW, new_id);
-            sends_mqtt(&got.expect("the default has no limits").value);
         }
         Err(error) => {
             show_error(&error);

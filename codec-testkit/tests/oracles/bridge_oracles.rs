@@ -19,6 +19,14 @@ fn seeds_are_valid_messages() {
 }
 
 #[test]
+fn a_forbidden_response_topic_is_read_but_never_written() {
+    for packet in [&b"\x30\x08\0\x01t\x04\x08\0\x01#"[..], b"\x30\x07\0\x01t\x03\x08\0\0"] {
+        assert!(bridge_codec::MqttPacket::decode(&packet.into()).unwrap().publish.response_topic.is_some());
+        oracle::bridge_mqtt_publish(packet);
+    }
+}
+
+#[test]
 fn a_long_list_of_nulls_uses_limited_memory() {
     let len = 8u32 << 20;
     let mut bytes = [&[0, 0x53, 0x77, 0xD0][..], &(len + 4).to_be_bytes(), &len.to_be_bytes()].concat();
