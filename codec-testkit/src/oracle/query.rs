@@ -1,9 +1,9 @@
 //! Oracles for the inspector's filters and statistics.
 
-use std::collections::{BTreeMap, BTreeSet};
-
 use crate::generate::bmq;
 use crate::mx;
+use serde_json::Value;
+use std::collections::BTreeMap;
 use std::sync::OnceLock;
 use wirescope::filter::Filter;
 use wirescope::protocol::Protocol;
@@ -84,12 +84,13 @@ pub fn wirescope_stats(data: &[u8]) {
         _ => Session::one_direction(&options, Direction::ClientToServer),
     };
     let (mut stats, mut notes) = (Stats::new(), Vec::new());
-    let mut directions = BTreeMap::<_, BTreeSet<_>>::new();
+    let mut connections = BTreeMap::new();
     let mut give = |given| match given {
         Given::Line(line) => {
-            let member = |name| line.json.get(name).map(ToString::to_string);
-            directions.entry(member("conn")).or_default().insert(member("dir"));
             stats.line(&line);
+            if let Some(conn) = line.json.get("conn").and_then(Value::as_u64) {
+                connections.insert(conn, line);
+            }
         }
         Given::Note(note) => notes.push(note),
     };
@@ -103,11 +104,38 @@ pub fn wirescope_stats(data: &[u8]) {
         cut_up.count(chunk, &mut counted, &mut |note| told.push(note));
     }
     cut_up.finish_count(&mut counted, &mut |note| told.push(note));
-    let mut results = [counted.json(), stats.json()];
-    // Lines do not show that a peer without frames has sent packets, so they leave its connection unpaired.
-    if directions.iter().any(|(conn, seen)| conn.is_some() && seen.len() == 1) {
-        results.iter_mut().for_each(|result| result["pairs"] = serde_json::Value::Null);
-    }
-    assert_eq!(results[0], results[1], "{options:?}");
     assert_eq!(told, notes, "{options:?}");
+
+    // Lines do not show a peer that sends packets but no frames, so only `count` knows that it has not answered. An empty
+    // line in each direction gives the most that this can add: nothing for a connection with frames in both.
+    let (expected, least) = without_unpaired(&stats);
+    for mut line in connections.into_values() {
+        line.json.retain(|name, _| name == "conn");
+        for direction in Direction::ALL {
+            line.json.insert("dir".into(), direction.name().into());
+            stats.line(&line);
+        }
+    }
+    let (_, most) = without_unpaired(&stats);
+    let (result, unpaired) = without_unpaired(&counted);
+    assert_eq!(result, expected, "{options:?}");
+    for name in most.keys().chain(unpaired.keys()) {
+        let [least, count, most] = [&least, &unpaired, &most].map(|counts| counts.get(name).unwrap_or(&0));
+        assert!((least..=most).contains(&count), "{name}: {count} is not in {least}..={most}, {options:?}");
+    }
+}
+
+/// Returns the statistics without the counts of requests and responses that lack a counterpart, and those counts by name.
+fn without_unpaired(stats: &Stats) -> (Value, BTreeMap<String, u64>) {
+    let mut json = stats.json();
+    let mut counts = BTreeMap::new();
+    let kinds = json["pairs"].as_array_mut().expect("a list");
+    for kind in &mut *kinds {
+        for member in ["unanswered", "unasked"] {
+            let count = kind[member].take().as_u64().expect("a count");
+            counts.insert(format!("{} {} {member}", kind["protocol"], kind["kind"]), count);
+        }
+    }
+    kinds.retain(|kind| kind["pairs"] != 0);
+    (json, counts)
 }
