@@ -7,6 +7,14 @@
 //! ```
 //!
 //! It trusts its clients, and checks no API key. For strangers, see `docs/untrusted-clients.md` in the repository.
+//!
+//! A copy in your own project needs these dependencies:
+//!
+//! ```toml
+//! codec-io = { git = "file:///path/to/broker-codecs", features = ["tokio"] }
+//! fila-codec = { git = "file:///path/to/broker-codecs" }
+//! tokio = { version = "1", features = ["macros", "net", "rt", "sync", "time"] }
+//! ```
 #![allow(clippy::arithmetic_side_effects, reason = "an example")]
 
 use std::collections::{HashMap, VecDeque};
@@ -184,6 +192,7 @@ impl Client {
                 rests_until = now + TICK;
                 // Clients of the deployed layout get no `Ping`, so the session does not notice a failed network.
                 if now > last_request + MAX_SILENCE {
+                    eprintln!("closed: a lease expired after {MAX_SILENCE:?} without a request");
                     connection.close(now);
                 }
             }

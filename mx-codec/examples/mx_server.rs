@@ -1,11 +1,21 @@
 //! A work queue: a server that stores jobs in memory, and gives each one to a worker until that has settled it.
 //!
 //! ```sh
-//! MX_PASSWORD=secret cargo run -p mx-codec --features serde --example mx_server -- 127.0.0.1:5678
+//! MX_PASSWORD=secret cargo run -p mx-codec --features serde --example mx_server -- 127.0.0.1:5678    # in another terminal
+//! MX_PASSWORD=secret cargo run -p mx-codec --features serde --example mx_client -- 127.0.0.1:5678 USER --existing jobs
 //! ```
 //!
 //! Clients publish to the exchange `jobs`, and consume the queue `jobs`. Both always exist, so the server refuses all declarations.
 //! A job that fails goes to the end of the queue, any number of times.
+//!
+//! A copy in your own project needs these dependencies:
+//!
+//! ```toml
+//! codec-io = { git = "file:///path/to/broker-codecs", features = ["tokio"] }
+//! jiff = "1"
+//! mx-codec = { git = "file:///path/to/broker-codecs", features = ["serde"] }
+//! tokio = { version = "1", features = ["macros", "net", "rt", "sync", "time"] }
+//! ```
 #![allow(clippy::arithmetic_side_effects, reason = "an example")]
 
 use std::collections::{HashMap, VecDeque};
@@ -26,7 +36,6 @@ use tokio::sync::watch;
 const NAME: &str = "jobs";
 const MAX_JOBS: usize = 1000;
 const LEASE_TIME: Duration = Duration::from_secs(30);
-const LOGIN_TIME: Duration = Duration::from_secs(10);
 /// The time without a received byte after which a client counts as dead. An idle client of `mx-codec` probes every 30 seconds.
 const IDLE_TIME: Duration = Duration::from_secs(120);
 
@@ -62,7 +71,7 @@ pub(crate) async fn listen(listener: TcpListener, password: String, lease_time: 
 async fn serve(mut socket: TcpStream, id: String, server: &Server) -> Result<(), Box<dyn Error>> {
     socket.set_nodelay(true)?;
     let start = Instant::now();
-    let settings = Settings { connection_id: id.clone(), login_timeout: Some(LOGIN_TIME) };
+    let settings = Settings { connection_id: id.clone(), login_timeout: None };
     let mut connection = Connection::new(accept(settings, start.elapsed()));
     connection.session_mut().set_limits(SessionLimits::untrusted());
     let mut client =
@@ -76,6 +85,7 @@ async fn serve(mut socket: TcpStream, id: String, server: &Server) -> Result<(),
             // Other workers need not wait for the last bytes.
             client.take_back();
         } else if last_read.elapsed() >= IDLE_TIME {
+            eprintln!("connection {}: nothing received for {IDLE_TIME:?}", client.id);
             connection.close(start.elapsed());
         } else if connection.has_room() {
             client.deliver(connection.session_mut())?;
