@@ -17,17 +17,22 @@ use crate::{guide, steps, toolchain, web};
 /// The commit of the last release.
 const RELEASE: &str = "007a54e18ab6fb9db216dd74664c27dbf5ce10cf";
 
-/// Prepares each script. In the manual, status 1 is for malformed input, and the proxy would wait for a client.
+/// Prepares each script. wirescope must end with `STATUS`, and its proxy would wait for a client.
 /// An example that runs until a signal gets one after `STOP` seconds.
 const PRELUDE: &str = r#"
-wirescope() { [ "$1" != proxy ] || set -- "$@" --help; command wirescope "$@" || [ $? = 1 ]; }
+wirescope() { [ "$1" != proxy ] || set -- "$@" --help; local status=0; command wirescope "$@" || status=$?; [ $status = "$STATUS" ]; }
+STATUS=0
+export MX_PASSWORD=secret
 has_flags() { local all=$(wirescope completions bash); for flag; do grep -q -- "--$flag[ )]" <<<"$all" || { echo "no --$flag" >&2; exit 1; }; done; }
 example() { timeout ${STOP:+--preserve-status} "${STOP:-60}" "$EXAMPLES/$@"; }
 served() { STOP=3 example "$@" & for _ in {1..20}; do (: </dev/tcp/${FREE/://}) 2>/dev/null && break; sleep 0.1; done; }
 "#;
 
+/// The blocks of the release that show malformed input, for which wirescope ends with status 1.
+const MALFORMED: [&str; 2] = ["docs/captures.md:174", "docs/lines.md:99"];
+
 /// How to run each example that is a single file. The variables are addresses: three of mini-broker, and a free one.
-const EXAMPLES: [(&str, &str); 10] = [
+const EXAMPLES: [(&str, &str); 12] = [
     ("blocking_client", "example blocking_client $BMQ"),
     ("tokio_client", "example tokio_client $BMQ 2"),
     ("tokio_server", "served tokio_server $FREE; example blocking_client $FREE; wait $!"),
@@ -36,8 +41,11 @@ const EXAMPLES: [(&str, &str); 10] = [
     ("workers", "STOP=2 BMQ_BROKER=$BMQ BMQ_QUEUE=bmq://bmq.test.mem.priority/jobs example workers"),
     ("client", "example client $FILA orders"),
     ("fila_tokio", "example fila_tokio $FILA"),
-    ("mx_client", "example mx_client $MX ada secret"),
-    ("mx_tokio", "example mx_tokio $MX ada secret"),
+    ("work_queue", "served work_queue $FREE; example client $FREE orders; wait"),
+    ("mx_client", "example mx_client $MX ada"),
+    ("mx_tokio", "example mx_tokio $MX ada"),
+    // No client of the release works with this server, so `Release::extract` adds today's.
+    ("mx_server", "served mx_server $FREE; example new_mx_client $FREE ada --existing jobs; wait"),
 ];
 
 /// The crate for those examples, and for the Rust of the READMEs.
@@ -50,6 +58,7 @@ bridge-codec = { workspace = true, features = ["amqp", "bmq", "fila", "mqtt", "s
 codec-io = { workspace = true, features = ["tokio"] }
 codec-testkit = { workspace = true, features = ["oracles"] }
 fila-codec = { workspace = true, features = ["arbitrary", "serde", "tokio-util"] }
+jiff = { workspace = true, features = ["std"] }
 mini-broker = { workspace = true }
 mx-codec = { workspace = true, features = ["arbitrary", "tokio-util"] }
 tokio = { workspace = true, features = ["io-util", "macros", "net", "rt-multi-thread", "signal", "sync", "time"] }
@@ -105,6 +114,8 @@ impl Release {
         write(&tree.join("examples/programs/Cargo.toml"), MANIFEST)?;
         write(&tree.join("examples/programs/src/lib.rs"), "")?;
         ws.cmd("sh -c").arg("cp -Rp */examples examples/programs").dir(&tree).run()?;
+        let client = tree.join("examples/programs/examples/new_mx_client.rs");
+        fs::copy(ws.root.join("mx-codec/examples/mx_client.rs"), client)?;
         for name in ws.published_crates().chain(["codec-testkit"]) {
             ws.cmd("rm -rf").arg(tree.join(name)).run()?;
             ws.cmd("ln -s").arg(ws.root.join(name)).arg(&tree).run()?;
@@ -146,7 +157,8 @@ impl Release {
                 // These take no time, and other steps run only those whose output is shown.
                 Some("sh") if block.text.contains("wirescope ") && !block.text.contains("cargo ") => {
                     shows_wirescope = true;
-                    results.push((name, shell(&format!("HOME=$PWD\n{}", block.text))));
+                    let status = u8::from(MALFORMED.contains(&name.as_str()));
+                    results.push((name, shell(&format!("HOME=$PWD STATUS={status}\n{}", block.text))));
                 }
                 Some("js") if is_changed && file.contains("npm/") => {
                     results.push((name, web::run_example(ws, &self.0.join(file), scripts)));
