@@ -313,6 +313,17 @@ fn only_a_cancel_with_the_exact_tag_makes_room() {
 }
 
 #[test]
+fn a_client_has_30_seconds_to_log_in_unless_the_timeout_is_zero() {
+    for (login_timeout, seconds, is_ended) in
+        [(None, 29, false), (None, 30, true), (Some(Duration::ZERO), 9999, false)]
+    {
+        let (mut input, mut output) = accept(Settings { connection_id: "c".into(), login_timeout }, NOW);
+        output.timed_out(NOW + Duration::from_secs(seconds));
+        assert_eq!(input.next(&mut output).is_err(), is_ended, "{login_timeout:?} after {seconds} s");
+    }
+}
+
+#[test]
 fn three_failed_logins_end_the_session() {
     for (max, code, expected) in [
         (None, ERR_AUTH_FAILED, 3),

@@ -55,7 +55,8 @@ fn run_steps(first: u8, steps: &[u8]) -> (Input, Output) {
     let max_requests = [100_000, 1, 3, 9][usize::from(first / 4 % 4)];
     let input_timeout = Duration::from_secs([0, 0, 8, 60][usize::from(first / 16 % 4)]);
     output.set_limits(output.limits().with_input_timeout(input_timeout).with_max_requests(max_requests));
-    let mut world = World { deadline: login_timeout.filter(|time| !time.is_zero()), ..World::default() };
+    let deadline = [Some(30), None, Some(5), Some(60)][usize::from(first % 4)].map(Duration::from_secs);
+    let mut world = World { deadline, ..World::default() };
     for step in steps.chunks_exact(2) {
         let (action, choice) = (usize::from(step[0]), usize::from(step[1]));
         match action % 16 {
