@@ -74,7 +74,7 @@ impl Output {
     /// Returns the server's result, if the session has reported it as an error. Ask when you handle that
     /// [`Response`](super::ClientEvent::Response): a later event can replace the result.
     ///
-    /// The result of an `Enqueue` shows which messages were stored, and their ids:
+    /// The result of an `Enqueue` has the ids of the stored messages. After `InternalError`, a failed one may be stored too.
     ///
     /// ```
     /// use fila_codec::session::client::Output;
@@ -85,7 +85,7 @@ impl Output {
     ///     for (index, item) in result.results.iter().enumerate() {
     ///         match item.error_code.is_ok() {
     ///             true => println!("message {index} is stored as {}", item.message_id),
-    ///             false => println!("message {index} is not stored: {}", item.error_code),
+    ///             false => println!("message {index} has failed: {}", item.error_code),
     ///         }
     ///     }
     /// }
@@ -142,7 +142,10 @@ fn batch_error(count: usize, result: &Stored) -> Option<Stored> {
         return Some(Stored::new(&refusal(ErrorCode::InvalidFrame, &text).into(), id));
     }
     let code = first_failure?;
-    let text = format!("{} of {count} items failed", count.saturating_sub(succeeded));
+    let mut text = format!("{} of {count} items failed", count.saturating_sub(succeeded));
+    if let Some(reason) = result.reason.as_deref().filter(|reason| !reason.is_empty()) {
+        text = format!("{reason} ({text})");
+    }
     let number = succeeded.to_string();
     let metadata = [(SUCCEEDED.into(), number.as_str().into())];
     Some(Stored::new(&message::Error { metadata: metadata[..].into(), ..refusal(code, &text) }.into(), id))

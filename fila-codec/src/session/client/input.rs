@@ -172,7 +172,7 @@ impl Input {
 
     /// Returns the next message of the current delivery.
     fn delivered(&mut self, output: &mut Output) -> Result<ClientEvent<'_>, Error> {
-        let Stored { header, body } = &self.incoming.message;
+        let Stored { header, body, .. } = &self.incoming.message;
         debug_assert!(self.position < body.len());
         let mut reader = Reader::new(certain(body.get(self.position..)));
         let message = DeliveredMessage::decode_again(&mut reader, Delivery::ITEMS, Accepted(()))?;

@@ -91,7 +91,7 @@ impl Output {
                 continue;
             }
             let header = Header::new(frame.header().opcode, frame.header().request_id);
-            let mut request = Stored { header, body: Vec::new() };
+            let mut request = Stored { header, ..Stored::default() };
             let result = request.read(&Operation::whole(header, &mem::take(&mut body)), peer.layout);
             debug_assert!(result.is_ok(), "{result:?}");
             match request.header.opcode {

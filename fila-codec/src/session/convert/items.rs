@@ -11,6 +11,11 @@ use alloc::vec::Vec;
 pub(super) trait Item {
     /// Appends the item in the other layout.
     fn convert(self, out: &mut Vec<u8>) -> Result<(), EncodeError>;
+
+    /// Returns the server's reason if the item has failed. It can be empty.
+    fn reason(&self) -> Option<&str> {
+        None
+    }
 }
 
 impl Item for EnqueueMessage<'_> {
@@ -45,6 +50,11 @@ impl Item for EnqueueItemResult {
 }
 
 impl Item for deployed::EnqueueItemResult<'_> {
+    /// The node of a cluster puts it in the place of the id.
+    fn reason(&self) -> Option<&str> {
+        (!self.error_code.is_ok()).then(|| self.message_id.as_str())
+    }
+
     fn convert(self, out: &mut Vec<u8>) -> Result<(), EncodeError> {
         EnqueueItemResult {
             error_code: self.error_code,

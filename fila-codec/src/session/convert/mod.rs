@@ -33,7 +33,7 @@ pub(super) fn to_deployed(message: &Message<'_>, out: &mut Vec<u8>) -> Result<Op
 }
 
 /// Checks a deployed operation, appends its specified body, and returns its specified opcode.
-pub(super) fn from_deployed(operation: &Operation<'_>, out: &mut Vec<u8>) -> Result<Opcode, Error> {
+pub(super) fn from_deployed(operation: &Operation<'_>, out: &mut Stored) -> Result<Opcode, Error> {
     use crate::message as specified;
     match operation.opcode() {
         Opcodes::ENQUEUE => read::<deployed::Enqueue, specified::Enqueue>(operation, out),
@@ -45,7 +45,7 @@ pub(super) fn from_deployed(operation: &Operation<'_>, out: &mut Vec<u8>) -> Res
         Opcodes::NACK_RESULT => read::<deployed::NackResult, specified::NackResult>(operation, out),
         opcode => {
             deployed::Message::of(operation)?;
-            shapes::convert(Layout::DEPLOYED, Layout::SPECIFIED, opcode, operation.body(), out)
+            shapes::convert(Layout::DEPLOYED, Layout::SPECIFIED, opcode, operation.body(), &mut out.body)
         }
     }
 }
@@ -62,15 +62,19 @@ fn write<'a, T: Item + Wire<'a> + Copy + 'a>(
 
 fn read<'a, Old: Batch<Item<'a>: Item>, New: Batch>(
     operation: &Operation<'a>,
-    out: &mut Vec<u8>,
+    out: &mut Stored,
 ) -> Result<Opcode, Error> {
     let items = operation.stream::<Old>()?;
     // The count is the same in both layouts.
-    out.extend(operation.body().iter().take(Old::COUNT_LEN));
+    out.body.extend(operation.body().iter().take(Old::COUNT_LEN));
     for item in items {
-        item?.convert(out)?;
+        let item = item?;
+        if let Some(reason) = item.reason() {
+            out.reason.get_or_insert_with(|| reason.into());
+        }
+        item.convert(&mut out.body)?;
     }
-    out.extend_from_slice(New::EMPTY_TAIL);
+    out.body.extend_from_slice(New::EMPTY_TAIL);
     Ok(New::OPCODE)
 }
 
@@ -90,8 +94,8 @@ mod tests {
                 row.shape.generate(&mut source, &mut body).unwrap();
                 let read = |body: &[u8]| {
                     let operation = Operation::whole(Header::new(row.opcode, RequestId(1)), body);
-                    let mut specified = Vec::new();
-                    (from_deployed(&operation, &mut specified).unwrap(), specified)
+                    let mut specified = Stored::default();
+                    (from_deployed(&operation, &mut specified).unwrap(), specified.body)
                 };
                 let (opcode, specified) = read(&body);
                 assert!(opcode.name() == Some(row.name) && Layout::SPECIFIED.fits(opcode, &specified));
