@@ -18,12 +18,12 @@ use crate::{guide, steps, toolchain, web};
 const RELEASE: &str = "007a54e18ab6fb9db216dd74664c27dbf5ce10cf";
 
 /// Prepares each script. wirescope must end with `STATUS`, and its proxy would wait for a client.
-/// An example that runs until a signal gets one after `STOP` seconds.
+/// An example that runs until a signal gets one after `STOP` seconds. The manual's `--immediate-mode` is a flag of tcpdump.
 const PRELUDE: &str = r#"
 wirescope() { [ "$1" != proxy ] || set -- "$@" --help; local status=0; command wirescope "$@" || status=$?; [ $status = "$STATUS" ]; }
 STATUS=0
 export MX_PASSWORD=secret
-has_flags() { local all=$(wirescope completions bash); for flag; do grep -q -- "--$flag[ )]" <<<"$all" || { echo "no --$flag" >&2; exit 1; }; done; }
+has_flags() { local all="$(wirescope completions bash) --immediate-mode "; for flag; do grep -q -- "--$flag[ )]" <<<"$all" || { echo "no --$flag" >&2; exit 1; }; done; }
 example() { timeout ${STOP:+--preserve-status} "${STOP:-60}" "$EXAMPLES/$@"; }
 served() { STOP=3 example "$@" & for _ in {1..20}; do (: </dev/tcp/${FREE/://}) 2>/dev/null && break; sleep 0.1; done; }
 "#;
