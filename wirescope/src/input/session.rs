@@ -19,7 +19,7 @@ impl Event<'_> {
         match self {
             Self::Frame(frame) => give(Given::Line(frame.line())),
             Self::Note(note) => give(Given::Note(note)),
-            Self::Link(_) | Self::Periods(_) | Self::File(_) => {}
+            Self::Link(_) | Self::Doubled(_) | Self::Periods(_) | Self::File(_) => {}
         }
     }
 }

@@ -18,7 +18,7 @@ pub(crate) use facts::{Facts, Item, Origin, QueueRef, RequestId};
 pub(crate) use fault::{Fault, Finding};
 pub use format::Format;
 pub use line::Line;
-pub(crate) use link::{CapturedFile, Coverage, Ending, Link, Period, SeqRange};
+pub(crate) use link::{CapturedFile, Coverage, Doubled, Ending, Link, Period};
 pub(crate) use names::named;
 pub use note::{Direction, Note, NoteKind};
 pub use options::Options;

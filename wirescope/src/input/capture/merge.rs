@@ -1,9 +1,11 @@
 //! Reads several captures as one, in the order of the times of their packets.
 
 use super::ahead::Ahead;
+use super::copies::Survey;
+use super::file::Packet;
+use super::packet::{self, Content};
 use super::source::Source;
 use super::tracker::Tracker;
-use super::twins::Survey;
 use crate::input::{Context, Event, Session, format};
 use crate::text::plain::count;
 use crate::time::Time;
@@ -50,24 +52,30 @@ impl Merge {
     pub(crate) fn again(&self) -> Self {
         let mut merge = Self::new(&vec![Time(0); self.files.len()]);
         merge.survey = None;
-        merge.tracker.twins.clone_from(&self.tracker.twins);
+        merge.tracker.unread.clone_from(&self.tracker.unread);
         merge
     }
 
     /// Reads the next bytes of a file in the first pass. No bytes mean that it has ended.
     pub(crate) fn survey(&mut self, index: usize, chunk: &[u8], cx: &mut Context<'_>) {
-        let Some((survey, files)) = &mut self.survey else { return };
+        let (Some((survey, files)), true) = (&mut self.survey, index < self.files.len()) else { return };
         let file = files.entry(index).or_insert(File::Unread(Vec::new()));
         file.push(chunk, cx);
         if let File::Open(source) = file {
-            source.read(Time(u64::MAX), &mut |packet, _| survey.packet(index, packet), cx);
+            let mut add = |packet: &Packet<'_>, _: &mut Context<'_>| {
+                if let Content::Segment(segment) = packet::parse(packet) {
+                    survey.add(index, &segment, packet.time);
+                }
+            };
+            source.read(Time(u64::MAX), &mut add, cx);
         }
     }
 
-    fn skip_twins(&mut self, survey: Survey, cx: &mut Context<'_>) {
-        self.tracker.twins = survey.twins();
-        if let twins @ 1.. = self.tracker.twins.len() {
-            let copies = count(twins as u64, "copy of a connection", "copies of connections");
+    fn skip_copies(&mut self, survey: Survey, cx: &mut Context<'_>) {
+        let copies;
+        (self.tracker.unread, copies) = survey.contained();
+        if copies > 0 {
+            let copies = count(copies, "copy of a connection", "copies of connections");
             let text = format!("skipped {copies} that another file contains with other addresses (NAT)");
             cx.note(Note::new(NoteKind::Format, text));
         }
@@ -83,7 +91,7 @@ impl Merge {
         let Some(index) = self.wanted() else { return };
         cx.file(index);
         if let Some((survey, _)) = self.survey.take() {
-            self.skip_twins(survey, cx);
+            self.skip_copies(survey, cx);
         }
         self.files[index].push(chunk, cx);
         if chunk.is_empty() {

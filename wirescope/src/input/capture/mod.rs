@@ -13,12 +13,12 @@ mod packet;
 mod periods;
 mod pieces;
 mod redirects;
+mod seen;
 mod skipped;
 mod source;
 mod tcp;
 mod tracker;
 mod tunnel;
-mod twins;
 
 use super::Context;
 use crate::Format;

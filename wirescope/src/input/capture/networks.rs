@@ -5,12 +5,15 @@
 
 use super::link::Network;
 use super::packet::Segment;
-use super::tcp::Tcp;
+use super::seen::Seen;
 use super::tracker::Ends;
 use std::net::{IpAddr, SocketAddr, SocketAddrV6};
 
 /// The maximum number of connections with the same ends. It bounds the time for each packet.
 const MAX_ALIKE: u32 = 64;
+
+/// The largest jump of the sequence numbers at which a segment still fits a connection.
+const NEAR_BYTES: i64 = 1 << 24;
 
 #[derive(Default)]
 pub(super) struct Networks {
@@ -25,7 +28,7 @@ impl Networks {
         &mut self,
         segment: &Segment<'_>,
         network: Network,
-        open: impl Fn(&Ends) -> Option<(&'t Tcp, Network)>,
+        open: impl Fn(&Ends) -> Option<(&'t Seen, Network)>,
     ) -> Ends {
         let ends = segment.ends();
         if *self.first.get_or_insert(network) == network && self.alike == 0 {
@@ -33,8 +36,8 @@ impl Networks {
         }
         self.alike = self.alike.max(1);
         let fits = |key: Ends| {
-            let (tcp, first) = open(&key)?;
-            let fit = (tcp.continues_with(segment), first == network);
+            let (seen, first) = open(&key)?;
+            let fit = (seen.distance(segment, None) <= NEAR_BYTES, first == network);
             (fit != (false, false)).then_some((fit, key))
         };
         if let Some((_, key)) = (0..self.alike).filter_map(|place| fits(nth(ends, place))).max() {

@@ -20,9 +20,7 @@ impl Periods {
             self.files.len() - 1
         });
         if let Some(time) = time {
-            let period = self.files[position].period.get_or_insert(Period { from: time, until: time });
-            period.from = period.from.min(time);
-            period.until = period.until.max(time);
+            self.files[position].period.get_or_insert(Period { from: time, until: time }).extend(time);
         }
         position
     }

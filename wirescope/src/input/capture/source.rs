@@ -20,6 +20,7 @@ pub(super) struct Source {
     is_broken: bool,
     /// True if the next packet is the first one after a header.
     follows_header: bool,
+    has_packets: bool,
     /// The time of the first packet after the previous header.
     start: Option<Time>,
 }
@@ -29,7 +30,16 @@ impl Source {
     pub(super) fn new(format: Format, previous: Option<&Self>) -> Self {
         let reader = if format == Format::PcapNg { Reader::pcapng() } else { Reader::pcap() };
         let start = previous.and_then(|previous| previous.start);
-        Self { reader, buffer: Vec::new(), at: 0, skip: 0, is_broken: false, follows_header: true, start }
+        Self {
+            reader,
+            buffer: Vec::new(),
+            at: 0,
+            skip: 0,
+            is_broken: false,
+            follows_header: true,
+            has_packets: false,
+            start,
+        }
     }
 
     pub(super) fn push(&mut self, chunk: &[u8]) {
@@ -55,6 +65,7 @@ impl Source {
                             cx.note(Note::new(NoteKind::Malformed, OLDER));
                         }
                         self.start = packet.time;
+                        self.has_packets = true;
                     }
                     take(&packet, cx);
                     self.at += len;
@@ -76,6 +87,8 @@ impl Source {
         if !self.is_broken && (self.skip > 0 || self.at < self.buffer.len()) {
             let text = format!("the file ends inside {}, which is skipped", self.reader.unit());
             cx.note(Note::new(NoteKind::Truncated, text));
+        } else if !self.is_broken && !self.has_packets {
+            cx.note(Note::new(NoteKind::Format, "the capture has no packets"));
         }
         self.is_broken = true;
         self.buffer = Vec::new();

@@ -69,6 +69,16 @@ pub(crate) enum Part<'a> {
     Gap(u64),
 }
 
+impl Part<'_> {
+    /// Returns the number of bytes by which the stream advances.
+    pub(super) const fn len(self) -> u64 {
+        match self {
+            Self::Bytes(bytes) => bytes.len() as u64,
+            Self::Gap(len) => len,
+        }
+    }
+}
+
 /// Splits a stream of one protocol into frames. After gaps and damage, it searches for the next frame.
 pub(super) trait Splitter: Send {
     /// Reads the next part, which was captured at `time`.

@@ -21,8 +21,6 @@ pub(crate) struct Blind {
     pub(crate) all: HashMap<Protocol, Unseen>,
     /// True if the input shows only replicas or a proxy, and so not the deliveries of the other nodes.
     lacks_primary: bool,
-    /// True if the input has a connection twice, so that each copy can lack what the other one shows.
-    pub(crate) is_translated: bool,
     /// The time that all captures cover, if there are several.
     common: Option<Period>,
     /// The root of each queue that is the same as another one.
@@ -66,6 +64,9 @@ impl Blind {
     /// Adds and returns what a consumer on this connection lacks. It `is_placed` if its queue is known, and the
     /// capture of its host stops at `end`.
     fn add(&mut self, client: &Client, is_placed: bool, end: Option<Time>) -> Unseen {
+        if client.is_contained {
+            return Unseen::default();
+        }
         // A connection delivers nothing after it was closed.
         let closed = client.ending.and_then(|ending| ending.time).unwrap_or(Time(u64::MAX));
         let gap = client.lacks_until(ServerToClient).min(Some(closed));
@@ -151,7 +152,6 @@ impl Ledger {
     pub(crate) fn blind(&self, messages: &[Message]) -> Blind {
         let mut blind = Blind {
             lacks_primary: self.clients.lacks_primary(),
-            is_translated: self.clients.translated().is_some(),
             common: self.clients.common_period(),
             ..Blind::default()
         };

@@ -83,13 +83,12 @@ impl Ledger {
             );
             add(other.conn, text);
         }
-        if let Some([one, other]) = clients.translated() {
+        if let Some([one, other]) = clients.translated {
             let text = format!(
-                "seems to be connection {} with translated addresses (NAT), so messages may be missing or count \
-                 twice; pass only a capture of each broker, taken on one interface",
-                one.conn.unwrap_or(0),
+                "seems to be connection {one} with translated addresses (NAT), so messages may be missing or count \
+                 twice; pass only a capture of each broker, taken on one interface"
             );
-            add(other.conn, text);
+            add(Some(other), text);
         }
         if clients.lacks_primary() {
             let text = "this may be a capture of a BlazingMQ proxy or replica, which cannot show the consumers \

@@ -17,7 +17,8 @@ impl Clients {
     /// Returns the latest time at which a settlement may be missing on a Fila connection that only settles the
     /// deliveries of others.
     pub(crate) fn lacks_elsewhere(&self) -> Option<Time> {
-        let helpers = self.all.iter().filter(|client| client.settles && !client.consumes);
+        let helpers =
+            self.all.iter().filter(|client| client.settles && !client.consumes && !client.is_contained);
         helpers.filter_map(|client| client.lacks_until(ClientToServer)).max()
     }
 

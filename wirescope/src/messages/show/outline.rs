@@ -67,7 +67,7 @@ impl Session {
                 Event::Note(note) => give(Err((note, file))),
                 Event::Link(link) => pairing.link(&link),
                 Event::File(index) => file = Some(index),
-                Event::Periods(_) => {}
+                Event::Doubled(_) | Event::Periods(_) => {}
             }
             if let Some(note) = note {
                 give(Err((note, None)));

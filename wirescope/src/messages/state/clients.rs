@@ -5,13 +5,16 @@ use super::consumer::Consumer;
 use super::ids::{ClientId, ConsumerId, QueueId};
 use super::queues::Queues;
 use super::record::{Delivery, Via, bounded};
-use crate::model::{Link, Protocol};
+use crate::model::{Doubled, Link, Protocol};
 use crate::text::names::cut;
 use crate::{Direction, Note, NoteKind};
 use std::collections::HashMap;
 
 /// The approximate memory of an entry in any of the tables.
 pub(crate) const ENTRY: usize = 512;
+
+/// The time by which one capture must outlast another to show a longer silence. Less can be a difference of their clocks.
+const SILENCE_NANOS: u64 = 1_000_000_000;
 
 #[derive(Default)]
 pub(crate) struct Clients {
@@ -27,6 +30,8 @@ pub(crate) struct Clients {
     subscriptions: HashMap<(ClientId, i64), QueueId>,
     /// True if frames may be in the wrong connection.
     pub(crate) is_mixed: bool,
+    /// The numbers of the first two connections that are one, and that make rows go missing or count twice.
+    pub(crate) translated: Option<[u64; 2]>,
     pub(crate) cost: usize,
 }
 
@@ -46,9 +51,30 @@ impl Clients {
         }
     }
 
+    pub(crate) fn double(&mut self, doubled: &Doubled) {
+        let [own, copy] = [doubled.conn, doubled.copy].map(|conn| self.client(Some(conn)));
+        let Client { is_copy: is_ignored, is_broker, coverage, .. } = self.all[copy];
+        let own = &mut self.all[own];
+        // A connection between brokers carries only copies of messages, which never count.
+        if own.is_copy || own.is_broker || is_broker {
+            return;
+        }
+        let conns = [doubled.conn, doubled.copy];
+        if own.add_copy(doubled, !is_ignored) {
+            self.translated.get_or_insert(conns);
+        }
+        if coverage
+            .until()
+            .zip(own.coverage.until())
+            .is_some_and(|(late, early)| late.since(early) > SILENCE_NANOS)
+        {
+            own.longer_copy = Some(conns);
+        }
+    }
+
     pub(crate) fn note(&mut self, note: &Note) {
         self.is_mixed |= note.kind == NoteKind::Ambiguous;
-        if matches!(note.kind, NoteKind::Duplicate | NoteKind::MidStream | NoteKind::Gap | NoteKind::Lost) {
+        if matches!(note.kind, NoteKind::MidStream | NoteKind::Gap | NoteKind::Lost) {
             let client = self.client(note.conn);
             self.all[client].note(note);
         }
@@ -111,6 +137,7 @@ impl Clients {
         let app: Option<Box<str>> = app.map(|app| cut(app).into());
         *self.by_app.entry((client, queue, app.clone())).or_insert_with(|| {
             let is_known = app.is_some();
+            self.all[client].has_consumer = true;
             let index = ConsumerId::push(&mut self.consumers, Consumer::new(client, queue, app));
             if is_known {
                 self.routes
