@@ -1,5 +1,6 @@
 //! Reads the packets of pcap and pcapng files.
 
+use crate::Format;
 use crate::time::Time;
 use pcap_parser::nom;
 use pcap_parser::pcapng::Block;
@@ -32,8 +33,6 @@ pub(super) enum Step<'a> {
     Packet(usize, Packet<'a>),
     /// The length of the header of a file or a section, which may not have been read yet.
     Header(u64),
-    /// The length of a part without a packet.
-    Other(usize),
     /// The length of a part without a packet, which may not have been read yet.
     Skip(u64),
     /// The rest of the file cannot be read.
@@ -47,12 +46,8 @@ pub(super) enum Reader {
 }
 
 impl Reader {
-    pub(super) const fn pcap() -> Self {
-        Self::Pcap(None)
-    }
-
-    pub(super) const fn pcapng() -> Self {
-        Self::PcapNg(PcapNg { big_endian: false, begun: false, interfaces: Vec::new() })
+    pub(super) fn new(format: Format) -> Self {
+        if format == Format::PcapNg { Self::PcapNg(PcapNg::default()) } else { Self::Pcap(None) }
     }
 
     /// Returns the name of the part that is read next.
@@ -91,12 +86,10 @@ fn is_header(bytes: &[u8]) -> bool {
 /// other files.
 #[cfg(feature = "cli")]
 pub(crate) fn first_time(mut bytes: &[u8]) -> Option<Time> {
-    let is_pcap = crate::input::format::capture(bytes)? == crate::Format::Pcap;
-    let mut reader = if is_pcap { Reader::pcap() } else { Reader::pcapng() };
+    let mut reader = Reader::new(crate::input::format::capture(bytes)?);
     loop {
         bytes = match reader.step(bytes) {
             Step::Packet(_, packet) => return packet.time.or(Some(Time(0))),
-            Step::Other(len) => &bytes[len..],
             Step::Header(len) | Step::Skip(len) => {
                 bytes.get(usize::try_from(len).ok()?..).unwrap_or_default()
             }
@@ -139,13 +132,14 @@ const UNDECLARED: Packet<'_> = Packet { time: None, link: ETHERNET, data: &[], i
 /// The link type of Ethernet.
 const ETHERNET: i32 = 1;
 
-/// Returns the word at `at` if there are at least 16 bytes.
+/// Returns the word at `at`.
 fn word(bytes: &[u8], at: usize, big_endian: bool) -> Option<u32> {
-    let bytes = bytes.first_chunk::<16>()?.get(at..)?.first_chunk()?;
+    let bytes = bytes.get(at..)?.first_chunk()?;
     Some(if big_endian { u32::from_be_bytes(*bytes) } else { u32::from_le_bytes(*bytes) })
 }
 
 /// The state of a pcapng file: a section and its interfaces.
+#[derive(Default)]
 pub(super) struct PcapNg {
     big_endian: bool,
     begun: bool,
@@ -214,10 +208,7 @@ impl PcapNg {
     fn step<'a>(&mut self, bytes: &'a [u8]) -> Step<'a> {
         // Every block has at least 12 bytes.
         let Some(head) = bytes.first_chunk::<12>() else { return Step::NeedMore };
-        let number = |at: usize, big: bool| {
-            let part = head.get(at..).and_then(|part| part.first_chunk()).copied().unwrap_or_default();
-            if big { u32::from_be_bytes(part) } else { u32::from_le_bytes(part) }
-        };
+        let number = |at: usize, big_endian: bool| word(head, at, big_endian).unwrap_or(0);
         // The type of a section header is the same in both byte orders.
         if number(0, false) == SECTION {
             match number(8, false) {
@@ -254,7 +245,7 @@ impl PcapNg {
                 if self.interfaces.len() < MAX_INTERFACES {
                     self.interfaces.push(Interface::new(&block, self.big_endian));
                 }
-                Step::Other(length)
+                Step::Skip(length as u64)
             }
             Ok((_, Block::EnhancedPacket(packet))) => {
                 let Some(interface) = self.interfaces.get(packet.if_id as usize) else {
@@ -285,7 +276,7 @@ impl PcapNg {
                 Some(packet) => Step::Packet(length, packet),
                 None => Step::Unreadable(MALFORMED.into()),
             },
-            Ok(_) => Step::Other(length),
+            Ok(_) => Step::Skip(length as u64),
             Err(_) => Step::Unreadable(MALFORMED.into()),
         }
     }

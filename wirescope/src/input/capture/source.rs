@@ -28,7 +28,7 @@ pub(super) struct Source {
 impl Source {
     /// Starts a file. `previous` is the file before it, if they are read one after the other.
     pub(super) fn new(format: Format, previous: Option<&Self>) -> Self {
-        let reader = if format == Format::PcapNg { Reader::pcapng() } else { Reader::pcap() };
+        let reader = Reader::new(format);
         let start = previous.and_then(|previous| previous.start);
         Self {
             reader,
@@ -70,7 +70,6 @@ impl Source {
                     take(&packet, cx);
                     self.at += len;
                 }
-                Step::Other(len) => self.at += len,
                 Step::Header(len) => (self.skip, self.follows_header) = (len, true),
                 Step::Skip(len) => self.skip = len,
                 Step::Unreadable(text) => {
