@@ -2,6 +2,9 @@
 //!
 //! The network alone cannot decide: a router passes the same packet through two VLANs, and each direction can have its
 //! own. So the sequence numbers decide first.
+//!
+//! Connections with the same addresses and ports in different VLANs, or networks of VXLAN or Geneve, are told apart by
+//! their sequence numbers. Packets that pass through two networks count once.
 
 use super::link::Network;
 use super::packet::Segment;

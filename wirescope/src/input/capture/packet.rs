@@ -1,4 +1,10 @@
 //! Finds TCP segments in packets: link layer, IP, tunnels, TCP.
+//!
+//! Supported are version 4 with options and version 6 with extension headers. Fragments are reassembled, for up to 64
+//! packets at a time. Senders reuse IP ids, so a fragment joins a packet only if it is within 60 seconds and 32,768
+//! captured packets of that packet's first captured fragment. An id that is reused within both limits can still mix up
+//! the fragments of two packets. A note counts the incomplete packets. Checksums are ignored, because they are never
+//! right on loopback.
 
 use super::file::Packet;
 use super::link::{self, Layer, Network};
