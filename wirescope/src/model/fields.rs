@@ -128,9 +128,24 @@ impl<'j> Fields<'j> {
         self.optional(name).map_or(Ok(default), |value| number(value).map_err(|error| error.within(name)))
     }
 
+    /// Returns a number of `bits` bits, which may be given as a name that `known` finds.
+    pub(crate) fn code(self, name: &str, bits: u32, known: Names) -> Result<u8, FieldError> {
+        code(self.required(name)?, bits, known).map_err(|error| error.within(name))
+    }
+
+    /// Returns the list `flags` as bits. Each item is a [`code`](Self::code).
+    pub(crate) fn flags(self, bits: u32, known: Names) -> Result<u8, FieldError> {
+        Ok(self.each("flags", |flag| code(flag, bits, known))?.into_iter().fold(0, |all, flag| all | flag))
+    }
+
     /// Returns bytes, which are given in hexadecimal.
     pub(crate) fn bytes(self, name: &str) -> Result<Vec<u8>, FieldError> {
         bytes(self.required(name)?).map_err(|error| error.within(name))
+    }
+
+    /// Like [`bytes`](Self::bytes), but an absent member has no bytes.
+    pub(crate) fn bytes_or_none(self, name: &str) -> Result<Vec<u8>, FieldError> {
+        self.optional(name).map_or(Ok(Vec::new()), |_| self.bytes(name))
     }
 }
 
@@ -163,6 +178,19 @@ pub(crate) fn number<T: TryFrom<u64>>(value: &Value) -> Result<T, FieldError> {
     let number = value.as_u64().or_else(|| value.as_str()?.parse().ok());
     let number = number.ok_or_else(|| FieldError::new("", "must be an integer that is not negative"))?;
     T::try_from(number).map_err(|_| FieldError::new("", format!("{number} does not fit")))
+}
+
+/// Returns the number that has a name.
+pub(crate) type Names = fn(&str) -> Option<u8>;
+
+fn code(value: &Value, bits: u32, known: Names) -> Result<u8, FieldError> {
+    if let Value::String(name) = value {
+        return known(name).ok_or_else(|| FieldError::new("", format!("unknown value {name:?}")));
+    }
+    match number::<u8>(value)? {
+        number if u32::from(number) >> bits == 0 => Ok(number),
+        number => Err(FieldError::new("", format!("{number} does not fit {bits} bits"))),
+    }
 }
 
 /// Returns true for an object that replaces a secret.

@@ -3,7 +3,7 @@
 use super::message::Checked;
 use super::option::OwnedOption;
 use super::{control, interbroker, item, property};
-use crate::fields::{FieldError, Fields, number};
+use crate::fields::{FieldError, Fields, Names};
 use bmq_codec::build::{Build, PartitionSync, Recovery, Storage, replication_receipt_event};
 use bmq_codec::compression::Deflater;
 use bmq_codec::{
@@ -17,13 +17,9 @@ use std::cell::RefCell;
 /// Builds the event of a line from its fields, without using `raw`.
 pub(crate) fn build(line: &Map<String, Value>) -> Result<Vec<u8>, FieldError> {
     let fields = Fields(line);
-    let event_type = match fields.required("type")? {
-        Value::String(name) => EventType::from_name(name)
-            .ok_or_else(|| FieldError::new("type", format!("unknown value {name:?}")))?,
-        value => match number(value).map_err(|error| error.within("type"))? {
-            kind @ 1..=63u8 => EventType(kind),
-            kind => return Err(FieldError::new("type", format!("{kind} is not an event type"))),
-        },
+    let event_type = match fields.code("type", 8, |name| EventType::from_name(name).map(|kind| kind.0))? {
+        kind @ 1..=63 => EventType(kind),
+        kind => return Err(FieldError::new("type", format!("{kind} is not an event type"))),
     };
     let mut event = body(event_type, fields.object("message")?).map_err(|error| error.within("message"))?;
     if let Some(header) = fields.optional("header") {
@@ -58,10 +54,7 @@ fn body(event_type: EventType, message: Fields<'_>) -> Result<Vec<u8>, FieldErro
         EventType::REPLICATION_RECEIPT => interbroker::build_receipt(&mut out, message)?,
         EventType::CLUSTER_STATE => interbroker::build_cluster_state(&mut out, message)?,
         _ => {
-            let body = match message.optional("body") {
-                Some(_) => message.bytes("body")?,
-                None => Vec::new(),
-            };
+            let body = message.bytes_or_none("body")?;
             let length = u32::try_from(EventHeader::LEN + body.len())
                 .map_err(|_| FieldError::new("body", "is too long for an event"))?;
             out.extend(EventHeader::new(event_type, length).to_bytes()?);
@@ -138,7 +131,7 @@ fn items<T: bmq_codec::Item>(out: &mut Vec<u8>, items: Vec<T>) -> Result<(), Fie
 }
 
 /// Builds the messages of a PUT or PUSH event. `flag` returns the flag with a name.
-fn messages<K>(out: &mut Vec<u8>, message: Fields<'_>, flag: fn(&str) -> Option<u8>) -> Result<(), FieldError>
+fn messages<K>(out: &mut Vec<u8>, message: Fields<'_>, flag: Names) -> Result<(), FieldError>
 where
     K: Kind + for<'n> Build<New<'n> = NewMessage<'n, K>>,
 {
@@ -209,14 +202,14 @@ struct Draft {
 
 impl Draft {
     /// Reads a message. `flag` returns the flag with a name.
-    fn read(value: &Value, flag: fn(&str) -> Option<u8>) -> Result<Self, FieldError> {
+    fn read(value: &Value, flag: Names) -> Result<Self, FieldError> {
         let fields = Fields::of(value)?;
         if fields.optional("headerWords").is_some() {
             return Err(FieldError::new("headerWords", "can only be kept with the event's own bytes (raw)"));
         }
         // `correlationId` is the editable form of the GUID's bytes, so it replaces them.
         let guid = match fields.optional("correlationId") {
-            Some(id) => item::correlation_id(id)?.map_or(MessageGuid::UNSET, MessageGuid::from),
+            Some(_) => item::correlation_id(fields)?.map_or(MessageGuid::UNSET, MessageGuid::from),
             None => item::guid(fields, "guid")?,
         };
         let dialect = match fields.optional("dialect").map(|value| value.as_str().unwrap_or_default()) {
@@ -226,7 +219,7 @@ impl Draft {
         };
         let schema_id = SchemaId(fields.number_or("schemaId", 1)?);
         check_style(fields, schema_id, dialect)?;
-        let mut flags = flags(fields, flag)?;
+        let mut flags = fields.flags(4, flag)?;
         // The properties may have been edited, so they decide about their flag. An implicit PUSH does not repeat them.
         if flag("IMPLICIT_PAYLOAD").is_none_or(|implicit| flags & implicit == 0) {
             flags &= !PutFlags::MESSAGE_PROPERTIES.0;
@@ -237,9 +230,7 @@ impl Draft {
             flags,
             // An object reports the checksum that was read. A number is a checksum to write.
             crc32c: match fields.optional("crc32c") {
-                Some(value @ Value::Number(_)) => {
-                    Some(number(value).map_err(|error| error.within("crc32c"))?)
-                }
+                Some(Value::Number(_)) => Some(fields.number("crc32c")?),
                 _ => None,
             },
             compressed: match fields.optional("compression").map(|value| value.as_str().unwrap_or_default()) {
@@ -250,10 +241,7 @@ impl Draft {
             schema_id,
             options: fields.each("options", OwnedOption::read)?,
             properties: fields.each("properties", property::read)?,
-            payload: match fields.optional("payload") {
-                Some(_) => fields.bytes("payload")?,
-                None => Vec::new(),
-            },
+            payload: fields.bytes_or_none("payload")?,
             dialect,
         })
     }
@@ -273,17 +261,6 @@ impl Draft {
             payload: &self.payload,
         }
     }
-}
-
-/// Reads a list of flags, which are names or numbers.
-fn flags(fields: Fields<'_>, flag: fn(&str) -> Option<u8>) -> Result<u8, FieldError> {
-    let one = |value: &Value| match value {
-        Value::String(name) => {
-            flag(name).ok_or_else(|| FieldError::new("", format!("unknown value {name:?}")))
-        }
-        value => item::nibble(value),
-    };
-    Ok(fields.each("flags", one)?.into_iter().fold(0, |all, flag| all | flag))
 }
 
 /// Checks that the style in a line is the one that its schema id and dialect produce.

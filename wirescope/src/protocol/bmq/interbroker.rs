@@ -1,7 +1,7 @@
 //! Converts events between brokers to JSON and back.
 
 use super::control;
-use crate::fields::{FieldError, Fields, number};
+use crate::fields::{FieldError, Fields};
 use crate::sink::Sink;
 use bmq_codec::EventBuilder;
 use bmq_codec::build::{Build, RecoveryBuilder, cluster_state_event, replication_receipt_event};
@@ -12,16 +12,6 @@ use bmq_codec::interbroker::{
 };
 use bmq_codec::schema::ClusterMessage;
 use serde_json::Value;
-
-/// Returns the number of a name that `known` finds. Also accepts a number.
-fn from_name(fields: Fields<'_>, field: &str, known: impl Fn(&str) -> Option<u8>) -> Result<u8, FieldError> {
-    match fields.required(field)? {
-        Value::String(name) => {
-            known(name).ok_or_else(|| FieldError::new(field, format!("unknown value {name:?}")))
-        }
-        value => number(value).map_err(|error| error.within(field)),
-    }
-}
 
 pub(super) fn storage(message: StorageMessage<'_>, json: &mut dyn Sink) {
     let (flags, kind) = (message.flags(), message.message_type());
@@ -134,17 +124,12 @@ where
     let mut event = EventBuilder::<_, K>::new(out);
     for item in message.list("messages")? {
         let fields = Fields::of(item)?;
-        let flag = |value: &Value| match value {
-            Value::String(name) => StorageFlags::from_name(name)
-                .map(|flag| flag.0)
-                .ok_or_else(|| FieldError::new("", format!("unknown value {name:?}"))),
-            value => number(value),
-        };
+        let flag = |name: &str| StorageFlags::from_name(name).map(|flag| flag.0);
         let payload = fields.bytes("payload")?;
         let kind = |name: &str| StorageMessageType::from_name(name).map(|kind| kind.0);
         let new = NewStorage {
-            flags: StorageFlags(fields.each("flags", flag)?.into_iter().fold(0, |all, flag| all | flag)),
-            message_type: StorageMessageType(from_name(fields, "messageType", kind)?),
+            flags: StorageFlags(fields.flags(8, flag)?),
+            message_type: StorageMessageType(fields.code("messageType", 8, kind)?),
             partition_id: fields.number("partitionId")?,
             journal_offset_words: fields.number_or("journalOffsetWords", 0)?,
             payload: &payload,
@@ -169,7 +154,7 @@ pub(super) fn build_recovery(out: &mut Vec<u8>, message: Fields<'_>) -> Result<(
         };
         event.push(&NewRecovery {
             is_final_chunk: fields.optional("isFinalChunk").and_then(Value::as_bool).unwrap_or(false),
-            chunk_type: RecoveryFileChunkType(from_name(fields, "chunkType", kind)?),
+            chunk_type: RecoveryFileChunkType(fields.code("chunkType", 8, kind)?),
             partition_id: fields.number("partitionId")?,
             chunk_sequence_number: fields.number("chunkSequenceNumber")?,
             md5,
@@ -193,18 +178,15 @@ pub(super) fn build_cluster_state(out: &mut Vec<u8>, message: Fields<'_>) -> Res
     let kind = |name: &str| ClusterStateRecordType::from_name(name).map(|kind| kind.0);
     let mut space = Vec::new();
     let record = NewClusterStateRecord {
-        record_type: ClusterStateRecordType(from_name(message, "recordType", kind)?),
+        record_type: ClusterStateRecordType(message.code("recordType", 8, kind)?),
         elector_term: message.number("electorTerm")?,
         sequence_number: message.number("sequenceNumber")?,
         timestamp: message.number("timestamp")?,
         message: control::read_cluster(message.required("control")?, &mut space)?,
     };
     cluster_state_event(out, &record)?;
-    if let Some(value @ Value::Number(_)) = message.optional("crc32c") {
-        let crc: u32 = number(value).map_err(|error| error.within("crc32c"))?;
-        if let Some(slot) = out.last_chunk_mut::<4>() {
-            *slot = crc.to_be_bytes();
-        }
+    if let (Some(Value::Number(_)), Some(slot)) = (message.optional("crc32c"), out.last_chunk_mut()) {
+        *slot = message.number::<u32>("crc32c")?.to_be_bytes();
     }
     Ok(())
 }

@@ -1,6 +1,6 @@
 //! Converts the items of ACK, CONFIRM and REJECT events to JSON and back.
 
-use crate::fields::{FieldError, Fields, number};
+use crate::fields::{FieldError, Fields};
 use crate::sink::Sink;
 use bmq_codec::{AckMessage, AckStatus, ConfirmMessage, CorrelationId, MessageGuid, RejectMessage};
 use serde_json::Value;
@@ -32,43 +32,29 @@ pub(super) fn guid(fields: Fields<'_>, name: &str) -> Result<MessageGuid, FieldE
 
 pub(super) fn to_ack(value: &Value) -> Result<AckMessage, FieldError> {
     let fields = Fields::of(value)?;
-    let status = match fields.required("status")? {
-        Value::String(name) => AckStatus::from_name(name)
-            .ok_or_else(|| FieldError::new("status", format!("unknown value {name:?}")))?,
-        value => AckStatus(nibble(value).map_err(|error| error.within("status"))?),
-    };
-    let reserved = match fields.optional("reserved") {
-        Some(value) => nibble(value).map_err(|error| error.within("reserved"))?,
-        None => 0,
-    };
+    let status =
+        AckStatus(fields.code("status", 4, |name| AckStatus::from_name(name).map(|status| status.0))?);
+    let reserved = fields.number_or("reserved", 0)?;
+    if reserved > 15 {
+        return Err(FieldError::new("reserved", format!("{reserved} does not fit 4 bits")));
+    }
     Ok(AckMessage {
         reserved,
         status,
-        correlation_id: match fields.optional("correlationId") {
-            Some(id) => correlation_id(id)?,
-            None => None,
-        },
+        correlation_id: correlation_id(fields)?,
         guid: guid(fields, "guid")?,
         queue_id: fields.number("queueId")?,
     })
 }
 
 /// Reads a correlation id. 0 means none.
-pub(super) fn correlation_id(value: &Value) -> Result<Option<CorrelationId>, FieldError> {
-    match number(value).map_err(|error| error.within("correlationId"))? {
+pub(super) fn correlation_id(fields: Fields<'_>) -> Result<Option<CorrelationId>, FieldError> {
+    match fields.number_or("correlationId", 0)? {
         0 => Ok(None),
         id => match CorrelationId::new(id) {
             None => Err(FieldError::new("correlationId", "does not fit 24 bits")),
             id => Ok(id),
         },
-    }
-}
-
-/// Reads a number of four bits.
-pub(super) fn nibble(value: &Value) -> Result<u8, FieldError> {
-    match number(value)? {
-        number @ 0..=15u8 => Ok(number),
-        number => Err(FieldError::new("", format!("{number} does not fit 4 bits"))),
     }
 }
 
