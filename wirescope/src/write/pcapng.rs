@@ -21,19 +21,7 @@ const MOST_OPENED: u64 = 1024;
 
 /// Writes packets to a file.
 pub(crate) struct CaptureWriter<W> {
-    out: W,
-}
-
-impl CaptureWriter<Vec<u8>> {
-    /// Starts a file in memory.
-    pub(crate) fn in_memory() -> Self {
-        Self::new(Vec::new()).unwrap_or(Self { out: Vec::new() })
-    }
-
-    /// Returns the bytes so far, which the caller may take.
-    pub(crate) const fn bytes(&mut self) -> &mut Vec<u8> {
-        &mut self.out
-    }
+    pub(super) out: W,
 }
 
 impl<W: Write> CaptureWriter<W> {
@@ -51,7 +39,7 @@ impl<W: Write> CaptureWriter<W> {
 
     /// Writes a segment, in several packets if it is too long for one.
     pub(crate) fn segment(&mut self, segment: &Segment<'_>, time: Option<Time>) -> io::Result<()> {
-        let mut rest = Segment { ..*segment };
+        let mut rest = *segment;
         while rest.payload.len().saturating_add(rest.cut) > LONGEST {
             let (payload, after) = rest.payload.split_at(rest.payload.len().min(LONGEST));
             let cut = LONGEST - payload.len();
@@ -101,8 +89,12 @@ fn block(out: &mut impl Write, kind: u32, contents: &[u8]) -> io::Result<()> {
 /// Returns an IP packet with the segment. Its checksums are 0, which readers accept because network cards compute
 /// checksums after packets are captured.
 fn packet(segment: &Segment<'_>) -> Vec<u8> {
-    let Segment { from, to, seq, ack, syn, fin, rst, payload, cut, .. } = segment;
-    let length = u16::try_from(20 + payload.len() + cut).unwrap_or(u16::MAX);
+    let Segment { from, to, seq, ack, syn, fin, rst, header, payload, cut } = segment;
+    let (fixed, options) = header.split_first_chunk().unwrap_or((&[0; 20], &[]));
+    let window = if header.is_empty() { &[0xFF; 2] } else { &fixed[14..16] };
+    // The options of a SYN scale the windows. Later ones can have sequence numbers, which an edit moves.
+    let options = if *syn && payload.len() + cut == 0 { options } else { &[] };
+    let length = u16::try_from(20 + options.len() + payload.len() + cut).unwrap_or(u16::MAX);
     let mut packet = match (from.ip(), to.ip()) {
         (IpAddr::V4(from), IpAddr::V4(to)) => {
             let [high, low] = length.saturating_add(20).to_be_bytes();
@@ -122,8 +114,10 @@ fn packet(segment: &Segment<'_>) -> Vec<u8> {
     packet.extend(to.port().to_be_bytes());
     packet.extend(seq.to_be_bytes());
     packet.extend(ack.unwrap_or(0).to_be_bytes());
-    packet.extend([0x50, flags, 0xFF, 0xFF, 0, 0, 0, 0]);
-    packet.extend_from_slice(payload);
+    packet.extend([(5 + options.len() as u8 / 4) << 4 | fixed[12] & 0x0F, flags | fixed[13] & !0x17]);
+    for part in [window, &[0; 2], &fixed[18..], options, payload] {
+        packet.extend_from_slice(part);
+    }
     packet
 }
 
@@ -169,8 +163,14 @@ impl Conversation {
             Direction::ClientToServer => (self.client, self.server, client, server),
             Direction::ServerToClient => (self.server, self.client, server, client),
         };
-        Segment { from, to, seq, ack: Some(ack), syn: false, fin: false, rst: false, payload, cut: 0 }
+        Segment { seq, ack: Some(ack), payload, ..empty(from, to) }
     }
+}
+
+/// Returns a segment without flags or data.
+pub(super) const fn empty(from: SocketAddr, to: SocketAddr) -> Segment<'static> {
+    let (syn, fin, rst) = (false, false, false);
+    Segment { from, to, seq: 0, ack: None, syn, fin, rst, header: &[], payload: &[], cut: 0 }
 }
 
 /// The steps that only the proxy records.

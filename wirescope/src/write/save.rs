@@ -1,9 +1,9 @@
 //! Writes an input again, with some of its frames replaced.
 //!
-//! The frames alone are not enough for that: gaps, the bytes between frames, and connections without frames all decide
-//! what a reader finds. So the input is read a second time, and its segments or the parts of its streams are copied.
+//! The frames alone are not enough for that: gaps and the bytes between frames decide what a reader finds. So the input
+//! is read a second time, and the connections with frames are copied. Of the others, the user has seen nothing.
 
-use super::pcapng::{CaptureWriter, MadeUp, Start};
+use super::pcapng::{CaptureWriter, MadeUp, Start, empty};
 use super::splice::Splice;
 use crate::input::capture::Segment;
 use crate::input::stream::Part;
@@ -13,7 +13,7 @@ use crate::time::Time;
 use crate::{Direction, Format, Session, hex};
 use std::collections::HashMap;
 use std::io::Write as _;
-use std::net::SocketAddr;
+use std::net::{IpAddr, SocketAddr};
 
 /// The number of bytes in a row of a dump.
 const ROW_BYTES: usize = 16;
@@ -24,6 +24,10 @@ pub struct Saver {
     output: Output,
     /// The streams with frames, by connection and direction. A raw stream counts as connection 0.
     streams: HashMap<(u64, Direction), Stream>,
+    /// The number of connections that have a packet in the saved file.
+    written: u64,
+    /// The time of the last segment, if it was left out. The end of a capture decides whether a message is stuck.
+    end: Option<Time>,
     failure: Option<&'static str>,
 }
 
@@ -50,9 +54,12 @@ impl Saver {
         let output = match format {
             Format::Raw => Output::Raw(Vec::new()),
             Format::HexDump => Output::Dump(Vec::new(), 0),
-            _ => Output::Capture(CaptureWriter::in_memory(), MadeUp::default(), Addresses::default()),
+            _ => {
+                let writer = CaptureWriter::new(Vec::new()).unwrap_or(CaptureWriter { out: Vec::new() });
+                Output::Capture(writer, MadeUp::default(), Addresses::default())
+            }
         };
-        Self { output, streams: HashMap::new(), failure: None }
+        Self { output, streams: HashMap::new(), written: 0, end: None, failure: None }
     }
 
     /// Adds the next frame of the input. If it was edited, `edit` has its old length and its new bytes.
@@ -81,13 +88,30 @@ impl Saver {
         if let Some(failure) = self.failure {
             return Err(failure);
         }
-        if chunk.is_none() && !self.streams.values().all(|stream| stream.splice.is_applied()) {
-            return Err("an edited frame is missing; the input must be the same as before");
+        if chunk.is_none() {
+            if !self.streams.values().all(|stream| stream.splice.is_applied()) {
+                return Err("an edited frame is missing; the input must be the same as before");
+            }
+            if let Some(end) = self.end.take() {
+                self.write_placeholder(self.written, Some(end));
+            }
         }
         Ok(std::mem::take(match &mut self.output {
             Output::Raw(bytes) | Output::Dump(bytes, _) => bytes,
-            Output::Capture(writer, ..) => writer.bytes(),
+            Output::Capture(writer, ..) => &mut writer.out,
         }))
+    }
+
+    fn has_frames(&self, conn: u64) -> bool {
+        Direction::ALL.iter().any(|direction| self.streams.contains_key(&(conn, *direction)))
+    }
+
+    /// Writes a connection that consists of a reset. It takes a number, and a reader forgets it without a note.
+    fn write_placeholder(&mut self, conn: u64, time: Option<Time>) {
+        if let Output::Capture(writer, ..) = &mut self.output {
+            let end = |port| SocketAddr::new(reserved_address(conn), port);
+            let _ = writer.segment(&Segment { rst: true, ..empty(end(49_152), end(9)) }, time);
+        }
     }
 }
 
@@ -95,11 +119,22 @@ impl Copier for Saver {
     /// Sequence numbers move with the length of the edited frames before them.
     fn segment(&mut self, segment: &Segment<'_>, placed: &Placed, time: Option<Time>) {
         let Placed { conn, direction, offsets: [offset, acked] } = *placed;
+        for earlier in self.written..=conn {
+            if !self.has_frames(earlier) {
+                self.write_placeholder(earlier, time);
+            }
+            self.written += 1;
+        }
+        self.end = time;
+        if !self.has_frames(conn) {
+            return;
+        }
+        self.end = None;
         let Output::Capture(writer, _, addresses) = &mut self.output else {
             self.failure = Some(UNEXPECTED);
             return;
         };
-        let mut copy = Segment { ..*segment };
+        let mut copy = *segment;
         addresses.keep_apart(&mut copy, conn, direction);
         if let (Some(stream), Some(acked)) = (self.streams.get(&(conn, direction.other())), acked) {
             copy.ack = copy.ack.map(|ack| moved(ack, acked, stream.splice.position(acked)));
@@ -114,6 +149,10 @@ impl Copier for Saver {
             copy.seq = moved(segment.seq, offset, new_offset);
             let sent_end = splice.position(offset + (segment.payload.len() + segment.cut) as i64);
             copy.cut = usize::try_from(sent_end - new_offset - payload.len() as i64).unwrap_or(0);
+        } else if offset.is_none() {
+            // These bytes are not in the stream, so they were neither shown nor edited.
+            payload = vec![0; segment.payload.len()];
+            copy.payload = &payload;
         }
         // Writing into memory cannot fail.
         let _ = writer.segment(&copy, time);
@@ -121,7 +160,7 @@ impl Copier for Saver {
 
     fn part(&mut self, conn: Option<u64>, direction: Direction, part: Part<'_>, time: Option<Time>) {
         let bytes;
-        let mut part = part;
+        let mut part = if self.has_frames(conn.unwrap_or(0)) { part } else { Part::Bytes(&[]) };
         if let Some(stream) = self.streams.get_mut(&(conn.unwrap_or(0), direction)) {
             match part {
                 Part::Bytes(original) => {
@@ -156,6 +195,12 @@ impl Copier for Saver {
 
 const UNEXPECTED: &str = "the input has gaps or connections after the part that was read";
 
+/// Returns an address for a connection that no real host has.
+fn reserved_address(conn: u64) -> IpAddr {
+    let [.., a, b, c] = conn.to_be_bytes();
+    [240, a, b, c].into()
+}
+
 /// Returns the sequence number of a byte that has moved from one offset to another.
 fn moved(seq: u32, from: i64, to: i64) -> u32 {
     seq.wrapping_add((to - from) as u32)
@@ -186,8 +231,7 @@ impl Addresses {
     /// Gives the client of a segment another address if a reader would take it for a part of an earlier connection.
     fn keep_apart(&mut self, segment: &mut Segment<'_>, conn: u64, direction: Direction) {
         let new = || User { conn, first_seq: segment.seq, is_closed: false };
-        let user =
-            self.0.entry((segment.from.min(segment.to), segment.from.max(segment.to))).or_insert_with(new);
+        let user = self.0.entry(segment.ends()).or_insert_with(new);
         if user.conn < conn
             && user.is_closed
             && segment.syn
@@ -201,9 +245,7 @@ impl Addresses {
             return;
         }
         let client = if direction == Direction::ClientToServer { &mut segment.from } else { &mut segment.to };
-        // This range is reserved, so no real host has the address.
-        let [.., a, b, c] = conn.to_be_bytes();
-        client.set_ip([240, a, b, c].into());
+        client.set_ip(reserved_address(conn));
     }
 }
 

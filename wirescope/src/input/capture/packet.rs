@@ -13,7 +13,7 @@ use super::tunnel;
 use std::net::{IpAddr, SocketAddr};
 
 /// A TCP segment.
-#[derive(Debug)]
+#[derive(Clone, Copy, Debug)]
 pub(crate) struct Segment<'a> {
     pub(crate) from: SocketAddr,
     pub(crate) to: SocketAddr,
@@ -22,6 +22,8 @@ pub(crate) struct Segment<'a> {
     pub(crate) syn: bool,
     pub(crate) fin: bool,
     pub(crate) rst: bool,
+    /// The TCP header with its options, for the fields that only a copy needs. Empty in a segment that is made up.
+    pub(crate) header: &'a [u8],
     /// The captured bytes of the payload.
     pub(crate) payload: &'a [u8],
     /// The number of payload bytes that follow and were not captured.
@@ -30,7 +32,7 @@ pub(crate) struct Segment<'a> {
 
 impl Segment<'_> {
     /// Returns both ends of its connection, the lower address first.
-    pub(super) fn ends(&self) -> (SocketAddr, SocketAddr) {
+    pub(crate) fn ends(&self) -> (SocketAddr, SocketAddr) {
         (self.from.min(self.to), self.from.max(self.to))
     }
 }
@@ -195,6 +197,7 @@ fn segment(from: IpAddr, to: IpAddr, bytes: &[u8], cut: usize) -> Option<Segment
         syn: has(2),
         fin: has(1),
         rst,
+        header: bytes.get(..header_len).unwrap_or(header),
         payload: if rst { &[] } else { payload },
         cut: if rst { 0 } else { cut },
     })
