@@ -288,6 +288,12 @@ impl JsCapture {
         self.0.edit(index, path, value).map_err(failed)
     }
 
+    /// Returns a frame and its copies, which share their edits.
+    #[must_use]
+    pub fn copies(&self, index: usize) -> Vec<u32> {
+        self.0.copies(index).into_iter().map(|index| index as u32).collect()
+    }
+
     /// Undoes the edits of a frame.
     pub fn revert(&mut self, index: usize) {
         self.0.revert(index);

@@ -14,6 +14,7 @@ import { start } from "./module.js";
 import { loader, resolved, type Source } from "./source.js";
 
 export type { Bytes, OwnBytes } from "./bytes.js";
+export type { Change } from "./changes.js";
 export { Codec, StreamDecoder, StreamEncoder, detect } from "./codec.js";
 export type { LineDraft } from "./codec.js";
 export { Capture, Mark } from "./capture.js";

@@ -65,3 +65,12 @@ export function wirescope(args, input) {
     throw error;
   }
 }
+
+/** Returns a function that returns integers below its argument. Like the other property tests, it has the same ones in each run. */
+export function randomOf(name) {
+  let state = [...`${process.env.PROPTEST_RNG_SEED ?? 1} ${name}`].reduce((sum, one) => Math.imul(sum, 31) + one.charCodeAt(0), 7);
+  return (end) => {
+    state = (Math.imul(state, 1_664_525) + 1_013_904_223) >>> 0;
+    return Math.floor((state / 2 ** 32) * end);
+  };
+}

@@ -3,20 +3,21 @@
 import { parse, toHex, type Field, type JsonObject, type Range } from "broker-codecs";
 import { pointerOf } from "./batch";
 import { byId } from "./dom";
+import { EditEffects } from "./effects";
 import { HexView } from "./hex";
 import type { Detail, MessageKey, Spot } from "./messages";
 import { RelatedFrames } from "./related";
 import { say } from "./status";
-import { count, messageOf, number, plain, shorten } from "./text";
+import { count, messageOf, number, shorten } from "./text";
 import { FieldTree } from "./tree";
 
-/** The maximum number of characters of a value next to the bytes, and of an error. */
+/** The maximum number of characters of a value next to the bytes. */
 const VALUE = 48;
-const ERROR = 200;
 
 export class Details {
   readonly tree = new FieldTree();
   readonly hex = new HexView();
+  readonly effects = new EditEffects();
   readonly related = new RelatedFrames();
   #shown: { frame: number; detail: Detail } | undefined;
 
@@ -45,7 +46,7 @@ export class Details {
     for (const id of ["edited", "revert", "follow"]) byId(id).hidden = true;
     byId("tree-title").textContent = "Fields";
     byId("hex-title").textContent = "Bytes";
-    this.showError("");
+    this.effects.clear();
   }
 
   /** Shows a frame. With `key`, it selects that message. */
@@ -58,7 +59,7 @@ export class Details {
     this.hex.show(detail.bytes, detail.original, detail.hidden);
     this.#select(tree.range);
     this.related.show(detail.related);
-    this.showError("");
+    this.effects.show(frame);
     byId("follow").hidden = !("conn" in tree.line);
     for (const id of ["edited", "revert"]) byId(id).hidden = detail.original === undefined;
     byId("tree-title").textContent = `Frame ${number(frame + 1)}`;
@@ -71,14 +72,6 @@ export class Details {
     if (pointer !== undefined) this.tree.reveal(pointer);
     else if (range !== undefined) this.tree.selectAt(range.start);
     this.#select(range);
-  }
-
-  /** Shows why an edit was refused. An error can list all valid names, which the tooltip has room for. */
-  showError(text: string): void {
-    const element = byId("edit-error");
-    element.hidden = text === "";
-    element.textContent = plain(shorten(text, ERROR));
-    element.title = plain(text);
   }
 
   copyLine(): void {

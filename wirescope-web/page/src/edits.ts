@@ -1,6 +1,6 @@
 /** Edits frames, and saves the edited capture. */
 
-import type { Path } from "broker-codecs";
+import { Mark, type Path } from "broker-codecs";
 import type { Client } from "./client";
 import type { Details } from "./details";
 import { byId, download } from "./dom";
@@ -31,6 +31,7 @@ export class Edits {
     this.#client = client;
     this.#details = details;
     details.tree.onEdit = (path, value) => this.#edit(path, value);
+    details.tree.onCancel = () => details.effects.dismiss();
     byId("revert").onclick = () => void this.#revert();
     byId("save").onclick = () => void this.#save();
     window.addEventListener("beforeunload", (event) => {
@@ -46,7 +47,7 @@ export class Edits {
   reset(name: string): void {
     this.#name = name;
     this.#frames = new Set();
-    byId("saving").hidden = true;
+    this.#showState();
   }
 
   /** Asks before edits are discarded. Returns true if that is allowed or there are no edits. */
@@ -63,18 +64,22 @@ export class Edits {
 
   /** Returns false if the value is refused while its frame is still shown. */
   async #edit(path: Path, value: string): Promise<boolean> {
-    const { frame } = this.#details;
+    const { frame, effects } = this.#details;
     const frames = this.#frames;
     if (frame === undefined) return true;
     try {
       const changed = await this.#client.ask("edit", frame, path, value);
       if (frames !== this.#frames) return true;
-      if (changed === undefined) this.#details.showError("This does not change the bytes.");
-      else this.#take(frame, changed);
+      if (changed === undefined) {
+        effects.refuse(frame, "This does not change the bytes.");
+      } else {
+        effects.add(frame, path, changed.others);
+        this.#take(frame, changed);
+      }
       return true;
     } catch (error) {
       if (frames !== this.#frames) return true;
-      this.#details.showError(messageOf(error).replace(SHOW_SECRETS, "turn on “Show secrets” in Options to edit this frame"));
+      effects.refuse(frame, messageOf(error).replace(SHOW_SECRETS, "turn on “Show secrets” in Options to edit this frame"));
       return this.#details.frame !== frame;
     }
   }
@@ -89,10 +94,20 @@ export class Edits {
 
   #take(frame: number, changed: Changed): void {
     this.#changes++;
-    if (changed.detail.original === undefined) this.#frames.delete(frame);
-    else this.#frames.add(frame);
-    byId("saving").hidden = this.#frames.size === 0;
+    this.#frames.clear();
+    changed.columns.marks.forEach((marks, index) => {
+      if (marks & Mark.EDITED) this.#frames.add(index);
+    });
+    this.#details.effects.keep(this.#frames);
+    this.#showState();
     this.onChange(frame, changed);
+    this.#details.tree.revealSelected();
+  }
+
+  /** Offers to save, and says which parts of the page do not follow the edits. */
+  #showState(): void {
+    byId("saving").hidden = this.#frames.size === 0;
+    this.#details.related.areOfInput = this.#frames.size > 0;
   }
 
   async #save(): Promise<void> {
@@ -103,7 +118,7 @@ export class Edits {
       const { blob, extension } = await this.#client.ask("save");
       download(blob, `${stem}.${extension}`);
       this.#savedChanges = changes;
-      say(`Saved. The file has all credentials of the input${extension === "pcapng" ? ", and its TCP traffic of other protocols" : ""}.`);
+      say("Saved. The file has the credentials of these frames, also the hidden ones.");
     } catch (error) {
       say(`Cannot save: ${messageOf(error)}`);
     }

@@ -61,9 +61,9 @@ export class Frames {
     return this.#columns.marks[index] ?? 0;
   }
 
-  /** Replaces the values of an edited frame by the first ones of `columns`. */
-  replace(index: number, columns: Columns): void {
-    for (const name of NAMES) this.#columns[name].set(columns[name].subarray(0, 1), index);
+  /** Replaces the values of the frames after an edit. */
+  replace(columns: Columns): void {
+    for (const name of NAMES) this.#columns[name].set(columns[name].subarray(0, this.length));
   }
 
   position(index: number): Position {

@@ -143,7 +143,7 @@ reader.onSummary = (summary, count) => {
 reader.onLost = () => edits.reset("");
 edits.onChange = (frame, { detail, columns, types }) => {
   reader.frames.types = types;
-  reader.frames.replace(frame, columns);
+  reader.frames.replace(columns);
   list.changed();
   filter.repeat();
   if (list.selected === frame) details.show(frame, detail);

@@ -1,6 +1,6 @@
 /** The messages between the page and its worker. */
 
-import type { CaptureOptions, ClientRow, Columns, Explanation, FrameType, Note, Overview, Path, Range, Related } from "broker-codecs";
+import type { CaptureOptions, Change, ClientRow, Columns, Explanation, FrameType, Note, Overview, Path, Range, Related } from "broker-codecs";
 import type { Outcome, PlacedConsumer } from "./deliveries";
 
 /** A file that the user has chosen. A folder has no bytes. */
@@ -28,9 +28,11 @@ export interface Detail {
 /** A frame after an edit. */
 export interface Changed {
   detail: Detail;
-  /** Its values for the list. */
+  /** The values of all frames for the list, because an edit also changes the copies of its frame. */
   columns: Columns;
   types: FrameType[];
+  /** The other values that the edit has changed. */
+  others: Change[];
 }
 
 /** A name and a value, for people. */

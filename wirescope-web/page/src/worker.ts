@@ -1,6 +1,6 @@
 /** The worker, which reads captures outside of the main thread. */
 
-import { Capture, load, locate, parse, type CaptureOptions, type Filter, type Path, type Range } from "broker-codecs";
+import { Capture, load, locate, parse, type CaptureOptions, type Change, type Filter, type Path, type Range } from "broker-codecs";
 import { broadFilter, exactFilter, type Outcome, type PlacedConsumer } from "./deliveries";
 import { cellsOf, detailOf } from "./describe";
 import { Files } from "./files";
@@ -206,9 +206,9 @@ async function edit(index: number, path: Path, value: string): Promise<Changed |
   const capture = opened();
   await files.keep();
   const before = capture.saved(index);
-  capture.editText(index, path, value);
+  const others = capture.editText(index, path, value);
   const after = capture.saved(index);
-  return before.length === after.length && before.every((byte, at) => byte === after[at]) ? undefined : changed(index);
+  return before.length === after.length && before.every((byte, at) => byte === after[at]) ? undefined : changed(index, others);
 }
 
 async function revert(index: number): Promise<Changed> {
@@ -216,11 +216,11 @@ async function revert(index: number): Promise<Changed> {
   // An earlier edit may still wait for this, and must come first.
   await files.keep();
   capture.revert(index);
-  return changed(index);
+  return changed(index, []);
 }
 
-function changed(index: number): Changed {
-  return { detail: detail(index), columns: opened().columns(index), types: opened().types };
+function changed(index: number, others: Change[]): Changed {
+  return { detail: detail(index), columns: opened().columns(), types: opened().types, others };
 }
 
 function stopFilter(): void {

@@ -10,7 +10,7 @@ import { load, parse, stringify } from "broker-codecs";
 import { linesOf, openPage, pick, read, textOf } from "./harness.mjs";
 import { data, drop, encode, PNG, tar } from "./steps.mjs";
 
-const { bmq, mx } = await load();
+const { bmq, fila, mx } = await load();
 const folder = mkdtempSync(join(tmpdir(), "wirescope-page-"));
 const FLOW = data("bmq/broker/flow.pcap");
 const GUID = "40000000000000711162E23AD5B4A14A";
@@ -43,6 +43,7 @@ const hex = (bytes) => Buffer.from(bytes).toString("hex");
 const row = (pointer) => `#tree .row:not([hidden])[data-pointer="${pointer}"]`;
 const put = (text, more = {}) =>
   Buffer.from(bmq.encode({ type: "PUT", message: { messages: [{ queueId: 1, guid: GUID, payload: hex(text), ...more }] } }));
+const event = (name, payload = {}) => Buffer.from(mx.encode({ type: "EVENT", message: { version: 1, event: name, payload } }));
 const heartbeat = (conn) => ({ protocol: "bmq", type: "HEARTBEAT_REQ", message: {}, conn, dir: "c2s", time: "2001-01-01T00:00:00Z" });
 const heartbeats = (number) => encode(Array.from({ length: number }, (_, conn) => heartbeat(conn)));
 
@@ -74,13 +75,17 @@ async function choose(frame) {
   await page.press("#tree", "*");
 }
 
-async function edit(pointer, text) {
+async function startEdit(pointer) {
   await page.press("#tree", "Home");
   for (let steps = 0; (await page.locator(`${row(pointer)}.selected`).count()) === 0; steps++) {
     assert.ok(steps < 100, `${pointer} does not exist`);
     await page.keyboard.press("ArrowDown");
   }
   await page.keyboard.press("e");
+}
+
+async function edit(pointer, text) {
+  await startEdit(pointer);
   await page.fill("#tree input", text);
   await page.keyboard.press("Enter");
 }
@@ -125,15 +130,40 @@ describe("saving", () => {
     }
   });
 
-  test("says what the file contains that the page does not show", async () => {
-    await openFrame("flow.pcap", FLOW);
-    await edit("/message/control/clientIdentity/sessionId", "7");
-    await save();
-    assert.match(await page.textContent("#status"), /credentials.*other protocols/);
-    await openFrame("a.bin", put("a"));
-    await edit(`${MESSAGE}/queueId`, "7");
-    await save();
-    assert.match(await page.textContent("#status"), /credentials of the input\.$/);
+  test("writes nothing of other programs, and says that the file has credentials", async () => {
+    const mixed = data("pcap/mixed-traffic.pcap");
+    for (const [frame, pointer] of [[0, "/message/control/clientIdentity/sessionId"], [2, "/request_id"]]) {
+      await openFrame("mixed.pcap", mixed, frame);
+      await edit(pointer, "7");
+      const { bytes } = await save();
+      for (const other of ["HTTP/1.1", Buffer.from([192, 0, 2, 80])]) assert.ok(mixed.includes(other) && !bytes.includes(other));
+      assert.deepEqual(linesOf(bytes).map(({ conn }) => conn), linesOf(mixed).map(({ conn }) => conn));
+      assert.match(await page.textContent("#status"), /credentials/);
+    }
+  });
+
+  test("has the edit in both copies of a connection, as the page says", async () => {
+    await openFrame("node.pcap", data("nat/node.pcap"));
+    await edit("/request_id", "77");
+    await shows("#changes", /frame 2, request_id \d+ → 77/);
+    await page.waitForSelector("#frame-1.edited");
+    assert.deepEqual(linesOf((await save()).bytes).slice(0, 2).map((line) => line.request_id), [77, 77]);
+    await choose(1);
+    await page.click("#revert");
+    await page.waitForSelector("#frame-0:not(.edited)");
+    assert.ok(await page.isHidden("#save"));
+  });
+
+  test("keeps the flags and the window of a segment", async () => {
+    // The flags URG, ACK and PSH, and a window of 0, instead of those that `encode` writes.
+    const [written, special] = ["5010ffff0000", "503800000000"];
+    for (const line of [bmq.decode(put("a"))[0], mx.decode(event("E"))[0]]) {
+      const input = Buffer.from(hex(encode([{ ...line, conn: 0, dir: "c2s" }])).replaceAll(written, special), "hex");
+      await openFrame("window.pcapng", input);
+      await edit(line.protocol === "mx" ? "/message/event" : `${MESSAGE}/queueId`, "7");
+      const saved = hex((await save()).bytes);
+      assert.ok(saved.includes(special) && !saved.includes(written));
+    }
   });
 
   test("names the result of several files after the first", async () => {
@@ -189,6 +219,110 @@ describe("an edit", () => {
       await shows("#edit-error", new RegExp(`${member} is ignored: .`.replace("/", ".")));
       assert.ok((await page.isHidden("#edited")) && (await page.isHidden("#save")), member);
     }
+  });
+
+  test("of a queue id keeps the rest of a batch, and a wrong checksum", async () => {
+    const batch = linesOf(data("cluster/cluster-fsm.pcap"))[113];
+    for (const input of [Buffer.from(batch.raw, "hex"), put("a", { crc32c: 7 })]) {
+      await openFrame("batch.bin", input);
+      await edit(`${MESSAGE}/queueId`, "77");
+      const { message } = linesOf(input)[0];
+      message.messages[0].queueId = 77;
+      assert.deepEqual(linesOf((await save()).bytes)[0].message, message);
+      assert.ok(await page.isHidden("#changes"));
+    }
+  });
+
+  test("lists the other values that it has changed, until it is undone", async () => {
+    await openFrame("crc.bin", Buffer.concat([put("a", { crc32c: 7 }), put("b")]));
+    await edit(`${MESSAGE}/payload`, "one");
+    await shows("#changes", 'message.messages[0].crc32c.scope "mismatch" → "unpadded"');
+    await edit(`${MESSAGE}/payload`, "another");
+    await shows("#changes", "length 48 → 52");
+    await shows("#changes", /crc32c.value 7 → \d+/);
+    await shots("changes");
+    const [field, tree] = await Promise.all([row(`${MESSAGE}/payload`), "#tree"].map((one) => page.locator(one).boundingBox()));
+    assert.ok(field.y + field.height <= tree.y + tree.height + 1, "the edited field stays in view");
+    await choose(1);
+    assert.ok(await page.isHidden("#changes"));
+    await choose(0);
+    await shows("#changes", "mismatch");
+    await page.click("#revert");
+    await page.waitForSelector("#changes", { state: "hidden" });
+
+    await openFrame("event.bin", event("E"));
+    await edit("/message/event", "EE");
+    await shows("#changes", `length ${event("E").length} → ${event("EE").length}`);
+    await edit("/message/event", "F");
+    await page.waitForSelector("#changes", { state: "hidden" });
+  });
+
+  test("that would lose a member which the line does not show is refused", async () => {
+    const failure = Buffer.from(linesOf(data("pcap/three-protocols.pcap"))[58].raw, "hex");
+    const control = Buffer.from('\0\0\0\x2c\x41\x02\x20\0{"rId":5,"rId":1,"disconnect":{}}\x03\x03\x03');
+    for (const [input, pointer] of [[failure, "/message/error/code"], [control, "/message/control/rId"]]) {
+      await openFrame("unknown.bin", input);
+      await edit(pointer, "2");
+      await shows("#edit-error", "that no member shows");
+      assert.ok(await page.isHidden("#save"));
+    }
+  });
+
+  test("that is refused at a click on another frame keeps its error", async () => {
+    for (const [frame, pointer] of [[put("a"), `${MESSAGE}/queueId`], [event("E"), "/message/version"]]) {
+      await openFrame("two.bin", Buffer.concat([frame, frame]));
+      await startEdit(pointer);
+      await page.fill("#tree input", "many");
+      await choose(1);
+      await shows("#edit-error", /^Frame 1 did not take your edit: .*must be an integer/);
+      await shots("refused-elsewhere");
+      await page.click("#dismiss");
+      assert.ok(await page.isHidden("#refusal"));
+    }
+  });
+
+  test("makes the page say that pairs and counts are those of the input", async () => {
+    const label = () => page.$eval("#related", (related) => getComputedStyle(related, "::before").content);
+    for (const [input, type, pointer, text] of [[FLOW, "PUT", `${MESSAGE}/guid`, "41".repeat(16)], [data("nat/broker.pcap"), "Handshake", "/request_id", "99"]]) {
+      await openFrame("pairs.pcap", input, linesOf(input).findIndex((line) => line.type === type));
+      await edit(pointer, text);
+      await shows("#saving", "those of the input");
+      assert.match(await label(), /in the input/);
+      await shots(`pairs-${type}`);
+      await page.click("#revert");
+      await page.waitForSelector("#saving", { state: "hidden" });
+      assert.equal(await label(), "none");
+    }
+  });
+
+  test("of bytes takes text, or digits with spaces", async () => {
+    const message = (payload) => ({ messages: [{ queue: "q", headers: [], payload }] });
+    const enqueue = (text) => Buffer.from(fila.encode({ type: "Enqueue", opcode: "0x10", request_id: 1, message: message(hex(text)) }));
+    for (const frame of [put, enqueue]) {
+      await openFrame("text.bin", frame("two\nlines"));
+      await startEdit(`${MESSAGE}/payload`);
+      assert.equal(await page.inputValue("#tree input"), '"two\\u{a}lines"');
+      await shows("#edit-hint", "Text of 9 bytes");
+      await shots("text");
+      await page.waitForSelector("#tree input:focus");
+      await page.keyboard.press("Escape");
+      await edit(`${MESSAGE}/payload`, "616");
+      await shows("#edit-error", "hexadecimal");
+      await page.waitForSelector("#tree input:focus");
+      await page.keyboard.press("Escape");
+      for (const [typed, text] of [['{"to":"Zoë"}', '{"to":"Zoë"}'], ['"cafe"', "cafe"], ["68 69", "hi"]]) {
+        await edit(`${MESSAGE}/payload`, typed);
+        assert.deepEqual((await save()).bytes, frame(text));
+      }
+    }
+    // These members have text, although others with their names have bytes.
+    await openFrame("event.bin", event("E", { body: "61" }));
+    await edit("/message/payload/body", "hello");
+    assert.deepEqual((await save()).bytes, event("E", { body: "hello" }));
+    const property = (value) => put("a", { properties: [{ name: "n", type: "STRING", value }] });
+    await openFrame("property.bin", property("61"));
+    await edit(`${MESSAGE}/properties/0/value`, "hello");
+    assert.deepEqual((await save()).bytes, property("hello"));
   });
 
   test("next to a hidden credential names the option that allows it", async () => {

@@ -34,15 +34,15 @@ impl Capture {
         }
         // The audit has only the new line, so it cannot tell whether a computed member was edited or is outdated.
         let before = self.bytes(index)?.to_vec();
-        let is_only_rebuilt = self.rebuilt(index).is_ok_and(|rebuilt| rebuilt == bytes);
-        self.replace(index, bytes);
+        let is_only_rebuilt = self.rebuilt(index, self.object(index)?) == self.rebuilt(index, line.clone());
+        self.replace(index, &bytes);
         let now = self.object(index).map(|mut line| member(&mut line, &path).ok().cloned());
         if let Ok(now) = now.as_ref().map(Option::as_ref)
             && (now == Some(&new) || (now != Some(&old) && !is_only_rebuilt))
         {
             return Ok(());
         }
-        self.replace(index, before);
+        self.replace(index, &before);
         now?;
         if may_be_same(&old, &new) {
             Ok(())
@@ -53,11 +53,32 @@ impl Capture {
         }
     }
 
-    /// Undoes the edits of a frame.
+    /// Undoes the edits of a frame and of its copies.
     pub fn revert(&mut self, index: usize) {
-        if self.edits.remove(&index).is_some() {
-            self.index_again(index);
+        if let (true, Ok(original)) = (self.is_edited(index), self.frames.bytes(index)) {
+            let original = original.to_vec();
+            self.replace(index, &original);
         }
+    }
+
+    /// Returns a frame and the copies that address translation has made of it. They share their edits, or a saved file
+    /// would still have the old value.
+    #[must_use]
+    pub fn copies(&self, index: usize) -> Vec<usize> {
+        let Self { frames, originals, .. } = self;
+        if originals.iter().next().is_none() || index >= frames.len() {
+            return vec![index];
+        }
+        let place = |index: usize| {
+            let conn = frames.conns[index].saturating_sub(1) as usize;
+            (*originals.get(&conn).unwrap_or(&conn), frames.marks[index] & mark::SERVER_TO_CLIENT)
+        };
+        let is_copy = |other: &usize| {
+            frames.offset(*other) == frames.offset(index)
+                && place(*other) == place(index)
+                && frames.bytes(*other) == frames.bytes(index)
+        };
+        (0..frames.len()).filter(is_copy).collect()
     }
 
     /// Returns true if a frame has edits.
@@ -66,17 +87,19 @@ impl Capture {
         self.edits.get(&index).is_some()
     }
 
-    fn replace(&mut self, index: usize, bytes: Vec<u8>) {
-        if self.frames.bytes(index) == Ok(&bytes[..]) {
-            return self.revert(index);
+    fn replace(&mut self, index: usize, bytes: &[u8]) {
+        for index in self.copies(index) {
+            if self.frames.bytes(index) != Ok(bytes) {
+                self.edits.insert(index, bytes.to_vec());
+            } else if self.edits.remove(&index).is_none() {
+                continue;
+            }
+            self.index_again(index);
         }
-        self.edits.insert(index, bytes);
-        self.index_again(index);
     }
 
-    /// Builds a frame anew from its members. A compressed payload can get other bytes by that, and another checksum.
-    fn rebuilt(&self, index: usize) -> Result<Vec<u8>, Failure> {
-        let mut line = self.object(index)?;
+    /// Builds a frame from its members alone. An edit without an effect on these bytes can still change those of `raw`.
+    fn rebuilt(&self, index: usize, mut line: Map<String, Value>) -> Result<Vec<u8>, Failure> {
         line.remove("raw");
         self.encode(index, &line)
     }

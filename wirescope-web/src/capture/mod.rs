@@ -53,6 +53,8 @@ pub struct Capture {
     messages: Option<Messages>,
     /// The new bytes of edited frames.
     edits: Sorted<usize, Vec<u8>>,
+    /// For each connection that repeats the packets of earlier ones under other addresses, the first of these.
+    originals: Sorted<usize, usize>,
     /// The notes since the last call of [`Self::notes`], as JSON lines.
     notes: String,
     /// The first error that prevented a frame from being stored.
@@ -82,6 +84,7 @@ impl Capture {
             pairs: Pairs::default(),
             messages: recording.has_messages.then(|| Messages::new(recording.is_for_page)),
             edits: Sorted::default(),
+            originals: Sorted::default(),
             notes: String::new(),
             full: None,
         })
@@ -137,6 +140,10 @@ impl Capture {
             Ok(_) => {}
             Err((note, file)) => {
                 *has_gaps |= note.kind == NoteKind::Gap;
+                if let (Some(copy), Some(original)) = (note.conn, note.original) {
+                    let first = self.originals.get(&(original as usize)).copied();
+                    self.originals.insert(copy as usize, first.unwrap_or(original as usize));
+                }
                 push_note(&note, file, notes);
             }
         });

@@ -1,0 +1,140 @@
+// An edit changes its own value, and those that it returns. Nothing else in the capture changes.
+
+import assert from "node:assert/strict";
+import { readdirSync, readFileSync } from "node:fs";
+import { test } from "node:test";
+import { Capture, load, parse, stringify } from "broker-codecs";
+import { randomOf, streams } from "./fixtures.mjs";
+
+const { bmq, fila, mx } = await load();
+
+const testdata = new URL("../../../testdata/", import.meta.url);
+const data = (name) => readFileSync(new URL(name, testdata));
+const MESSAGE = ["message", "messages", 0];
+
+function open(bytes, options = { showSecrets: true }) {
+  const capture = new Capture(options);
+  capture.feed(bytes);
+  capture.finish();
+  return capture;
+}
+
+const leavesOf = (value, path) =>
+  typeof value === "object" && value !== null
+    ? Object.entries(value).flatMap(([name, member]) => leavesOf(member, [...path, Array.isArray(value) ? Number(name) : name]))
+    : [[path, value]];
+const valueAt = (line, path) => path.reduce((value, step) => value?.[step], line);
+
+/** Sets a member, or without a value removes it. */
+function put(line, path, value) {
+  const owner = valueAt(line, path.slice(0, -1));
+  if (value !== undefined) owner[path.at(-1)] = value;
+  else if (Array.isArray(owner)) owner.length = Math.min(owner.length, path.at(-1));
+  else Reflect.deleteProperty(owner, path.at(-1));
+}
+
+function otherValue(old, random) {
+  if (typeof old === "boolean") return !old;
+  if (typeof old !== "string") return [0, 1, random(300), 70_000][random(4)];
+  const names = ["NONE", "ZLIB", "official", "node-sdk", "PUSH", "JSON", "BER"];
+  return [old.replace(/.$/, (last) => (last === "1" ? "2" : "1")), `${old}61`, old.slice(2), "61".repeat(1100), names[random(names.length)]][random(5)];
+}
+
+const counts = { bmq: 0, fila: 0, mx: 0, withRaw: 0, withChanges: 0, refused: 0 };
+
+/** Edits a random member. The old line with the edit and the returned changes must be the new one. */
+function check(name, capture, index, random) {
+  const read = (frame) => parse(capture.lineText(frame));
+  const frames = [index - 1, index, index + 1, index + 2].filter((frame) => frame >= 0 && frame < capture.length);
+  const expected = new Map(frames.map((frame) => [frame, read(frame)]));
+  const line = expected.get(index);
+  const leaves = ["message", "body", "header"].flatMap((member) => (member in line ? leavesOf(line[member], [member]) : []));
+  if (leaves.length === 0) return;
+  const [path, old] = leaves[random(leaves.length)];
+  const about = `${name}, frame ${index}, ${path.join(".")}`;
+  const bytes = capture.saved(index);
+  let changes;
+  try {
+    changes = capture.editText(index, path, stringify(otherValue(old, random)));
+  } catch (error) {
+    assert.ok(!(error instanceof WebAssembly.RuntimeError || error instanceof TypeError), error);
+    assert.deepEqual(capture.saved(index), bytes, about);
+    counts.refused++;
+    return;
+  }
+  counts[line.protocol]++;
+  counts.withRaw += Number("raw" in line);
+  counts.withChanges += Number(changes.some(({ path }) => path[0] !== "length"));
+  for (const member of [path, ["raw"]]) put(line, member, valueAt(read(index), member));
+  for (const { frame, path, before, after } of changes) {
+    if (!expected.has(frame)) continue;
+    assert.notDeepEqual(before, after, about);
+    if (after !== undefined) assert.deepEqual(valueAt(expected.get(frame), path), before, about);
+    put(expected.get(frame), path, after);
+  }
+  for (const [frame, line] of expected) assert.deepEqual(read(frame), line, about);
+  capture.revert(index);
+}
+
+test("after a random edit, the lines differ only in the edit and in the list", () => {
+  const files = ["pcap", "cluster", "nat", "released", "bmq/broker", "mx/live"].flatMap((folder) =>
+    readdirSync(new URL(`${folder}/`, testdata)).filter((file) => /\.(pcap|pcapng|bin)$/.test(file)).map((file) => `${folder}/${file}`),
+  );
+  for (const { name, bytes, protocol } of [...files.map((name) => ({ name, bytes: data(name) })), ...streams()]) {
+    const random = randomOf(name);
+    const capture = open(bytes, { protocol: protocol ?? "auto", showSecrets: random(2) === 0 });
+    const { lengths } = capture.columns();
+    for (let tries = 0; tries < Math.min(30, 4 * capture.length); tries++) {
+      const index = random(capture.length);
+      if (lengths[index] < 20_000) check(name, capture, index, random);
+    }
+    capture.free();
+  }
+  assert.ok(Object.values(counts).every((count) => count > 100), JSON.stringify(counts));
+});
+
+test("an edit of a queue id changes nothing else in a batch", () => {
+  for (const [name, index] of [["cluster/cluster-fsm.pcap", 113], ["bmq/broker/zlib.pcap", 6], ["pcap/big-endian.pcap", 10]]) {
+    const capture = open(data(name));
+    const expected = capture.line(index).message;
+    expected.messages[0].queueId = 77;
+    assert.deepEqual(capture.edit(index, [...MESSAGE, "queueId"], 77), [], name);
+    assert.deepEqual(capture.line(index).message, expected, name);
+  }
+});
+
+test("an edit of a checksum is refused, also in a batch of compressed messages", () => {
+  const capture = open(data("bmq/broker/zlib.pcap"));
+  for (const [at] of capture.line(6).message.messages.entries()) {
+    assert.throws(() => capture.edit(6, ["message", "messages", at, "crc32c", "value"], 5), /follows from the other members/);
+  }
+});
+
+test("the list has the values that follow from an edit, also in the last frame of an operation", () => {
+  const put = bmq.encode({ type: "PUT", message: { messages: [{ queueId: 1, guid: "40".repeat(16), payload: "61", crc32c: 7 }] } });
+  const changes = open(put).edit(0, [...MESSAGE, "payload"], "62");
+  assert.deepEqual(changes.map(({ path }) => path.at(-1)), ["value", "scope", "dialect", "findings"]);
+  assert.deepEqual(changes[1], { frame: 0, path: [...MESSAGE, "crc32c", "scope"], before: "mismatch", after: "unpadded" });
+
+  const part = (flags, body) => fila.encode({ type: "Enqueue", opcode: "0x10", flags, request_id: 1, body });
+  const parts = Buffer.concat([part(1, "00000001000161"), part(0, "00000000000162")]);
+  assert.deepEqual(open(parts, { protocol: "fila", showSecrets: true }).edit(0, ["body"], "00000001000163"), [
+    { frame: 1, path: [...MESSAGE, "queue"], before: "a", after: "c" },
+  ]);
+});
+
+test("the list hides a value that an edit makes a credential", () => {
+  const command = mx.encode({ type: "COMMAND", message: { version: 1, command: "LOGIN", requestId: "r", payload: { token: "a" } } });
+  const changesWith = (options) => open(command, options).edit(0, ["message", "command"], "AUTH").filter(({ path }) => path[1] === "payload");
+  assert.ok("redacted" in changesWith({})[0].after);
+  assert.deepEqual(changesWith({ showSecrets: true }), []);
+
+  const handshake = Buffer.from("00000014010000000000000101000568656c6c6f00000000", "hex");
+  assert.doesNotMatch(stringify(open(handshake, { protocol: "fila" }).edit(0, ["message", "api_key"], "SUPERSECRET")), /hello|SUPERSECRET/);
+});
+
+test("an edit that would lose a member which the line does not show is refused", () => {
+  const capture = open(data("pcap/three-protocols.pcap"));
+  assert.throws(() => capture.edit(58, ["message", "error", "code"], "D"), /bytes at offset \d+ that no member shows/);
+  assert.ok(!capture.isEdited(58));
+});
