@@ -16,6 +16,7 @@ pub(crate) struct Recording {
     pub(crate) has_messages: bool,
     /// Not part of the package's API: the page's worker sets it, to get the labels and ranks of the program's tables.
     pub(crate) is_for_page: bool,
+    pub(crate) file_names: Vec<String>,
 }
 
 /// Like [`parse`], and also returns the options that only a capture uses.
@@ -30,6 +31,11 @@ pub(crate) fn parse_for_capture(text: &str) -> Result<(Options, Recording), Fail
         match name.as_str() {
             "messages" => recording.has_messages = flag(name, value)?,
             "internalPage" => recording.is_for_page = flag(name, value)?,
+            "fileNames" => {
+                for file in value.as_array().ok_or("options.fileNames: must be an array")? {
+                    recording.file_names.push(self::text(name, file)?.to_owned());
+                }
+            }
             _ => set(&mut options, name, value)?,
         }
     }
@@ -139,6 +145,8 @@ mod tests {
             (r#"{"strikt":true}"#, "options.strikt: unknown option"),
             (r#"{"strict":1}"#, "options.strict: must be true or false"),
             (r#"{"maxFrame":-1}"#, "options.maxFrame: must be an integer that is not negative"),
+            (r#"{"fileNames":"a"}"#, "options.fileNames: must be an array"),
+            (r#"{"fileNames":[1]}"#, "options.fileNames: must be text"),
             (r#"{"dialect":"x"}"#, "options.dialect: must be auto, official or node-sdk"),
             (r#"{"protocol":"amqp"}"#, "unknown protocol \"amqp\", expected bmq, fila or mx"),
         ] {

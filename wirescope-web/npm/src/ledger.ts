@@ -99,6 +99,8 @@ export interface Overview {
   fates: Partial<Record<Fate, number>>;
   /** The number of messages that count in `fates`, but are not listed because of the limit on memory. */
   omitted: number;
+  /** The line of `wirescope clients` about consumers that may have hung after the last packet. Healthy busy captures get it too. */
+  tooRecent?: string;
   /** For each period of `seconds` from `start` on: the new messages, and the most that were unconfirmed at once. */
   timeline?: { start: string; seconds: number; messages: number[]; unconfirmed: number[] };
 }

@@ -69,3 +69,18 @@ test("a capture iterates over its lines until it is freed", () => {
   capture.free();
   assert.throws(() => [...capture], /was freed; create a new Capture/);
 });
+
+test("merged files give their names to their lines, and an empty one is no loss", () => {
+  const rest = [new Uint8Array(), ...["producer", "consumer"].map((name) => readFileSync(new URL(`../../../testdata/operators/${name}.pcap`, import.meta.url)))];
+  const capture = new Capture({ fileNames: ["empty", "producer", "consumer"] });
+  capture.merge(rest.length);
+  for (let file = capture.wantedFile; file !== undefined; file = capture.wantedFile) {
+    capture.feed(rest[file]);
+    rest[file] = new Uint8Array();
+  }
+  capture.finish();
+  assert.equal(capture.matches(capture.filter("file = producer")).length, 10);
+  assert.ok([...capture].every(({ type, file }) => type !== "PUSH" || file === "consumer"));
+  assert.deepEqual(capture.notes().filter(({ file }) => file === 0).map(({ note, text }) => [note, text]), [["format", "the input is empty"]]);
+  assert.ok(!("file" in captureOf(HEARTBEAT).line(0)));
+});

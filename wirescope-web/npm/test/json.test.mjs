@@ -39,6 +39,8 @@ test("JSON.stringify writes bigints as strings of digits", () => {
   const value = parse('{"a":{"b":18446744073709551615,"c":1},"d":[9007199254740992,"x"]}');
   assert.equal(JSON.stringify(value), '{"a":{"b":"18446744073709551615","c":1},"d":["9007199254740992","x"]}');
   assert.equal(JSON.stringify({ ...value, a: value.a }), JSON.stringify(value));
+  assert.throws(() => JSON.stringify({ ...value.a }), TypeError);
+  assert.equal(stringify({ ...value.a }), stringify(value.a));
   assert.deepEqual(Object.keys(value.a), ["b", "c"]);
   const { toJSON } = parse('{"a":9007199254740992,"toJSON":"a member"}');
   assert.equal(toJSON, "a member");

@@ -31,6 +31,9 @@ pub(crate) struct Frames {
     /// True for Fila's deployed layout, which a frame alone may not show.
     is_deployed: Vec<bool>,
     pub(super) is_compressed: Vec<bool>,
+    /// The index of the file in `file_names`. This column is empty if the files have no names.
+    files: Vec<u16>,
+    file_names: Vec<String>,
     /// All types so far.
     kinds: Vec<Kind>,
     /// The lines that cannot be decoded again from the bytes of their frames.
@@ -65,6 +68,10 @@ impl Kind {
 }
 
 impl Frames {
+    pub(super) fn new(file_names: Vec<String>) -> Self {
+        Self { file_names, ..Self::default() }
+    }
+
     pub(crate) fn len(&self) -> usize {
         self.ends.len()
     }
@@ -78,7 +85,8 @@ impl Frames {
         self.bytes.try_reserve_exact(bytes).map_err(|_| no_memory(bytes))
     }
 
-    pub(super) fn push(&mut self, frame: &Outline<'_>) -> Result<(), Failure> {
+    /// Adds a frame. `file` is the merged file that was being read.
+    pub(super) fn push(&mut self, frame: &mut Outline<'_>, file: Option<usize>) -> Result<(), Failure> {
         let end = self.bytes.len() + frame.bytes.len();
         let room = self.bytes.try_reserve(frame.bytes.len());
         let (Ok(()), Ok(end)) = (room, u32::try_from(end)) else { return Err(no_memory(end)) };
@@ -95,12 +103,25 @@ impl Frames {
         self.times.push(frame.time.unwrap_or(Time(0)));
         self.is_deployed.push(frame.is_deployed);
         self.is_compressed.push(frame.is_compressed);
-        let Some(line) = &frame.line else { return Ok(()) };
+        if !self.file_names.is_empty() {
+            // The frames that only the end of the input completes come without a file.
+            let file = file.and_then(|file| u16::try_from(file).ok()).or(self.files.last().copied());
+            self.files.push(file.unwrap_or(0));
+        }
+        let Some(line) = &mut frame.line else { return Ok(()) };
+        self.name_file(index, line);
         if self.operations.take(index, line) {
             self.kept.insert(index, text_of(line));
         }
         self.add_queue(index, line);
         Ok(())
+    }
+
+    /// Adds the member `file` to the line of a frame, if its file has a name.
+    pub(super) fn name_file(&self, index: usize, line: &mut Line) {
+        if let Some(name) = self.files.get(index).and_then(|file| self.file_names.get(usize::from(*file))) {
+            line.json.insert("file".into(), name.as_str().into());
+        }
     }
 
     /// Updates the type of an edited frame, and the queue that it opens.

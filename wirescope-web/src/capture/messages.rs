@@ -169,6 +169,9 @@ impl Capture {
         let mut overview = Map::new();
         overview.insert("fates".into(), fates.into());
         overview.insert("omitted".into(), (total - messages.all.len() as u64).into());
+        if let Some(text) = messages.ledger.too_recent() {
+            overview.insert("tooRecent".into(), text.into());
+        }
         if let Some((first, last)) = self.frames.period() {
             overview
                 .insert("timeline".into(), messages.timeline(first, last.since(first) / PERIODS as u64 + 1));

@@ -79,7 +79,7 @@ impl Capture {
             session: Session::new(&options),
             options,
             has_gaps: false,
-            frames: Frames::default(),
+            frames: Frames::new(recording.file_names),
             pairing: Pairing::new(),
             pairs: Pairs::default(),
             messages: recording.has_messages.then(|| Messages::new(recording.is_for_page)),
@@ -132,13 +132,13 @@ impl Capture {
     fn read(&mut self, chunk: Option<&[u8]>) -> Result<(), Failure> {
         let Self { session, frames, pairing, pairs, messages, notes, full, has_gaps, .. } = self;
         let ledger = messages.as_mut().map(|messages| &mut messages.ledger);
-        session.outline(chunk, ledger, pairing, &mut |given| match given {
-            Ok(frame) if full.is_none() => match frames.push(&frame) {
+        session.outline(chunk, ledger, pairing, &mut |given, file| match given {
+            Ok(mut frame) if full.is_none() => match frames.push(&mut frame, file) {
                 Ok(()) => pairs.take(frames.len() - 1, frame.pairs),
                 Err(failure) => *full = Some(failure),
             },
             Ok(_) => {}
-            Err((note, file)) => {
+            Err(note) => {
                 *has_gaps |= note.kind == NoteKind::Gap;
                 if let (Some(copy), Some(original)) = (note.conn, note.original) {
                     let first = self.originals.get(&(original as usize)).copied();
@@ -291,6 +291,7 @@ impl Capture {
         }
         let mut line = self.frames.make(index, &parts?, &options)?;
         self.pairs.write(index, &mut line);
+        self.frames.name_file(index, &mut line);
         Ok(line)
     }
 

@@ -40,7 +40,9 @@ impl Sieve {
                         let forms = forms.into_iter().flatten().map(|id| Self::Id(Protocol::Fila, id));
                         Some(Self::Any(forms.collect()))
                     }
-                    ("payload", [Step::Name(name)], Value::Text(id)) if name == "messageId" => {
+                    ("payload", [Step::Name(name)], Value::Text(id))
+                        if name == "messageId" || name == "deliveryTag" =>
+                    {
                         Some(Self::Id(Protocol::Mx, id.as_bytes().into()))
                     }
                     _ => None,

@@ -4,7 +4,7 @@ use super::capture::{Capture, Merge};
 use super::connection::Connection;
 use super::dump::Dump;
 use super::stream::Part;
-use super::{Context, format};
+use super::{Context, EMPTY, format};
 use crate::time::Time;
 use crate::{Direction, Format, Note, NoteKind};
 
@@ -104,7 +104,7 @@ impl Files {
     pub(super) fn end_file(&mut self, cx: &mut Context<'_>) {
         self.begin(true, cx);
         match std::mem::replace(&mut self.reader, Reader::Unknown(Vec::new())) {
-            Reader::Unknown(_) => self.note(NoteKind::Format, "the input is empty", cx),
+            Reader::Unknown(_) => self.note(NoteKind::Format, EMPTY, cx),
             Reader::Raw(mut connection, _) => connection.finish(cx),
             Reader::Capture(capture) => self.captures.insert(capture).end_file(cx),
             Reader::Merge(mut merge) => {

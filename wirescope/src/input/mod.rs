@@ -17,3 +17,6 @@ pub use dissect::{Dissection, Frame, dissect};
 pub use format::identify;
 pub use session::{Given, Session};
 pub use stream::Stream;
+
+/// The note for a file without any bytes.
+pub(crate) const EMPTY: &str = "the input is empty";

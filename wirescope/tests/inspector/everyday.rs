@@ -7,6 +7,8 @@ use serde_json::{Value, json};
 use std::fs;
 use wirescope::{Given, Options, Session};
 
+const EMPTY_GZIP: &[u8] = b"\x1F\x8B\x08\0\0\0\0\0\0\x03\x03\0\0\0\0\0\0\0\0\0";
+
 /// Returns what matters of an output: its frames or messages. Connections may get other numbers.
 fn result(done: &Run, command: &Value) -> Vec<Value> {
     let is_encoded = command == "encode";
@@ -112,7 +114,6 @@ fn merges_captures_by_time_and_reads_the_dumps_of_socat_and_tcpdump() {
 
 #[test]
 fn merges_captures_although_one_file_is_empty() {
-    let empty = tempfile::NamedTempFile::new().unwrap();
     let times = |files: &[&str]| {
         run(&[&["--json"], files].concat(), b"")
             .lines()
@@ -120,8 +121,23 @@ fn merges_captures_although_one_file_is_empty() {
             .map(|line| line["time"].clone())
             .collect::<Value>()
     };
-    let files = ["operators/received.pcap", empty.path().to_str().unwrap(), "operators/sent.pcap"];
-    assert_eq!(times(&files), times(&["operators/clean.pcap"]));
+    for bytes in [&[][..], EMPTY_GZIP, b"\x28\xB5\x2F\xFD\x20\0\x01\0\0"] {
+        let empty = tempfile::NamedTempFile::new().unwrap();
+        fs::write(&empty, bytes).unwrap();
+        let files = ["operators/received.pcap", empty.path().to_str().unwrap(), "operators/sent.pcap"];
+        assert_eq!(times(&files), times(&["operators/clean.pcap"]));
+    }
+}
+
+#[test]
+fn a_compressed_file_that_is_truncated_before_its_first_byte_is_not_called_empty() {
+    for (bytes, is_empty) in
+        [(EMPTY_GZIP, true), (&EMPTY_GZIP[..10], false), (b"\x28\xB5\x2F\xFD\x20", false)]
+    {
+        let done = run(&["-"], bytes);
+        assert_eq!(done.err.contains("the input is empty"), is_empty, "{}", done.err);
+        assert_eq!(done.err.contains("cannot read"), !is_empty, "{}", done.err);
+    }
 }
 
 #[test]

@@ -6,7 +6,7 @@ use super::file::Packet;
 use super::packet::{self, Content};
 use super::source::Source;
 use super::tracker::Tracker;
-use crate::input::{Context, Event, Session, format};
+use crate::input::{Context, EMPTY, Event, Session, format};
 use crate::text::plain::count;
 use crate::time::Time;
 use crate::{Note, NoteKind};
@@ -130,6 +130,8 @@ impl File {
                     let mut source = Source::new(format, None);
                     source.push(head);
                     *self = Self::Open(source);
+                } else if head.is_empty() {
+                    cx.note(Note::new(NoteKind::Format, EMPTY));
                 } else if head.len() >= 4 || chunk.is_empty() {
                     let head = std::mem::take(head);
                     *self = Self::Other(Box::new(Session::new(cx.options)));

@@ -2,6 +2,7 @@
 
 use super::doubt::Doubt;
 use crate::messages::Ledger;
+use crate::messages::show::row::ClientRow;
 use crate::messages::state::record::{Fate, Message};
 use crate::model::{Origin, Protocol};
 use crate::text::plain::count;
@@ -98,14 +99,14 @@ impl Ledger {
         notes
     }
 
+    /// Returns the line of `wirescope clients` about unconfirmed messages that are too recent to count as stuck.
+    #[doc(hidden)]
+    pub fn too_recent(&self) -> Option<String> {
+        self.recent_deliveries(&self.client_rows())
+    }
+
     /// Describes the consumers that may have hung after the last packet, unless one already holds a stuck message.
-    ///
-    /// This is no note, because the web page would list it as a problem, and healthy busy captures get it too.
-    #[cfg(feature = "cli")]
-    pub(crate) fn recent_deliveries(
-        &self,
-        rows: &[crate::messages::show::row::ClientRow<'_>],
-    ) -> Option<String> {
+    pub(crate) fn recent_deliveries(&self, rows: &[ClientRow<'_>]) -> Option<String> {
         let mut holders = Vec::new();
         for consumer in rows.iter().flat_map(|row| &row.consumers) {
             if consumer.stuck > consumer.handed_back {

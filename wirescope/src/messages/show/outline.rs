@@ -45,8 +45,8 @@ impl std::fmt::Debug for Outline<'_> {
     }
 }
 
-/// Receives a frame, or a note with the index of the merged file that was being read.
-pub type Outlined<'g> = &'g mut dyn FnMut(Result<Outline<'_>, (Note, Option<usize>)>);
+/// Receives a frame or a note, with the index of the merged file that was being read.
+pub type Outlined<'g> = &'g mut dyn FnMut(Result<Outline<'_>, Note>, Option<usize>);
 
 impl Session {
     /// Like [`record`](Self::record), or without a chunk like [`finish_record`](Self::finish_record). This is for
@@ -55,33 +55,20 @@ impl Session {
     pub fn outline(
         &mut self,
         chunk: Option<&[u8]>,
-        mut ledger: Option<&mut Ledger>,
+        ledger: Option<&mut Ledger>,
         pairing: &mut Pairing,
         give: Outlined<'_>,
     ) {
         let mut file = None;
-        let receive = &mut |event: Event<'_>| {
-            let note = ledger.as_mut().and_then(|ledger| ledger.event(&event));
-            match event {
-                Event::Frame(frame) => give(Ok(outline(frame, pairing))),
-                Event::Note(note) => give(Err((note, file))),
-                Event::Link(link) => pairing.link(&link),
-                Event::File(index) => file = Some(index),
-                Event::Doubled(_) | Event::Periods(_) => {}
-            }
-            if let Some(note) = note {
-                give(Err((note, None)));
-            }
-        };
-        match chunk {
-            Some(chunk) => self.read(chunk, receive),
-            None => {
-                self.end(receive);
-                for note in ledger.map(Ledger::finish).unwrap_or_default() {
-                    give(Err((note, None)));
-                }
-            }
-        }
+        self.pass(chunk, ledger, &mut |event| match event {
+            Event::Frame(frame) => give(Ok(outline(frame, pairing)), file),
+            Event::Note(note) => give(Err(note), file),
+            Event::Link(link) => pairing.link(&link),
+            Event::File(index) => file = Some(index),
+            // All files have ended, so later notes are about the whole input.
+            Event::Periods(_) => file = None,
+            Event::Doubled(_) => {}
+        });
     }
 }
 

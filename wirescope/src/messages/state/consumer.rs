@@ -112,7 +112,6 @@ pub(crate) struct Consumer {
     /// The number of those that it no longer holds.
     pub(crate) handed_back: u64,
     /// The number of deliveries that it still holds, but that are not overdue.
-    #[cfg_attr(not(feature = "cli"), allow(dead_code, reason = "only the program reports it"))]
     pub(crate) recent: u64,
     /// The age of the oldest unconfirmed delivery at the end, in nanoseconds.
     pub(crate) oldest: Option<u64>,
