@@ -1,9 +1,9 @@
 /** Describes messages for people. This runs in the worker, so that long payloads stay there. */
 
 import { toHex, type Capture, type DeliveryRow, type Json, type MessageRow, type Party } from "broker-codecs";
-import { connection, literal } from "./expression";
 import type { Fact, MessageDetail } from "./messages";
 import { count, duration, plain, queueName, shorten } from "./text";
+import { placeOf } from "./trail";
 
 /** The maximum number of characters of a cell, and of a fact. */
 const CELL = 160;
@@ -12,12 +12,6 @@ const FACT = 2000;
 /** The maximum number of characters of a payload that are shown, and of bytes of a binary one. */
 const READABLE = 200_000;
 const DUMPED = 1 << 15;
-
-/** The member of a frame that contains the id of a message. */
-const IDS = { bmq: "guid", fila: "message_id", mx: "payload.messageId" };
-
-/** The frames of producers. Their direction may be a wrong guess. */
-const SENT = { bmq: "type = PUT", fila: "type = Enqueue", mx: "type = COMMAND" };
 
 const EXTENSIONS = { json: "json", text: "txt", binary: "bin" };
 
@@ -53,7 +47,8 @@ export function detailOf(capture: Capture, index: number): MessageDetail {
   const deliveries = factsOf(row.deliveries.map((one, at) => [`Delivery ${at + 1}`, `${party(one)}: ${outcome(one)}`]));
   const properties = factsOf(Object.entries(row.properties ?? {}).map(([name, value]) => [`properties.${name}`, valueOf(value)]));
   const key = { id: row.id, size: row.size, payload: toHex(capture.payload(index)?.subarray(0, DUMPED) ?? new Uint8Array()) };
-  return { facts, deliveries, properties, frames: framesOf(row), key, payload: payloadOf(capture, index, row) };
+  const hasFrames = row.id !== null || row.producer?.offset !== undefined;
+  return { facts, deliveries, properties, hasFrames, place: placeOf(capture, index, row), key, payload: payloadOf(capture, index, row) };
 }
 
 /** Returns the facts that have a value, as text that is safe to show. */
@@ -74,17 +69,6 @@ function party({ conn, process, address, time }: Party): string {
 /** Describes how a delivery ended. */
 function outcome({ app, outcome, latency }: DeliveryRow): string {
   return [app, outcome, latency !== undefined && `after ${duration(latency)}`].filter(Boolean).join(" ");
-}
-
-/** Returns a filter for the frames of a message. */
-function framesOf({ protocol, id, producer }: MessageRow): string {
-  const tests = id === null ? [] : [`${IDS[protocol]} = ${literal(id)}`];
-  // Only BlazingMQ's producers send the id.
-  if (producer?.offset !== undefined && (id === null || protocol !== "bmq")) {
-    const stream = producer.conn === undefined ? "" : `${connection(producer.conn)} and ${SENT[protocol]} and `;
-    tests.push(`${stream}.offset = ${producer.offset}`);
-  }
-  return tests.join(" or ");
 }
 
 function payloadOf(capture: Capture, index: number, { size, payloadFormat }: MessageRow): MessageDetail["payload"] {

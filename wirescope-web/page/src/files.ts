@@ -1,7 +1,7 @@
 /** Reads the files of an input in the order in which the decoder needs them. This runs in the worker. */
 
 import type { Note } from "broker-codecs";
-import type { InputFile } from "./messages";
+import { EMPTY, type InputFile } from "./messages";
 import { plain } from "./text";
 import { chunksOf } from "./unpack";
 
@@ -13,24 +13,46 @@ interface Reader {
 
 const ignore = () => {};
 
+/** Like `chunksOf`, but with a true reason if the file cannot be read. Chromium blames permissions for a file that has changed. */
+async function* contentsOf(
+  { name, blob }: { name: string; blob: Blob },
+  advance: (bytes: number) => void,
+  damaged: (reason: string) => void,
+): AsyncGenerator<Uint8Array, undefined> {
+  try {
+    yield* chunksOf(blob, advance, damaged);
+  } catch (error) {
+    throw error instanceof DOMException ? new Error(`${name} has changed since it was chosen, or cannot be read`) : error;
+  }
+}
+
 export class Files {
   /** The notes about the files themselves that were not taken yet. */
   readonly #notes: Note[] = [];
   #files: { name: string; blob: Blob }[] = [];
-  readonly #hasSeveral: boolean;
+  #hasSeveral = false;
   #copying: Promise<void> | undefined;
   /** The bytes that were read of each file. */
   #read: number[] = [];
 
-  constructor(given: readonly InputFile[]) {
+  /** Takes the files that have contents. The others get a note, and must not keep a raw stream from being read alone. */
+  async add(given: readonly InputFile[]): Promise<void> {
     this.#hasSeveral = given.length > 1;
-    const hasBytes = given.some(({ blob }) => blob?.size);
-    for (const { name, blob } of given) {
-      if (blob === undefined) this.#note("unrecognised", `cannot read ${plain(name)}: it is a directory`);
+    for (const file of given) {
+      const name = plain(file.name);
+      const { blob } = file;
+      let damage: string | undefined;
+      if (blob === undefined) this.#note("unrecognised", `cannot read ${name}: it is a directory`);
+      else if (!(await contentsOf({ name, blob }, ignore, (reason) => (damage = reason)).next()).done) this.#files.push({ name, blob });
+      else if (damage !== undefined) this.#note("malformed", `${name}: ${damage}`);
       // tcpdump can leave an empty file, which is no loss.
-      else if (blob.size === 0 && hasBytes) this.#note("format", `${plain(name)}: the input is empty`);
-      else this.#files.push({ name: plain(name), blob });
+      else this.#note("format", `${name}: ${EMPTY}`);
     }
+  }
+
+  /** The names for the lines. As on the command line, a single file gets none. */
+  get names(): string[] {
+    return this.#hasSeveral ? this.#files.map(({ name }) => name) : [];
   }
 
   get length(): number {
@@ -47,7 +69,8 @@ export class Files {
 
   /** Adds the names of files to the notes of the decoder, and the notes about the files since the last call. */
   notes(decoded: readonly Note[]): Note[] {
-    const named = decoded.map((note) => {
+    // Without a file, the decoder says only that its input is empty.
+    const named = (this.length === 0 ? [] : decoded).map((note) => {
       const isOfOnlyFile = this.#hasSeveral && this.length === 1 && note.note === "unrecognised";
       const file = this.#files[note.file ?? (isOfOnlyFile ? 0 : -1)];
       return file === undefined ? note : { ...note, shown: `${file.name}: ${note.shown}` };
@@ -57,9 +80,9 @@ export class Files {
 
   /** Like `chunks`, but several files are first yielded for their survey, each chunk with the index of its file. */
   async *passes(reader: Reader): AsyncGenerator<{ chunk: Uint8Array; surveyed?: number }> {
-    for (const [surveyed, { blob }] of this.length > 1 ? this.#files.entries() : []) {
+    for (const [surveyed, file] of this.length > 1 ? this.#files.entries() : []) {
       // The second pass reports the progress and the errors.
-      for await (const chunk of chunksOf(blob, ignore, ignore)) yield { chunk, surveyed };
+      for await (const chunk of contentsOf(file, ignore, ignore)) yield { chunk, surveyed };
       yield { chunk: new Uint8Array(), surveyed };
     }
     for await (const chunk of this.chunks(reader)) yield { chunk };
@@ -91,13 +114,13 @@ export class Files {
   }
 
   #open(index: number): AsyncGenerator<Uint8Array, undefined> {
-    const { name, blob } = this.#files[index] as { name: string; blob: Blob };
+    const file = this.#files[index] as { name: string; blob: Blob };
     let read = 0;
     const advance = (bytes: number) => {
       read += bytes;
       this.#read[index] = Math.max(read, this.#read[index] ?? 0);
     };
-    return chunksOf(blob, advance, (reason) => this.#note("malformed", `${name}: ${reason}`));
+    return contentsOf(file, advance, (reason) => this.#note("malformed", `${file.name}: ${reason}`));
   }
 
   #note(note: string, text: string): void {

@@ -33,6 +33,8 @@ export class FilterBar {
   /** The number of the current filter. Results of earlier filters are ignored. */
   #number = 0;
   #isJump = false;
+  /** Makes the filter that the box is waiting for. */
+  #making: (() => Promise<string>) | undefined;
 
   constructor(client: Client) {
     this.#client = client;
@@ -81,6 +83,33 @@ export class FilterBar {
     void this.#run(true);
   }
 
+  /** Like `jump`, for a filter that the worker must make first. Another filter or capture can come before it. */
+  async jumpWhenKnown(make: () => Promise<string>): Promise<void> {
+    this.clear();
+    const mine = this.#number;
+    this.#making = make;
+    this.#tell("Searching…");
+    this.onShow(new Uint32Array(), 0);
+    const text = await make().catch(() => "");
+    if (mine === this.#number) this.jump(text, false);
+  }
+
+  /** Returns a function that restores the filter as it is now. */
+  remember(): () => void {
+    const making = this.#making;
+    const text = this.text;
+    const onlyErrors = this.#onlyErrors;
+    return () => {
+      if (making !== undefined) return void this.jumpWhenKnown(making);
+      if (this.#making === undefined && text === this.text && onlyErrors === this.#onlyErrors) return;
+      // An invalid filter would leave the frames of the other one.
+      this.clear();
+      this.onShow(undefined, 0);
+      this.#errors.setAttribute("aria-pressed", String(onlyErrors));
+      this.set(text);
+    };
+  }
+
   /** Shows all frames of another capture. */
   clear(): void {
     this.#box.value = "";
@@ -121,6 +150,7 @@ export class FilterBar {
   #stop(): void {
     if (this.#active !== "") void this.#client.ask("stopFilter");
     this.#number++;
+    this.#making = undefined;
   }
 
   async #run(isJump = false): Promise<void> {

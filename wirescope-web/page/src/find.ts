@@ -59,19 +59,21 @@ export class FindBox {
     const from = { frame, rank: this.#found?.frame === frame ? this.#found.rank : undefined };
     try {
       const text = fromEditable(typed);
-      const bytes = /^0x/i.test(text) ? fromHex(text.slice(2)) : new TextEncoder().encode(text);
+      const isBytes = /^0x(\s*[0-9a-f]\s*[0-9a-f])+\s*$/i.test(text);
+      const bytes = isBytes ? fromHex(text.slice(2)) : new TextEncoder().encode(text);
       say("Searching…");
       const found = await this.#client.ask("find", { text, bytes, from, step, within: this.#list.shown });
       if (turn !== this.#turn) return;
       this.element.setAttribute("aria-invalid", String(found === undefined));
-      if (found === undefined) return say(`${typed} was not found in the frames shown.`);
+      const advice = !isBytes && /^0x/i.test(text) ? " For bytes, type pairs of hexadecimal digits after 0x." : "";
+      if (found === undefined) return say(`${typed} was not found in the frames shown.${advice}`);
       this.#found = found;
       say(`Found in frame ${number(found.frame + 1)}${found.isCompressed ? ", in a compressed payload" : ""}.`);
       if (found.frame === this.#details.frame) this.reveal();
       else this.#list.select(found.frame);
     } catch (error) {
       this.element.setAttribute("aria-invalid", "true");
-      say(error instanceof SyntaxError ? "After 0x, type pairs of hexadecimal digits." : messageOf(error));
+      say(messageOf(error));
     }
   }
 }

@@ -70,10 +70,13 @@ export class Frames {
     return { conn: this.conn(index), isToClient: this.#isToClient(index), offset: this.offset(index) };
   }
 
-  /** Returns the first frame from `from` on that is at a position, or after it in the same stream. */
+  /** Returns the first frame from `from` on that contains the byte at a position. */
   indexOf({ conn, isToClient, offset }: Position, from: number): number | undefined {
     for (let index = from; index < this.length; index++) {
-      if (this.conn(index) === conn && this.#isToClient(index) === isToClient && this.offset(index) >= offset) return index;
+      if (this.conn(index) !== conn || this.#isToClient(index) !== isToClient) continue;
+      const start = this.offset(index);
+      // An edit changes the length of its frame, but no offsets.
+      if (start === offset || (start < offset && offset < start + this.size(index) && !(this.marks(index) & Mark.EDITED))) return index;
     }
     return undefined;
   }

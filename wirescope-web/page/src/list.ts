@@ -125,6 +125,11 @@ export class FrameList {
     this.#list.refresh();
   }
 
+  selectNone(): void {
+    this.#selected = undefined;
+    this.update();
+  }
+
   /** Selects a frame, even if a filter hides it. */
   select(frame: number): void {
     const row = this.#rowOf(frame);

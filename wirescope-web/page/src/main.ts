@@ -15,7 +15,7 @@ import { MessageList } from "./ledger";
 import { FrameList } from "./list";
 import type { InputFile, MessageKey } from "./messages";
 import { Notes } from "./notes";
-import { listenForOptions } from "./options";
+import { listenForOptions, showOptionsError } from "./options";
 import { clearOverview, showOverview } from "./overview";
 import { PasteDialog } from "./paste";
 import type { Actions } from "./problems";
@@ -25,7 +25,7 @@ import { listenForSplitters } from "./split";
 import { say } from "./status";
 import { messageOf, plain } from "./text";
 import { toggleTheme } from "./theme";
-import { cycleViews, enterView, firstView, focusFilter, focusPane, listenForViews, startWithView, viewInHistory, type View } from "./views";
+import { cycleViews, enterView, firstView, focusFilter, focusPane, listenForViews, showView, startWithView, viewInHistory, type View } from "./views";
 
 const client = new Client();
 const notes = new Notes();
@@ -42,7 +42,7 @@ const samples = byId<HTMLDialogElement>("samples-dialog");
 
 /** The current input, which is read again when an option changes. */
 let input: InputFile[] | undefined;
-/** The frame that was selected before an option changed. Other options can give it another number. */
+/** The frame that was selected last. Other options can give it another number, or hide it. */
 let kept: Position | undefined;
 /** The message whose frames the user asked for, and their filter. */
 let followed: { filter: string; key: MessageKey } | undefined;
@@ -55,30 +55,42 @@ async function open(files: InputFile[], view = firstView()): Promise<void> {
   filter.clear();
   find.reset("");
   messages.clear();
-  read(files, view);
+  // A file can be dropped on any dialog.
+  for (const dialog of document.querySelectorAll("dialog")) dialog.close();
+  startWithView(view);
+  read(files);
   focusPane(0);
 }
 
-/** Reads the input with new options, and keeps the place and the filters. Returns false if the user keeps the edits instead. */
+/** Reads the input with new options, and keeps the place and the filters. Returns false if the capture stays as it is. */
 async function reopen(): Promise<boolean> {
   if (input === undefined) return true;
+  const changed = await changedFile(input);
+  showOptionsError(changed && `${plain(changed)} has changed since it was opened, so the browser cannot read it again. Open a copy of it to use other options.`);
+  if (changed !== undefined) return false;
   // Saved edits count too, because the next file that is saved would lack them.
   if (!(await edits.mayDiscard())) return false;
-  if (list.selected !== undefined) kept = reader.frames.position(list.selected);
   filter.suspend();
   find.reset(find.element.value);
-  read(input, viewInHistory());
+  showView(viewInHistory());
+  read(input);
   return true;
 }
 
-function read(files: InputFile[], view: View): void {
+/** Returns the name of a file that the browser no longer reads. */
+async function changedFile(files: InputFile[]): Promise<string | undefined> {
+  const names = files.map(async ({ name, blob }) => blob?.slice(0, 1).arrayBuffer().then(() => undefined, () => name));
+  return (await Promise.all(names)).find((name) => name !== undefined);
+}
+
+function read(files: InputFile[]): void {
   input = files;
+  showOptionsError(undefined);
   const name = files.map((file) => file.name).join(", ");
   byId("welcome").hidden = true;
   byId("nothing").hidden = true;
   byId("file").textContent = byId("file").title = plain(name);
   document.title = `${plain(name)} · wirescope`;
-  startWithView(view);
   clearOverview("Reading… The frames are listed as they are read.");
   messages.close("The messages are known when the whole capture is read.");
   edits.reset(files[0]?.name ?? "");
@@ -89,6 +101,7 @@ function read(files: InputFile[], view: View): void {
 
 async function select(frame: number): Promise<void> {
   const { frames } = reader;
+  kept = frames.position(frame);
   try {
     const detail = await client.ask("detail", frame);
     // The user may have selected another frame or opened another capture.
@@ -98,6 +111,21 @@ async function select(frame: number): Promise<void> {
   } catch (error) {
     if (frames === reader.frames) say(messageOf(error));
   }
+}
+
+/** Returns a function that restores the filter and the selection of a view. */
+function remember(view: View): () => void {
+  if (view !== "frames") return view === "messages" ? messages.remember() : () => {};
+  const restoreFilter = filter.remember();
+  const place = { kept, followed };
+  return () => {
+    ({ kept, followed } = place);
+    restoreFilter();
+    const frame = kept && reader.frames.indexOf(kept, 0);
+    if (frame !== undefined) return list.select(frame);
+    list.selectNone();
+    details.clear();
+  };
 }
 
 function goToError(step: 1 | -1): void {
@@ -124,21 +152,25 @@ const actions: Actions = {
   notes: () => notes.show(),
   deliveries(consumer, outcome) {
     enterView("messages");
-    void messages.filterWhenKnown(client.ask("problemFilter", consumer, outcome));
+    void messages.filterWhenKnown(() => client.ask("problemFilter", consumer, outcome));
   },
 };
 
-reader.onFrames = (from, isDone) => {
+reader.onFrames = (from) => {
   filter.grown(reader.frames);
   list.update();
   if (list.selected !== undefined) return;
-  const same = kept && reader.frames.indexOf(kept, from);
+  if (kept === undefined) return list.selectFirst();
+  const same = reader.frames.indexOf(kept, from);
   if (same !== undefined) list.select(same);
-  else if (kept === undefined || isDone) list.selectFirst();
 };
 reader.onSummary = (summary, count) => {
   showOverview(summary, actions);
   messages.open(count);
+};
+reader.onPartial = (text) => {
+  clearOverview(text);
+  messages.close(text);
 };
 reader.onLost = () => edits.reset("");
 edits.onChange = (frame, { detail, columns, types }) => {
@@ -155,9 +187,13 @@ details.tree.onFilter = (path, add) => {
   const expression = expressionFor(details.tree.line, path);
   if (expression !== undefined) filter.set(add ? both(filter.text, expression) : expression);
 };
-messages.onFrames = (text, key) => {
-  followed = { filter: text, key };
-  actions.frames(text);
+messages.onFrames = ({ place, key }) => {
+  enterView("frames");
+  void filter.jumpWhenKnown(async () => {
+    const text = await client.ask("messageFrames", place);
+    followed = { filter: text, key };
+    return text;
+  });
 };
 filter.onStart = () => list.refilter();
 filter.onJump = () => list.selectFirst();
@@ -207,7 +243,7 @@ listenForKeys(
 listenForOptions(reopen);
 listenForHelp((text) => filter.set(text), (text) => void messages.filter(text));
 listenForDrops((files) => void open(files));
-listenForViews();
+listenForViews(remember);
 listenForSplitters();
 void showSamples([byId("sample-list"), byId("sample-menu")], (blob, name) => {
   samples.close();

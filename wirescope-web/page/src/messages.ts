@@ -9,6 +9,9 @@ export interface InputFile {
   blob: Blob | undefined;
 }
 
+/** The end of the note about a file without contents. */
+export const EMPTY = "the input is empty";
+
 /** The details of a frame. */
 export interface Detail {
   /** The line as JSON text. The page parses it, so that integers stay exact. */
@@ -43,12 +46,21 @@ export interface MessageDetail {
   facts: Fact[];
   deliveries: Fact[];
   properties: Fact[];
-  /** A filter for its frames. It is empty if none is known. */
-  frames: string;
+  /** False if no filter can select its frames. */
+  hasFrames: boolean;
+  place: MessagePlace;
   /** What tells it from the other messages of a frame. */
   key: MessageKey;
   /** The start of the payload for people, and the extension of a file for it. */
   payload: { title: string; text: string; extension: string } | undefined;
+}
+
+/** Finds a message again. Other options can give it another index. */
+export interface MessagePlace {
+  index: number;
+  /** A filter for it and a few others. */
+  candidates: string;
+  identity: string;
 }
 
 /** The id of a message, and the start of its payload as hexadecimal digits for frames that have no id yet. */
@@ -120,6 +132,9 @@ export interface Requests {
   /** Returns the cells of messages. */
   messageRows: { args: [indices: number[]]; result: string[][] };
   message: { args: [index: number]; result: MessageDetail };
+  findMessage: { args: [place: MessagePlace]; result: number | undefined };
+  /** Returns a filter for the frames that decide the fate of a message. */
+  messageFrames: { args: [place: MessagePlace]; result: string };
   payload: { args: [index: number]; result: Blob };
   /** Returns the messages that match. The result is incomplete if another filter or capture has followed. */
   filterMessages: { args: [text: string]; result: Uint32Array };

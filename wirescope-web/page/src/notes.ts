@@ -22,22 +22,27 @@ export class Notes {
   /** The notes about ignored settlements, and about what the capture cannot show. */
   warnings: Note[] = [];
   #routine: Note[] = [];
+  readonly #dialog = byId<HTMLDialogElement>("notes-dialog");
 
   constructor() {
     byId("notes").onclick = () => this.show();
   }
 
-  /** Lists the notes, the important ones first. */
   show(): void {
+    this.#list();
+    this.#dialog.showModal();
+    // The dialog gives the focus to its first button, which may be at the end of the list.
+    byId("note-list").scrollTop = 0;
+  }
+
+  /** Lists the notes, the important ones first. */
+  #list(): void {
     const texts = (notes: Note[]) => notes.map(({ shown }) => shown);
     byId("note-list").replaceChildren(
       ...listItems(texts(this.losses), "loss", ["note on missing data", "notes on missing data"]),
       ...listItems(texts(this.warnings), "loss"),
       ...listItems(texts(this.#routine), ""),
     );
-    byId<HTMLDialogElement>("notes-dialog").showModal();
-    // The dialog gives the focus to its first button, which may be at the end of the list.
-    byId("note-list").scrollTop = 0;
   }
 
   clear(): void {
@@ -57,6 +62,7 @@ export class Notes {
     }
     byId("notes").hidden = this.all.length === 0;
     byId("notes").textContent = count(this.all.length, "note", "notes");
+    if (this.#dialog.open && notes.length > 0) this.#list();
   }
 }
 

@@ -98,7 +98,7 @@ function refusalsOf(clients: ClientRow[]): string {
 }
 
 /** Returns the problems, the most important ones first. */
-export function problemsOf({ overview: { fates }, clients, malformed, losses, warnings }: Summary, actions: Actions): Group[] {
+export function problemsOf({ overview: { fates, tooRecent }, clients, malformed, losses, warnings }: Summary, actions: Actions): Group[] {
   const problem = (text: string, place: Place, filter = "", onlyErrors = false): Problem => {
     return { text, place, show: () => actions[place](filter, onlyErrors) };
   };
@@ -112,7 +112,7 @@ export function problemsOf({ overview: { fates }, clients, malformed, losses, wa
   };
   const ofStuck = (consumer: Consumer) => ofDeliveries(describeStuck(consumer), consumer, "unconfirmed");
   const ofRejected = (consumer: Consumer) => ofDeliveries(`${count(consumer.rejected, "delivery", "deliveries")} rejected`, consumer, "rejected");
-  const ofWarning = ({ shown }: Note) => problem(shown.charAt(0).toUpperCase() + shown.slice(1), "notes");
+  const ofWarning = ({ shown }: Note) => problem(capitalised(shown), "notes");
   const ofWindow = (consumer: Consumer) => {
     const { fullWindow = 0, heldBack = 0 } = consumer;
     const held = heldBack > fullWindow ? `; it held messages back for ${duration(heldBack)}` : "";
@@ -141,8 +141,12 @@ export function problemsOf({ overview: { fates }, clients, malformed, losses, wa
     withFate("rejected", "rejected by a consumer"),
     group(slow.map(ofWindow), "full window", "full windows"),
     group(malformed > 0 ? [problem(count(malformed, "malformed or incomplete frame", "malformed or incomplete frames"), "frames", "", true)] : []),
+    // This comes last, because healthy busy captures get it too.
+    group(tooRecent === undefined ? [] : [problem(capitalised(tooRecent), "messages", "outcome = unconfirmed")]),
   ];
 }
+
+const capitalised = (text: string): string => text.charAt(0).toUpperCase() + text.slice(1);
 
 function describeLosses(losses: readonly Note[]): string {
   const others = losses.length > 1 ? ` (and ${count(losses.length - 1, "more note", "more notes")})` : "";

@@ -5,19 +5,20 @@ import type { Client } from "./client";
 import { byId } from "./dom";
 import { Frames } from "./frames";
 import type { InputFile, Progress } from "./messages";
-import { showNothing, showOutOfMemory, TOO_LARGE } from "./nothing";
+import { showFailure, showNothing, showOutOfMemory, TOO_LARGE } from "./nothing";
 import type { Notes } from "./notes";
 import { options } from "./options";
-import { clearOverview } from "./overview";
 import type { Summary } from "./problems";
 import { say, showProgress } from "./status";
 import { count, messageOf, size } from "./text";
 
 export class Reader {
-  /** Called when there are more frames, from this index on. `isDone` means that no more follow. */
-  onFrames: (from: number, isDone: boolean) => void = () => {};
+  /** Called when there are more frames, from this index on. */
+  onFrames: (from: number) => void = () => {};
   /** Called when the whole capture is read, with the number of its messages. */
   onSummary: (summary: Summary, messages: number) => void = () => {};
+  /** Called instead if reading has ended early, with a text that says so. */
+  onPartial: (text: string) => void = () => {};
   /** Called when the capture is lost, with its edits. */
   onLost: () => void = () => {};
 
@@ -26,6 +27,8 @@ export class Reader {
   /** Resolves to the reason why the decoder cannot be loaded, if there is one. */
   readonly #started: Promise<string | undefined>;
   #frames = new Frames();
+  #fileCount = 0;
+  #isReading = false;
   /** The number of the current capture. Messages about earlier ones are ignored. */
   #turn = 0;
 
@@ -37,7 +40,7 @@ export class Reader {
       if (progress.capture === this.#turn) this.#advance(progress);
     };
     client.onOutOfMemory = () => this.#giveUp();
-    client.onFailure = (message) => say(`The decoder stopped: ${message}`);
+    client.onFailure = (message) => this.#fail(`The decoder stopped: ${message}`);
     byId("cancel").onclick = () => this.stop();
   }
 
@@ -50,13 +53,13 @@ export class Reader {
   read(files: InputFile[]): void {
     const turn = ++this.#turn;
     this.#frames = new Frames();
+    this.#fileCount = files.length;
+    this.#isReading = true;
     this.#notes.clear();
     showProgress(0);
     say("Reading…");
     this.#open(files, turn).catch((error: unknown) => {
-      if (turn !== this.#turn) return;
-      showProgress();
-      say(messageOf(error));
+      if (turn === this.#turn) this.#fail(messageOf(error));
     });
   }
 
@@ -91,7 +94,7 @@ export class Reader {
     this.#notes.add(progress.notes);
     const percent = progress.total === 0 ? 100 : Math.round((100 * progress.read) / progress.total);
     showProgress(percent);
-    this.onFrames(from, progress.done);
+    this.onFrames(from);
     if (progress.done) this.#finish(progress);
     else say(`Reading: ${percent} %, ${count(frames.length, "frame", "frames")}`);
   }
@@ -105,7 +108,7 @@ export class Reader {
     if (frames.errors > 0) parts.push(count(frames.errors, "error", "errors"));
     if (frames.findings > 0) parts.push(count(frames.findings, "frame with findings", "frames with findings"));
     if (failure !== undefined) parts.push(`${failure} after ${size(read)} of ${size(total)}`);
-    if (frames.length === 0) showNothing(this.#notes.all, total === 0, failure);
+    if (frames.length === 0) showNothing(this.#notes.all, this.#fileCount, failure);
     say(parts.join(" · "));
     void this.#summarise(failure !== undefined, lacksMemory);
   }
@@ -117,12 +120,26 @@ export class Reader {
     if (turn !== this.#turn) return;
     if (isPartial || result === undefined) {
       const text = "The capture was not read to its end, so only its frames can be shown.";
-      clearOverview(lacksMemory ? `The page ran out of memory. ${text} ${TOO_LARGE}` : text);
+      this.onPartial(lacksMemory ? `The page ran out of memory. ${text} ${TOO_LARGE}` : text);
     } else {
       const { losses, warnings } = this.#notes;
       this.onSummary({ ...result, malformed: this.#frames.errors, losses, warnings }, result.messages);
     }
-    document.body.dataset["done"] = String(turn);
+    this.#end();
+  }
+
+  #fail(text: string): void {
+    showProgress();
+    say(text);
+    // A capture that was read stays, with its edits.
+    if (!this.#isReading) return;
+    showFailure([text]);
+    this.#end();
+  }
+
+  #end(): void {
+    this.#isReading = false;
+    document.body.dataset["done"] = String(this.#turn);
   }
 
   #giveUp(): void {
@@ -131,7 +148,7 @@ export class Reader {
     showOutOfMemory();
     say("Not enough memory.");
     this.onLost();
-    document.body.dataset["done"] = String(this.#turn);
+    this.#end();
   }
 }
 
@@ -140,6 +157,8 @@ async function compiled(): Promise<WebAssembly.Module> {
   try {
     return await WebAssembly.compileStreaming(fetch(wasmUrl));
   } catch {
-    return WebAssembly.compile(await (await fetch(wasmUrl)).arrayBuffer());
+    const response = await fetch(wasmUrl);
+    if (!response.ok) throw new Error(`the server answers ${response.status} for ${response.url}`);
+    return WebAssembly.compile(await response.arrayBuffer());
   }
 }

@@ -46,7 +46,9 @@ const hasAt = (bytes: Uint8Array, at: number, wanted: Uint8Array): boolean => wa
 function spotsInFields(capture: Capture, frame: number, { text, bytes }: Search): Spot[] {
   const digits = toHex(bytes);
   const lineText = capture.lineText(frame);
-  if (!lineText.includes(stringify(text).slice(1, -1)) && !lineText.includes(digits)) return [];
+  const id = idOf(text);
+  const mayHaveId = id !== undefined && lineText.toLowerCase().replaceAll("-", "").includes(id);
+  if (!mayHaveId && !lineText.includes(stringify(text).slice(1, -1)) && !lineText.includes(digits)) return [];
   const line = parse(lineText);
   const found: { at: string; isCompressed: boolean }[] = [];
   const walk = (owner: Json[] | JsonObject, path: string) => {
@@ -56,7 +58,8 @@ function spotsInFields(capture: Capture, frame: number, { text, bytes }: Search)
       const shown = [Array.isArray(owner) ? "" : name, isLeaf ? String(value) : ""];
       // A compressed payload, or one in several frames, has bytes that this frame lacks.
       const hasBytes = BYTES.has(name) && typeof value === "string" && containsBytes(value, digits);
-      if (hasBytes || shown.some((one) => one.includes(text))) {
+      const hasId = mayHaveId && typeof value === "string" && idOf(value)?.includes(id);
+      if (hasBytes || hasId || shown.some((one) => one.includes(text))) {
         found.push({ at, isCompressed: hasBytes && (owner as JsonObject)["compression"] === "ZLIB" });
       }
       if (!isLeaf) walk(value, at);
@@ -66,6 +69,11 @@ function spotsInFields(capture: Capture, frame: number, { text, bytes }: Search)
   if (found.length === 0) return [];
   const ranges = locate(line, capture.explain(frame));
   return found.map(({ at, isCompressed }) => ({ pointer: at, range: ranges.get(at), isCompressed }));
+}
+
+/** Returns one spelling of hexadecimal text. Logs write GUIDs and UUIDs in either case, and with or without dashes. */
+function idOf(text: string): string | undefined {
+  return /^([0-9a-f]+|[0-9a-f]{8}-[0-9a-f-]+)$/i.test(text) ? text.toLowerCase().replaceAll("-", "") : undefined;
 }
 
 /** Returns true if hexadecimal text contains other such text at the start of a byte. */

@@ -30,6 +30,8 @@ export async function* chunksOf(
   try {
     yield* (format === "gzip" ? gunzip : unzstd)(slices(file, PIECE, advance));
   } catch (error) {
+    // The file could not be read, which is no fault of its data.
+    if (error instanceof DOMException) throw error;
     damaged(`cannot decompress the rest of the ${format} data (${messageOf(error)})`);
   }
 }

@@ -13,7 +13,20 @@ export type View = keyof typeof VIEWS;
 
 const NAMES = Object.keys(VIEWS) as View[];
 
+/** An entry in the browser's history. Its places refer to a capture, which a reload loses, so the entry has only their key. */
+interface Entry {
+  view: View;
+  key: number;
+}
+
+/** Returns a function that puts the filter and the selection of a view back as they are now. */
+type Remember = (view: View) => () => void;
+
 let current: View | undefined;
+let entry: Entry | undefined;
+let remember: Remember = () => () => {};
+/** The places of the current capture's entries, as the user has left them. */
+const places = new Map<number, () => void>();
 
 /** Returns the visible view, or undefined if there is nothing to show. */
 export const currentView = (): View | undefined => current;
@@ -22,7 +35,7 @@ export const currentView = (): View | undefined => current;
 export const firstView = (): View => NAMES.find((name) => location.hash === `#${name}`) ?? "overview";
 
 /** Returns the view of the browser's current entry. It is known also while there is nothing to show. */
-export const viewInHistory = (): View => NAMES.find((name) => name === history.state) ?? firstView();
+export const viewInHistory = (): View => NAMES.find((name) => name === (history.state as Entry | null)?.view) ?? firstView();
 
 /** Shows a view, or none. */
 export function showView(view: View | undefined): void {
@@ -38,14 +51,24 @@ export function showView(view: View | undefined): void {
 
 /** Shows the first view of a capture. It replaces the entry in the history, which belongs to the previous capture. */
 export function startWithView(view: View): void {
-  history.replaceState(view, "");
+  places.clear();
+  entry = { view, key: Math.random() };
+  history.replaceState(entry, "");
   showView(view);
+}
+
+function leaveEntry(next: Entry): void {
+  if (entry !== undefined) places.set(entry.key, remember(entry.view));
+  entry = next;
 }
 
 /** Shows a view, and moves the focus into it. The browser's Back returns to the previous one. */
 export function enterView(view: View): void {
-  // The address stays, because it chooses the first view of the next capture.
-  if (view !== current) history.pushState(view, "");
+  if (view !== current) {
+    leaveEntry({ view, key: Math.random() });
+    // The address stays, because it chooses the first view of the next capture.
+    history.pushState(entry, "");
+  }
   showView(view);
   focusPane(0);
 }
@@ -75,12 +98,16 @@ export function focusFilter(): void {
   if (id !== undefined) byId(id).focus();
 }
 
-export function listenForViews(): void {
+export function listenForViews(rememberPlace: Remember): void {
+  remember = rememberPlace;
   for (const name of NAMES) byId(`view-${name}`).onclick = () => enterView(name);
   window.addEventListener("popstate", () => {
+    const next = { view: viewInHistory(), key: (history.state as Entry | null)?.key ?? Math.random() };
+    leaveEntry(next);
+    places.get(next.key)?.();
     // The history outlasts a capture, as after a reload.
     if (current === undefined) return;
-    showView(viewInHistory());
+    showView(next.view);
     focusPane(0);
   });
 }

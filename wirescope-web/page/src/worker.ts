@@ -4,25 +4,21 @@ import { Capture, load, locate, parse, type CaptureOptions, type Change, type Fi
 import { broadFilter, exactFilter, type Outcome, type PlacedConsumer } from "./deliveries";
 import { cellsOf, detailOf } from "./describe";
 import { Files } from "./files";
-import type { Answer, Changed, Detail, Found, InputFile, Request, Requests, RowText, Search } from "./messages";
+import type { Answer, Changed, Detail, Found, InputFile, MessagePlace, Request, Requests, RowText, Search } from "./messages";
+import { BUSY, FILTERED, pause, scan } from "./pace";
 import { lowerBound } from "./sorted";
 import { nextSpot } from "./spots";
 import { messageOf, shorten } from "./text";
+import { findMessage, framesOf } from "./trail";
 
 /** The maximum length of a frame's description. */
 const LONGEST = 160;
-
-/** The time to work before new messages are handled, in milliseconds. */
-const BUSY = 30;
-
-/** The number of frames or messages that are filtered at once. */
-const FILTERED = 2000;
 
 /** The character that replaces each byte of a credential. */
 const HIDDEN = "*".charCodeAt(0);
 
 let capture: Capture | undefined;
-let files = new Files([]);
+let files = new Files();
 /** These numbers are increased to stop the current reading or filtering. */
 let reading = 0;
 let filtering = 0;
@@ -78,6 +74,10 @@ function handle(request: Request): unknown {
       return request.args[0].map((index) => cellsOf(opened(), index));
     case "message":
       return detailOf(opened(), ...request.args);
+    case "findMessage":
+      return findMessage(opened(), ...request.args);
+    case "messageFrames":
+      return messageFrames(...request.args);
     case "payload":
       return new Blob([opened().payload(request.args[0]) ?? ""]);
     case "filterMessages":
@@ -89,11 +89,6 @@ function handle(request: Request): unknown {
     case "save":
       return save();
   }
-}
-
-/** Lets the worker handle new messages. */
-function pause(): Promise<void> {
-  return new Promise((resume) => setTimeout(resume));
 }
 
 function opened(): Capture {
@@ -109,10 +104,12 @@ async function open(input: InputFile[], options: CaptureOptions, number: number)
   start = undefined;
   capture?.free();
   capture = undefined;
-  const mine = new Capture({ ...options, messages: true, internalPage: true } as CaptureOptions);
-  capture = mine;
-  const own = new Files(input);
+  const own = new Files();
   files = own;
+  await own.add(input);
+  if (files !== own) return;
+  const mine = new Capture({ ...options, messages: true, fileNames: own.names, internalPage: true } as CaptureOptions);
+  capture = mine;
   let sent = 0;
   const tell = (done: boolean, failure?: string) => {
     const columns = mine.columns(sent);
@@ -252,15 +249,15 @@ async function filter(text: string, number: number): Promise<void> {
 async function filterMessages(text: string): Promise<Uint32Array> {
   const turn = ++filteringMessages;
   const capture = opened();
-  const found: number[] = [];
-  let end = Date.now() + BUSY;
-  for (let from = 0; turn === filteringMessages && from <= capture.messageCount; from += FILTERED) {
-    found.push(...capture.matchingMessages(text, from, from + FILTERED));
-    if (Date.now() < end) continue;
-    await pause();
-    end = Date.now() + BUSY;
-  }
-  return Uint32Array.from(found);
+  const find = (from: number, to: number) => capture.matchingMessages(text, from, to);
+  return Uint32Array.from(await scan(capture.messageCount, find, { isWanted: () => turn === filteringMessages }));
+}
+
+async function messageFrames(place: MessagePlace): Promise<string> {
+  const capture = opened();
+  const index = await findMessage(capture, place);
+  if (index === undefined) throw new Error("the capture no longer has this message");
+  return framesOf(capture, index);
 }
 
 async function problemFilter(consumer: PlacedConsumer, outcome: Outcome): Promise<string> {

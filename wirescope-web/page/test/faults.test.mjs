@@ -437,7 +437,7 @@ describe("a file that is no capture", () => {
     for (const [open, text] of cases) {
       await open();
       await shows("#nothing", text);
-      assert.doesNotMatch(await page.textContent("#nothing"), /protocol/, String(text));
+      assert.doesNotMatch(await page.textContent("#nothing"), /protocol|empty/, String(text));
     }
     await pick(page, "noise.bin", Buffer.alloc(100, 0xfe));
     await shows("#nothing", "set its protocol");
@@ -594,7 +594,7 @@ describe("a filter", () => {
     await openFrame("flow.pcap", FLOW);
     await setFilter("#filter", 'qeueu = "x"');
     await shows("#filter-error", "unknown field `qeueu`; did you mean `queue`?");
-    assert.ok(await page.isHidden("#filter-search"));
+    await page.waitForSelector("#filter:focus");
   });
 
   test("that is a plain word offers a search for it", async () => {

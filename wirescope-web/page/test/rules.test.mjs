@@ -30,19 +30,33 @@ const INPUTS = [
   [named("nat/broker.pcap"), named("nat/node.pcap")],
   [named("nat/late.pcap"), named("nat/broker.pcap")],
   [["flow.pcap", FLOW], ["empty.pcap", ""]],
+  [["a.pcap", ""], ["b.pcap", ""]],
+  [["empty.pcap.gz", gzipSync("")], named("operators/producer.pcap"), named("operators/consumer.pcap")],
+  [named("everyday/stream.bin"), ["empty.gz", gzipSync("")]],
   [["flow.pcap", FLOW], named("everyday/archive.zip")],
   [["flow.pcap", FLOW], ["a.png.gz", gzipSync(PNG)]],
   [["flow.pcap", FLOW], ["notes.txt", "some text\n"]],
 ];
 
-const FILTERS = {
-  decode: [
+const THREE = [named("pcap/three-protocols.pcap")];
+
+/** Each has a command, its files, and filters. */
+const FILTERS = [
+  ["decode", THREE, [
     "type = PUT", "type = put or type = Enqueue", "type = PUBLISH", "type = openQueue", 'payload contains "payload"', "queueId = 0 and length > 1KiB",
     'conn = "1"', "latency > 1ms", 'qeueu = "x"', "type = PUSJ", "fate = unconfirmed", "dir = up", "not answers exists", "length >", "orders",
     'payload matches "("',
+    "file exists",
+  ]],
+  ["messages", THREE, ["fate = confirmed", 'payload contains "payload"', "size > 10", "fate = lost", 'qeueu = "x"', "orders"]],
+  ["decode", [named("operators/producer.pcap"), named("operators/consumer.pcap")], ["file = producer.pcap", "file starts with con and type = PUSH"]],
+  [
+    "decode",
+    [["empty.pcap", ""], named("mx/live/tour.pcap"), named("pcap/gap-across-frames.pcap"), ["cut.pcap", data("pcap/three-protocols.pcap").subarray(0, 9000)]],
+    ["file = tour.pcap", "file = gap-across-frames.pcap and error exists", "file = cut.pcap", "file = empty.pcap"],
   ],
-  messages: ["fate = confirmed", 'payload contains "payload"', "size > 10", "fate = lost", 'qeueu = "x"', "orders"],
-};
+  ["decode", [["empty.pcap", ""], named("everyday/stream.bin")], ["file = stream.bin"]],
+];
 
 const folder = mkdtempSync(join(tmpdir(), "wirescope-rules-"));
 let browser;
@@ -91,13 +105,13 @@ for (const files of INPUTS) {
   });
 }
 
-for (const [command, view, prefix] of [["decode", "frames", "#"], ["messages", "messages", "#message-"]]) {
-  test(`filters for ${view}`, async () => {
-    const files = [named("pcap/three-protocols.pcap")];
+for (const [command, files, filters] of FILTERS) {
+  const [view, prefix] = command === "decode" ? ["frames", "#"] : ["messages", "#message-"];
+  test(`filters for the ${view} of ${files.map(([name]) => name).join(" and ")}`, async () => {
     await drop(page, ...files);
     await page.click(`#view-${view}`);
     const ids = [`${prefix}shown`, `${prefix}filter-error`];
-    for (const filter of FILTERS[command]) {
+    for (const filter of filters) {
       const { status, rows, stderr } = run(command, files, "--quiet", "--where", filter);
       // This waits for the answer to this filter, and not to the one before it.
       const [shown, error] = await page.evaluate(
