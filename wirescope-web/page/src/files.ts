@@ -50,9 +50,8 @@ export class Files {
     }
   }
 
-  /** The names for the lines. As on the command line, a single file gets none. */
   get names(): string[] {
-    return this.#hasSeveral ? this.#files.map(({ name }) => name) : [];
+    return this.#files.map(({ name }) => name);
   }
 
   get length(): number {

@@ -8,7 +8,7 @@ import { after, afterEach, before, beforeEach, describe, test } from "node:test"
 import { gzipSync } from "node:zlib";
 import { load, parse, stringify } from "broker-codecs";
 import { linesOf, openPage, pick, read, textOf } from "./harness.mjs";
-import { data, drop, encode, PNG, tar } from "./steps.mjs";
+import { data, drop, encode, PNG, printed, tar } from "./steps.mjs";
 
 const { bmq, fila, mx } = await load();
 const folder = mkdtempSync(join(tmpdir(), "wirescope-page-"));
@@ -46,12 +46,6 @@ const put = (text, more = {}) =>
 const event = (name, payload = {}) => Buffer.from(mx.encode({ type: "EVENT", message: { version: 1, event: name, payload } }));
 const heartbeat = (conn) => ({ protocol: "bmq", type: "HEARTBEAT_REQ", message: {}, conn, dir: "c2s", time: "2001-01-01T00:00:00Z" });
 const heartbeats = (number) => encode(Array.from({ length: number }, (_, conn) => heartbeat(conn)));
-
-/** Returns frames as Node prints them: it shortens those with more than 50 bytes. */
-function printed(...frames) {
-  const line = (frame) => hex(frame.subarray(0, 50)).replace(/../g, " $&") + (frame.length > 50 ? ` ... ${frame.length - 50} more bytes` : "");
-  return Buffer.from(frames.map((frame) => `<Buffer${line(frame)}>\n`).join(""));
-}
 
 /** Takes a picture in each theme. */
 async function shots(name) {

@@ -46,7 +46,7 @@ const FILTERS = [
     "type = PUT", "type = put or type = Enqueue", "type = PUBLISH", "type = openQueue", 'payload contains "payload"', "queueId = 0 and length > 1KiB",
     'conn = "1"', "latency > 1ms", 'qeueu = "x"', "type = PUSJ", "fate = unconfirmed", "dir = up", "not answers exists", "length >", "orders",
     'payload matches "("',
-    "file exists",
+    "file = three-protocols.pcap", "file = other.pcap",
   ]],
   ["messages", THREE, ["fate = confirmed", 'payload contains "payload"', "size > 10", "fate = lost", 'qeueu = "x"', "orders"]],
   ["decode", [named("operators/producer.pcap"), named("operators/consumer.pcap")], ["file = producer.pcap", "file starts with con and type = PUSH"]],

@@ -9,7 +9,7 @@ import { after, afterEach, before, beforeEach, describe, test } from "node:test"
 import { gzipSync } from "node:zlib";
 import { load } from "broker-codecs";
 import { linesOf, openPage, pick, read } from "./harness.mjs";
-import { data, drop, encode } from "./steps.mjs";
+import { data, drop, encode, printed } from "./steps.mjs";
 
 const codecs = await load();
 const { bmq, mx } = codecs;
@@ -82,6 +82,15 @@ async function setFilter(box, text) {
   await page.press(box, "Enter");
 }
 
+/** Selects a member with the keyboard, because the tree draws only its visible rows. */
+async function select(pointer) {
+  await page.press("#tree", "Home");
+  for (let steps = 0; (await page.locator(`#tree .row.selected:not([hidden])[data-pointer="${pointer}"]`).count()) === 0; steps++) {
+    assert.ok(steps < 100, `${pointer} does not exist`);
+    await page.keyboard.press("ArrowDown");
+  }
+}
+
 /** Changes an option, and waits until the capture is read again. */
 async function setOption(id, value) {
   await page.click("#options-button");
@@ -141,6 +150,29 @@ describe("like the program, the page", () => {
       await browser.shot(`fate-frames-${frames.join("-")}`);
     }
     await page.waitForSelector('#tree .row.selected:not([hidden])[data-pointer="/message/messages/1"]');
+  });
+
+  test("marks the bytes of the fields that a shortened frame has", async () => {
+    const enqueue = codecs.fila.encode({ layout: "deployed", type: "Enqueue", request_id: 2, message: { messages: [{ queue: "jobs", headers: [], payload: "61".repeat(99) }] } });
+    const handshake = codecs.fila.encode({ ...HANDSHAKE[0] });
+    const cases = [
+      [data("everyday/blazingmq-shortened.txt"), 0, "messages/0/guid", 16],
+      [put("a".repeat(500)).subarray(0, 256), 0, "truncated/guid", 16],
+      [printed(handshake, enqueue), 1, "truncated/messages/0/queue", 6],
+      [event({ text: "a".repeat(99) }).subarray(0, 80), 0, "truncated/event", 3],
+    ];
+    for (const [input, frame, member, length] of cases) {
+      await pick(page, "short", input);
+      await page.click("#view-frames");
+      await page.click(`#frame-${frame}`);
+      await page.waitForSelector(`body[data-frame="${frame}"]`);
+      await page.press("#tree", "*");
+      await select(`/partial/${member}`);
+      assert.equal(await page.locator("#hex .row:not([hidden]) [id^=byte-].in").count(), length, member);
+      await browser.shot(`shortened-${member.replaceAll("/", "-")}`);
+      await page.keyboard.press("f");
+      await shows("#shown", /^1 of/);
+    }
   });
 
   test("tells empty files from files that cannot be read", async () => {

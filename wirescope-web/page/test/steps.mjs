@@ -2,7 +2,7 @@
 
 import { execFileSync } from "node:child_process";
 import { readFileSync } from "node:fs";
-import { stringify } from "broker-codecs";
+import { stringify, toHex } from "broker-codecs";
 import { read } from "./harness.mjs";
 
 export const data = (name) => readFileSync(new URL(`../../../testdata/${name}`, import.meta.url));
@@ -17,6 +17,12 @@ export function tar(name, bytes) {
   header.write(name);
   header.write("ustar\x0000", 257);
   return Buffer.concat([header, bytes, Buffer.alloc(1024)]);
+}
+
+/** Returns frames as Node prints them: it shortens those with more than 50 bytes. */
+export function printed(...frames) {
+  const line = (frame) => toHex(frame.subarray(0, 50)).replace(/../g, " $&") + (frame.length > 50 ? ` ... ${frame.length - 50} more bytes` : "");
+  return Buffer.from(frames.map((frame) => `<Buffer${line(frame)}>\n`).join(""));
 }
 
 export const PNG = Buffer.from("89504e470d0a1a0a0000000d49484452000000010000000108060000001f15c489", "hex");

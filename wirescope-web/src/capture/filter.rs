@@ -37,7 +37,7 @@ impl Capture {
             let is_match = match kind.and_then(|kind| *by_type.get(usize::from(*kind))?) {
                 Some(is_match) => is_match,
                 None if kind.is_some() && !self.may_match(&test.1, index) => false,
-                None => self.satisfies(test, index, &self.line_of(index)?),
+                None => self.satisfies(test, index, &self.tested(index)?),
             };
             if is_match {
                 found.push(u32::try_from(index).unwrap_or(u32::MAX));
@@ -51,9 +51,15 @@ impl Capture {
     /// # Errors
     /// Returns an error if the frame does not exist.
     pub fn summary_matching(&self, test: &Test, index: usize) -> Result<String, Failure> {
-        let mut line = self.line_of(index)?;
+        let mut line = self.tested(index)?;
         line.focus(&mut |line| self.satisfies(test, index, line));
         Ok(line.summary(&|id| self.frames.queue(index, id)))
+    }
+
+    fn tested(&self, index: usize) -> Result<Line, Failure> {
+        let mut line = self.line_of(index)?;
+        self.frames.name_only_file(&mut line);
+        Ok(line)
     }
 
     fn satisfies(&self, test: &Test, index: usize, line: &Line) -> bool {

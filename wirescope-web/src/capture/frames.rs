@@ -31,7 +31,7 @@ pub(crate) struct Frames {
     /// True for Fila's deployed layout, which a frame alone may not show.
     is_deployed: Vec<bool>,
     pub(super) is_compressed: Vec<bool>,
-    /// The index of the file in `file_names`. This column is empty if the files have no names.
+    /// The index of the file in `file_names`. This column is empty unless several files have names.
     files: Vec<u16>,
     file_names: Vec<String>,
     /// All types so far.
@@ -103,7 +103,7 @@ impl Frames {
         self.times.push(frame.time.unwrap_or(Time(0)));
         self.is_deployed.push(frame.is_deployed);
         self.is_compressed.push(frame.is_compressed);
-        if !self.file_names.is_empty() {
+        if self.file_names.len() > 1 {
             // The frames that only the end of the input completes come without a file.
             let file = file.and_then(|file| u16::try_from(file).ok()).or(self.files.last().copied());
             self.files.push(file.unwrap_or(0));
@@ -117,9 +117,16 @@ impl Frames {
         Ok(())
     }
 
-    /// Adds the member `file` to the line of a frame, if its file has a name.
+    /// Adds the member `file` to the line of a frame, if several files have names.
     pub(super) fn name_file(&self, index: usize, line: &mut Line) {
         if let Some(name) = self.files.get(index).and_then(|file| self.file_names.get(usize::from(*file))) {
+            line.json.insert("file".into(), name.as_str().into());
+        }
+    }
+
+    /// Adds the name of the only file. As on the command line, filters can test it although no line shows it.
+    pub(super) fn name_only_file(&self, line: &mut Line) {
+        if let [name] = &self.file_names[..] {
             line.json.insert("file".into(), name.as_str().into());
         }
     }

@@ -18,5 +18,4 @@ pub use format::identify;
 pub use session::{Given, Session};
 pub use stream::Stream;
 
-/// The note for a file without any bytes.
 pub(crate) const EMPTY: &str = "the input is empty";

@@ -155,3 +155,21 @@ fn a_shortened_frame_shows_no_credential() {
         }
     }
 }
+
+#[test]
+fn filters_test_the_fields_of_a_truncated_message() {
+    let mut frame = put(&[1000]);
+    frame[20..36].fill(0xAB);
+    let put = logged(&frame);
+    let enqueue = logged(&enqueue(1, 1000));
+    for (log, filter, expected) in [
+        (&put, format!("guid = {}", "AB".repeat(16)), 1),
+        (&put, format!("guid = {}", "AC".repeat(16)), 0),
+        (&put, "partial.truncated.optionsWords = 0 and partial.truncated.crc32c > 0".into(), 1),
+        (&put, "partial.truncated.optionsWords = 1".into(), 0),
+        (&enqueue, "truncated exists and partial.truncated.messages.queue = orders".into(), 1),
+    ] {
+        let done = run(&["--json", "--where", &filter, "-"], log.as_bytes());
+        assert_eq!((done.lines().len(), done.status), (expected, 1), "{filter}: {}", done.err);
+    }
+}
