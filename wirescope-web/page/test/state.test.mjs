@@ -175,6 +175,20 @@ describe("like the program, the page", () => {
     }
   });
 
+  test("says that a capture has no packets", async () => {
+    const pcapng = data("released/rejected.pcapng");
+    const header = pcapng.subarray(0, pcapng.readUInt32LE(4));
+    for (const input of [data("pcap/empty.pcap"), gzipSync(header)]) {
+      await pick(page, "empty", input);
+      await shows("#nothing-title", "The capture has no packets");
+    }
+    await browser.shot("no-packets");
+    await drop(page, ["a.pcap", data("pcap/empty.pcap")], ["b.pcapng", header]);
+    await shows("#nothing-notes", "b.pcapng: the capture has no packets");
+    await drop(page, ["a.pcap", data("pcap/empty.pcap")], ["tls.pcap", data("everyday/encrypted.pcap")]);
+    await shows("#nothing-title", "No frames found");
+  });
+
   test("tells empty files from files that cannot be read", async () => {
     await drop(page, ["a.pcap", ""], ["b.pcap.gz", gzipSync("")]);
     await shows("#nothing-title", "The files are empty");

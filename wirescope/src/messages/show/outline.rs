@@ -66,8 +66,7 @@ impl Session {
             Event::Link(link) => pairing.link(&link),
             Event::File(index) => file = Some(index),
             // All files have ended, so later notes are about the whole input.
-            Event::Periods(_) => file = None,
-            Event::Doubled(_) => {}
+            Event::Doubled(_) | Event::Periods(_) => file = None,
         });
     }
 }
