@@ -435,7 +435,7 @@ describe("typed text", () => {
     await page.waitForSelector('body[data-frame="0"]');
     await page.press("#tree", "*");
     for (const pointer of [...Object.keys(members).map((name) => `message/${name}`), "7/0"]) {
-      await page.click(`#tree .row:not([hidden])[data-pointer="/message/payload/${pointer}"]`);
+      await select(`/message/payload/${pointer}`);
       await page.locator("#shown").evaluate((shown) => (shown.textContent = ""));
       await page.keyboard.press("f");
       await shows("#shown", "1 of 2 shown");
