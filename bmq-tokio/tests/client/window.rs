@@ -147,6 +147,16 @@ async fn a_discard_withdraws_an_error_that_no_receive_has_returned() {
 }
 
 #[tokio::test(start_paused = true)]
+async fn a_discard_after_a_configure_withdraws_the_error_and_allows_the_next_one() {
+    let (_broker, _producer, mut consumer) = with_damage(&limit(1)).await;
+    let guid = unreadable(&mut consumer.clone()).await;
+    consumer.configure(&limit(1)).await.unwrap();
+    consumer.discard(guid);
+    unreadable(&mut consumer).await;
+    assert!(matches!(soon(consumer.receive()).await, Err(Error::Stalled(1))));
+}
+
+#[tokio::test(start_paused = true)]
 async fn an_unreadable_message_counts_when_its_clone_is_dropped() {
     let (_broker, _producer, mut consumer) = with_damage(&limit(1)).await;
     unreadable(&mut consumer.clone()).await;
