@@ -89,7 +89,9 @@ fn relay(runtime: &Runtime, broker: String, program: Program) -> (Network, Strin
     let (network, mut cuts) = watch::channel(Instant::now());
     runtime.spawn(async move {
         let mut random = Rng::with_seed(program.seed);
-        while let Ok((mut near, _)) = listener.accept().await {
+        loop {
+            // On Windows and macOS, this fails if the client has reset the connection already.
+            let Ok((mut near, _)) = listener.accept().await else { continue };
             if Instant::now() < *cuts.borrow_and_update() {
                 continue;
             }
