@@ -1,7 +1,10 @@
 //! The steps on a new connection that come before the client's session uses it.
 
+use std::future::poll_fn;
 use std::io::{self, ErrorKind};
-use std::pin::Pin;
+use std::panic::{AssertUnwindSafe, catch_unwind};
+use std::pin::{Pin, pin};
+use std::task::Poll;
 use std::time::Duration;
 
 use bmq_codec::session::client::{self, ClientEvent, Settings};
@@ -10,7 +13,6 @@ use tokio::io::{AsyncRead, AsyncReadExt, AsyncWrite, AsyncWriteExt};
 use tokio::time::{Instant, timeout};
 
 use super::transport::{lost, not_at_end};
-use crate::error::catch_panic;
 use crate::{Credentials, Error, Options};
 
 /// The most bytes that a session gets at once during a login. They fit into the receive buffer of any session.
@@ -43,8 +45,7 @@ impl<S: AsyncRead + AsyncWrite> Fresh<S> {
             let stream = Box::pin(stream.await?);
             Ok(Self { stream, credentials, login: Vec::new(), opened_at: Instant::now() })
         };
-        in_time("connecting", async { catch_panic("connecting", connecting).await? }, options.connect_timeout)
-            .await
+        in_time("connecting", catch_panic(connecting), options.connect_timeout).await
     }
 
     /// Logs in, and returns the host name of the node.
@@ -98,4 +99,12 @@ pub(super) async fn in_time<T>(
     let limit = if limit.is_zero() { Duration::MAX } else { limit };
     let too_slow = |_| io::Error::new(ErrorKind::TimedOut, format!("{name} took too long"));
     timeout(limit, step).await.map_err(too_slow)?
+}
+
+/// Turns a panic into an error. Only the panic hook gets its text, which may contain credentials.
+pub(super) async fn catch_panic<T>(step: impl Future<Output = Result<T, Error>>) -> Result<T, Error> {
+    let mut step = pin!(step);
+    let failure = |_| Poll::Ready(Err(io::Error::other("the attempt to connect has panicked").into()));
+    poll_fn(|context| catch_unwind(AssertUnwindSafe(|| step.as_mut().poll(context))).unwrap_or_else(failure))
+        .await
 }
