@@ -12,7 +12,7 @@ use core::time::Duration;
 /// What a client has seen of the line of one connection.
 #[derive(Debug)]
 pub(super) struct Transfer {
-    /// The last time at which a delivery or a part of a frame arrived.
+    /// The last time at which a delivery, a part of a frame, or in Fila an answer arrived.
     downloaded_at: Option<Duration>,
     /// The last time at which the server took a part of a write. It can be after the session's time.
     uploaded_at: Option<Duration>,
