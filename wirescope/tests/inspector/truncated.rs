@@ -139,6 +139,8 @@ fn a_shortened_frame_shows_no_credential() {
     let request = json!({"authenticationRequest": {"mechanism": "BASIC", "data": wirescope::hex::encode(secret.as_bytes())}});
     for frame in [
         framed(&auth),
+        // Only the missing end shows that this is a misspelt password.
+        framed(&format!(r#"{{"type":"COMMAND","payload":{{"pwd":"{secret}"}},"command":"AUTH"}}"#)),
         encode(
             &json!({"protocol": "fila", "layout": "deployed", "opcode": "0x01", "request_id": 0, "message": hello}),
         ),

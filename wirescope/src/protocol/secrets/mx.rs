@@ -2,6 +2,7 @@
 
 use super::redacted;
 use crate::fields::{FieldError, Fields, is_redacted};
+use memchr::memmem::find;
 use memchr::{memchr_iter, memchr2_iter};
 use mx_codec::json::Object;
 use mx_codec::{Envelope, Message};
@@ -77,4 +78,12 @@ pub(crate) fn check_payload(message: Fields<'_>) -> Result<(), FieldError> {
 pub(crate) fn may_have_credentials(text: &[u8]) -> bool {
     let has = |name: &[u8]| text.windows(name.len()).any(|part| part.eq_ignore_ascii_case(name));
     has(b"auth") || has(b"pass") || has(b"\\")
+}
+
+/// Returns true if the start of a text has a payload before its name, which may turn out to be AUTH.
+pub(super) fn may_become_auth(start: &[u8]) -> bool {
+    let is_named = |head| {
+        ["\"command\"", "\"event\"", "\"RESPONSE\""].iter().any(|word| find(head, word.as_bytes()).is_some())
+    };
+    find(start, b"\"payload\"").is_some_and(|at| !is_named(&start[..at]))
 }
