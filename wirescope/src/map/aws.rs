@@ -1,6 +1,7 @@
 //! Reads SQS messages from the output of the AWS command line.
 
-use super::{InputError, shapes};
+use super::InputError;
+use super::shapes::Form;
 use crate::fields::FieldError;
 use bridge_codec::sqs::api::{SqsBackstop, read_error, read_message, read_receive_message};
 use serde_json::Value;
@@ -48,7 +49,7 @@ fn is_metadata_of_success(name: &str, value: &Value) -> bool {
 
 fn message(item: &Value) -> Result<Value, InputError> {
     let message = read_message(item.to_string().as_bytes()).map_err(|error| invalid(error.to_string()))?;
-    Ok(shapes::sqs::show(&message))
+    Ok(message.show())
 }
 
 fn invalid(text: String) -> InputError {

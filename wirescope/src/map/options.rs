@@ -1,8 +1,8 @@
 //! Settings for receivers, routes and senders.
 
-use super::shapes;
+use super::shapes::Form;
 use super::{InputError, Side, expand};
-use crate::fields::{self, FieldError, Fields};
+use crate::fields::{FieldError, Fields};
 use bridge_codec::{
     Code, ContentHash, DeliveryMode, Headers, Identity, Lifted, MapError, MqttProtocol, MqttReceiver,
     RejectedRule, RetryHeaders, Route, Rules, Timestamp, TraceContext, Unclassified,
@@ -11,14 +11,17 @@ use serde::de::Error;
 use serde::de::value::MapDeserializer;
 use serde::{Deserialize, Deserializer};
 use serde_json::Value;
+use std::iter;
+
+const UNKNOWN: &str = "unknown option";
 
 /// The options of `docs/mapping.md`.
 #[derive(Clone, Debug, Default, Deserialize)]
 #[serde(default, deny_unknown_fields)]
 pub(super) struct Options {
-    #[serde(deserialize_with = "time")]
+    #[serde(deserialize_with = "form")]
     now: Option<Timestamp>,
-    #[serde(deserialize_with = "time")]
+    #[serde(deserialize_with = "form")]
     send_now: Option<Timestamp>,
     #[serde(deserialize_with = "identities")]
     id_source: Vec<Identity>,
@@ -26,7 +29,7 @@ pub(super) struct Options {
     pub(super) sns_unwrap: bool,
     #[serde(with = "ProtocolName")]
     pub(super) protocol: MqttProtocol,
-    #[serde(deserialize_with = "number")]
+    #[serde(deserialize_with = "form")]
     max_payload_bytes: Option<usize>,
     message_id: Option<MessageId>,
     client_id: String,
@@ -39,9 +42,10 @@ pub(super) struct Options {
     route_id: String,
     instance_id: String,
     route_override: Option<String>,
-    #[serde(deserialize_with = "headers")]
+    #[serde(deserialize_with = "form")]
     binding_headers: Headers,
-    tracing: Option<Tracing>,
+    #[serde(deserialize_with = "tracing")]
+    tracing: Option<TraceContext>,
     #[serde(with = "DeliveryModeName")]
     delivery_mode: DeliveryMode,
     #[serde(with = "RetryHeadersName")]
@@ -58,16 +62,16 @@ pub(super) struct Options {
     pub(super) queue_url: Option<String>,
     pub(super) message_group_id: Option<String>,
     pub(super) fifo: bool,
-    #[serde(deserialize_with = "number")]
+    #[serde(deserialize_with = "form")]
     pub(super) delay_seconds: Option<u32>,
-    #[serde(deserialize_with = "number")]
+    #[serde(deserialize_with = "form")]
     pub(super) max_message_bytes: Option<usize>,
     pub(super) widen_numbers: bool,
     pub(super) default_topic: Option<String>,
-    #[serde(deserialize_with = "number")]
+    #[serde(deserialize_with = "form")]
     pub(super) qos: Option<u8>,
     pub(super) retain: bool,
-    #[serde(deserialize_with = "number")]
+    #[serde(deserialize_with = "form")]
     pub(super) max_packet_size: Option<usize>,
     pub(super) durable: Option<bool>,
     pub(super) amqp_ttl: Option<Ttl>,
@@ -99,12 +103,20 @@ impl Settings {
     /// Returns an error for an unknown option or an invalid value.
     pub fn read(options: &Value, now: Timestamp) -> Result<Self, InputError> {
         let options = expand(options)?;
-        let given = Fields::of(&options).map_err(InputError)?.0.iter().filter(|(_, value)| !value.is_null());
-        // serde's errors do not say where they are.
-        let mut last = "";
-        let given = given.map(|(name, value)| (name.as_str(), value)).inspect(|(name, _)| last = name);
-        let options = Options::deserialize(MapDeserializer::new(given))
-            .map_err(|error| InputError(FieldError::new(last, reason(&error))))?;
+        let mut given = Fields::of(&options).map_err(InputError)?.0.clone();
+        // serde's errors do not say where they are, so each option is first read alone.
+        for (name, value) in &given {
+            let alone = Options::deserialize(MapDeserializer::new(iter::once((name.as_str(), value))));
+            // Null selects the default of a known option.
+            if let Some(reason) =
+                alone.err().as_ref().map(reason).filter(|reason| !value.is_null() || reason == UNKNOWN)
+            {
+                return Err(InputError(FieldError::new(name, reason)));
+            }
+        }
+        given.retain(|_, value| !value.is_null());
+        let options = Options::deserialize(&Value::Object(given))
+            .map_err(|error| InputError(FieldError::new("", reason(&error))))?;
         let now = options.now.unwrap_or(now);
         let send_now = options.send_now.unwrap_or(now);
         Ok(Self { options, rules: Rules::default(), earlier_messages: 0, now, send_now })
@@ -138,7 +150,6 @@ impl Settings {
     /// Returns the route for this kind of source. The option `source` takes precedence.
     pub(super) fn route(&self, source: Option<&str>) -> Route {
         let options = self.options.clone();
-        let context = |Tracing { traceparent, tracestate }| TraceContext { traceparent, tracestate };
         Route {
             trust_bridge_headers: options.trust_bridge_headers,
             source: options.source.or(source.map(String::from)),
@@ -146,7 +157,7 @@ impl Settings {
             instance_id: options.instance_id,
             route_override: options.route_override,
             binding_headers: options.binding_headers,
-            tracing: options.tracing.map(context),
+            tracing: options.tracing,
             delivery_mode: options.delivery_mode,
             retry_headers: options.retry_headers,
             lifted: options.lifted,
@@ -183,13 +194,6 @@ impl Ids {
     }
 }
 
-#[derive(Clone, Debug, Deserialize)]
-#[serde(expecting = "an object")]
-struct Tracing {
-    traceparent: Option<String>,
-    tracestate: Option<String>,
-}
-
 /// Declares the words that options accept. A `remote` enum belongs to bridge-codec, which does not use serde.
 macro_rules! words {
     ($($(#[$remote:meta])? $name:ident: $($word:literal $variant:ident),+;)+) => {$(
@@ -216,7 +220,7 @@ words! {
 fn reason(error: &serde_json::Error) -> String {
     let text = error.to_string();
     if text.starts_with("unknown field") {
-        return "unknown option".into();
+        return UNKNOWN.into();
     }
     let is_of_serde = text.starts_with("invalid ") || text.starts_with("unknown variant");
     match text.rsplit_once(", expected ") {
@@ -228,16 +232,18 @@ fn reason(error: &serde_json::Error) -> String {
     }
 }
 
-fn time<'de, D: Deserializer<'de>>(json: D) -> Result<Option<Timestamp>, D::Error> {
-    shapes::time(&Value::deserialize(json)?).map(Some).map_err(Error::custom)
+fn form<'de, D: Deserializer<'de>, T: Form>(json: D) -> Result<T, D::Error> {
+    T::read(&Value::deserialize(json)?).map_err(Error::custom)
 }
 
-fn number<'de, D: Deserializer<'de>, T: TryFrom<u64>>(json: D) -> Result<Option<T>, D::Error> {
-    fields::number(&Value::deserialize(json)?).map(Some).map_err(Error::custom)
-}
-
-fn headers<'de, D: Deserializer<'de>>(json: D) -> Result<Headers, D::Error> {
-    shapes::envelope::header_list(&Value::deserialize(json)?).map_err(Error::custom)
+/// A derived struct would also be read from a list.
+fn tracing<'de, D: Deserializer<'de>>(json: D) -> Result<Option<TraceContext>, D::Error> {
+    let value = Value::deserialize(json)?;
+    let fields = Fields::of(&value).map_err(Error::custom)?;
+    let text = |name| {
+        fields.optional(name).map(|_| fields.read(name, String::read).map_err(D::Error::custom)).transpose()
+    };
+    Ok(Some(TraceContext { traceparent: text("traceparent")?, tracestate: text("tracestate")? }))
 }
 
 fn identities<'de, D: Deserializer<'de>>(json: D) -> Result<Vec<Identity>, D::Error> {

@@ -74,9 +74,18 @@ impl<'j> Fields<'j> {
         self.0.get(name).filter(|value| !value.is_null())
     }
 
+    /// Reads a required member with `read`.
+    pub(crate) fn read<T>(
+        self,
+        name: &str,
+        read: impl FnOnce(&'j Value) -> Result<T, FieldError>,
+    ) -> Result<T, FieldError> {
+        read(self.required(name)?).map_err(|error| error.within(name))
+    }
+
     /// Returns an object.
     pub(crate) fn object(self, name: &str) -> Result<Self, FieldError> {
-        Self::of(self.required(name)?).map_err(|error| error.within(name))
+        self.read(name, Self::of)
     }
 
     /// Returns a list. An absent list is empty.
@@ -120,17 +129,17 @@ impl<'j> Fields<'j> {
 
     /// Returns an integer that fits `T`.
     pub(crate) fn number<T: TryFrom<u64>>(self, name: &str) -> Result<T, FieldError> {
-        number(self.required(name)?).map_err(|error| error.within(name))
+        self.read(name, number)
     }
 
     /// Returns an integer that fits `T`, or `default` if it is absent.
     pub(crate) fn number_or<T: TryFrom<u64>>(self, name: &str, default: T) -> Result<T, FieldError> {
-        self.optional(name).map_or(Ok(default), |value| number(value).map_err(|error| error.within(name)))
+        self.optional(name).map_or(Ok(default), |_| self.number(name))
     }
 
     /// Returns a number of `bits` bits, which may be given as a name that `known` finds.
     pub(crate) fn code(self, name: &str, bits: u32, known: Names) -> Result<u8, FieldError> {
-        code(self.required(name)?, bits, known).map_err(|error| error.within(name))
+        self.read(name, |value| code(value, bits, known))
     }
 
     /// Returns the list `flags` as bits. Each item is a [`code`](Self::code).
@@ -140,7 +149,7 @@ impl<'j> Fields<'j> {
 
     /// Returns bytes, which are given in hexadecimal.
     pub(crate) fn bytes(self, name: &str) -> Result<Vec<u8>, FieldError> {
-        bytes(self.required(name)?).map_err(|error| error.within(name))
+        self.read(name, bytes)
     }
 
     /// Like [`bytes`](Self::bytes), but an absent member has no bytes.
@@ -180,6 +189,17 @@ pub(crate) fn number<T: TryFrom<u64>>(value: &Value) -> Result<T, FieldError> {
     T::try_from(number).map_err(|_| FieldError::new("", format!("{number} does not fit")))
 }
 
+/// Does the same as [`number`] for an integer that may be negative.
+pub(crate) fn signed<T: TryFrom<i64>>(value: &Value) -> Result<T, FieldError> {
+    let number = value.as_i64().or_else(|| value.as_str()?.parse().ok());
+    let number = number.ok_or_else(|| FieldError::new("", "must be an integer"))?;
+    T::try_from(number).map_err(|_| FieldError::new("", format!("{number} does not fit the type")))
+}
+
+pub(crate) fn boolean(value: &Value) -> Result<bool, FieldError> {
+    value.as_bool().ok_or_else(|| FieldError::new("", "must be true or false"))
+}
+
 /// Returns the number that has a name.
 pub(crate) type Names = fn(&str) -> Option<u8>;
 
@@ -205,6 +225,11 @@ pub(crate) fn bytes(value: &Value) -> Result<Vec<u8>, FieldError> {
     }
     let text = value.as_str().ok_or_else(|| FieldError::new("", "must be hexadecimal text"))?;
     hex::decode(text).ok_or_else(|| FieldError::new("", "must be hexadecimal text"))
+}
+
+/// Does the same as [`bytes`] for a fixed number of them.
+pub(crate) fn exactly<const N: usize>(value: &Value) -> Result<[u8; N], FieldError> {
+    bytes(value)?.try_into().map_err(|_| FieldError::new("", format!("must be {N} bytes")))
 }
 
 /// Returns text as a string, and bytes that are not UTF-8 as `{"hex": …}`.

@@ -1,9 +1,9 @@
 //! Cases whose input is a list, with one result for each item.
 
 use super::super::options::Settings;
-use super::super::shapes;
+use super::super::shapes::{self, Form};
 use crate::fields::{FieldError, Fields};
-use bridge_codec::{AmqpOutcome, Code, Failure, Headers, RetryCount, SqsFailure, mqtt, names, sqs};
+use bridge_codec::{AmqpOutcome, Code, Envelope, Failure, Headers, RetryCount, SqsFailure, mqtt, names, sqs};
 use serde_json::{Map, Value, json};
 
 /// Runs the case if its input is a list. Returns `None` if it is not.
@@ -78,18 +78,17 @@ fn amqp_outcome(item: &Value, settings: &Settings) -> Result<Value, FieldError> 
 }
 
 fn code(item: &Value) -> Result<Value, FieldError> {
-    let code = Code::from_name(shapes::expect_text(item)?);
+    let code = Code::from_name(&String::read(item)?);
     Ok(answer(Err(code.ok_or_else(|| FieldError::new("", "unknown code"))?.into())))
 }
 
 /// Returns the retry counts that remain after arrival, for each kind of source.
 fn sources(input: Fields<'_>, settings: &Settings) -> Result<Vec<Value>, FieldError> {
-    let envelope =
-        shapes::envelope::read(input.required("envelope")?).map_err(|error| error.within("envelope"))?;
+    let envelope = input.read("envelope", Envelope::read)?;
     input.each("sources", |item| {
-        let source = shapes::expect_text(item)?;
+        let source = String::read(item)?;
         let (mut envelope, mut ids) = (envelope.clone(), settings.ids());
-        settings.route(Some(source)).arrive(&mut envelope, || ids.draw());
+        settings.route(Some(&source)).arrive(&mut envelope, || ids.draw());
         let kept: Vec<_> =
             names::RETRY_COUNTS.into_iter().filter(|name| envelope.headers.get(name).is_some()).collect();
         let count = RetryCount::read(&envelope.headers).count;
@@ -98,11 +97,10 @@ fn sources(input: Fields<'_>, settings: &Settings) -> Result<Vec<Value>, FieldEr
 }
 
 fn reading(item: &Value) -> Result<Value, FieldError> {
-    let headers: Headers = shapes::envelope::header_list(item)?;
-    let read = RetryCount::read(&headers);
+    let read = RetryCount::read(&Headers::read(item)?);
     Ok(json!({ "retry_count": read.count, "retry_count_unreadable": read.unreadable }))
 }
 
 fn traceparent(item: &Value) -> Result<Value, FieldError> {
-    Ok(names::is_traceparent(shapes::expect_text(item)?).into())
+    Ok(names::is_traceparent(&String::read(item)?).into())
 }

@@ -1,71 +1,55 @@
 //! SQS messages.
 
-use super::{expect_text, known, maybe_text, pair};
-use crate::fields::{FieldError, Fields, bytes};
-use crate::hex;
+use super::form::{Form, known};
+use crate::fields::{FieldError, Fields};
 use bridge_codec::{SqsAttribute, SqsMessage, SqsValue};
-use serde_json::{Map, Value, json};
+use serde_json::{Value, json};
 
-pub(in super::super) fn read(value: &Value) -> Result<SqsMessage, FieldError> {
-    let fields = Fields::of(value)?;
-    known(
-        fields,
-        &[
-            "message_id",
-            "body",
-            "attributes",
-            "system_attributes",
-            "message_group_id",
-            "message_deduplication_id",
-        ],
-    )?;
-    let none = Map::new();
-    let system = fields.optional("system_attributes").map_or(Ok(Fields(&none)), Fields::of);
-    let system = system.map_err(|error| error.within("system_attributes"))?.0.iter().map(|(name, value)| {
-        let text = expect_text(value).map_err(|error| error.within(name).within("system_attributes"))?;
-        Ok((name.clone(), text.to_owned()))
-    });
-    Ok(SqsMessage {
-        message_id: maybe_text(fields, "message_id")?,
-        body: fields.text("body")?.to_owned(),
-        attributes: fields.each("attributes", |item| pair(item, attribute))?,
-        system_attributes: system.collect::<Result<_, FieldError>>()?,
-        message_group_id: maybe_text(fields, "message_group_id")?,
-        message_deduplication_id: maybe_text(fields, "message_deduplication_id")?,
-    })
-}
+object!(SqsMessage {
+    message_id,
+    body,
+    attributes = Vec::new(),
+    system_attributes with texts = Vec::new(),
+    message_group_id,
+    message_deduplication_id,
+});
 
-fn attribute(value: &Value) -> Result<SqsAttribute, FieldError> {
-    let fields = Fields::of(value)?;
-    known(fields, &["type", "value"])?;
-    let data_type = fields.text("type")?;
-    let value = fields.required("value")?;
-    let value = match data_type.split('.').next() {
-        Some("Binary") => SqsValue::Binary(bytes(value).map_err(|error| error.within("value"))?.into()),
-        Some("String" | "Number") => SqsValue::Text(fields.text("value")?.to_owned()),
-        _ => {
-            return Err(FieldError::new("type", "must be String, Number or Binary, with or without a label"));
-        }
-    };
-    Ok(SqsAttribute { data_type: data_type.to_owned(), value })
-}
-
-pub(in super::super) fn show(message: &SqsMessage) -> Value {
-    let attributes = message.attributes.iter().map(|(name, attribute)| {
-        let value = match &attribute.value {
-            SqsValue::Text(text) => text.clone(),
-            SqsValue::Binary(bytes) => hex::encode(bytes),
+impl Form for SqsAttribute {
+    fn read(value: &Value) -> Result<Self, FieldError> {
+        let fields = known(value, &["type", "value"])?;
+        let data_type = fields.text("type")?;
+        let value = match data_type.split('.').next() {
+            Some("Binary") => SqsValue::Binary(fields.read("value", Form::read)?),
+            Some("String" | "Number") => SqsValue::Text(fields.read("value", Form::read)?),
+            _ => {
+                return Err(FieldError::new(
+                    "type",
+                    "must be String, Number or Binary, with or without a label",
+                ));
+            }
         };
-        json!([name, { "type": attribute.data_type, "value": value }])
-    });
-    let system: Map<_, _> =
-        message.system_attributes.iter().map(|(name, text)| (name.clone(), text.as_str().into())).collect();
-    json!({
-        "message_id": message.message_id,
-        "body": message.body,
-        "attributes": attributes.collect::<Vec<_>>(),
-        "system_attributes": system,
-        "message_group_id": message.message_group_id,
-        "message_deduplication_id": message.message_deduplication_id,
-    })
+        Ok(Self { data_type: data_type.to_owned(), value })
+    }
+
+    fn show(&self) -> Value {
+        let value = match &self.value {
+            SqsValue::Text(text) => text.show(),
+            SqsValue::Binary(bytes) => bytes.show(),
+        };
+        json!({ "type": self.data_type, "value": value })
+    }
+}
+
+/// The form of names and texts that are an object.
+mod texts {
+    use super::{FieldError, Fields, Value};
+
+    pub(super) fn read(value: &Value) -> Result<Vec<(String, String)>, FieldError> {
+        let fields = Fields::of(value)?;
+        fields.0.keys().map(|name| Ok((name.clone(), fields.text(name)?.to_owned()))).collect()
+    }
+
+    pub(super) fn show(pairs: &[(String, String)]) -> Value {
+        pairs.iter().cloned().collect()
+    }
 }

@@ -21,10 +21,9 @@ pub(crate) fn build(line: &Map<String, Value>) -> Result<Vec<u8>, FieldError> {
         kind @ 1..=63 => EventType(kind),
         kind => return Err(FieldError::new("type", format!("{kind} is not an event type"))),
     };
-    let mut event = body(event_type, fields.object("message")?).map_err(|error| error.within("message"))?;
-    if let Some(header) = fields.optional("header") {
-        let header = Fields::of(header).map_err(|error| error.within("header"))?;
-        patch_header(&mut event, header).map_err(|error| error.within("header"))?;
+    let mut event = fields.read("message", |message| body(event_type, Fields::of(message)?))?;
+    if fields.optional("header").is_some() {
+        fields.read("header", |header| patch_header(&mut event, Fields::of(header)?))?;
     }
     Ok(event)
 }

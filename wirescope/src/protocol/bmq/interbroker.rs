@@ -1,7 +1,7 @@
 //! Converts events between brokers to JSON and back.
 
 use super::control;
-use crate::fields::{FieldError, Fields};
+use crate::fields::{FieldError, Fields, exactly};
 use crate::sink::Sink;
 use bmq_codec::EventBuilder;
 use bmq_codec::build::{Build, RecoveryBuilder, cluster_state_event, replication_receipt_event};
@@ -145,13 +145,7 @@ pub(super) fn build_recovery(out: &mut Vec<u8>, message: Fields<'_>) -> Result<(
         let fields = Fields::of(item)?;
         let chunk = fields.bytes("chunk")?;
         let kind = |name: &str| RecoveryFileChunkType::from_name(name).map(|kind| kind.0);
-        let md5 = match fields.optional("md5") {
-            None => None,
-            Some(_) => Some(
-                <[u8; 16]>::try_from(&fields.bytes("md5")?[..])
-                    .map_err(|_| FieldError::new("md5", "must be 16 bytes"))?,
-            ),
-        };
+        let md5 = fields.optional("md5").map(|_| fields.read("md5", exactly)).transpose()?;
         event.push(&NewRecovery {
             is_final_chunk: fields.optional("isFinalChunk").and_then(Value::as_bool).unwrap_or(false),
             chunk_type: RecoveryFileChunkType(fields.code("chunkType", 8, kind)?),

@@ -113,13 +113,12 @@ impl OwnedOption {
         };
         match kind {
             Some(OptionType::SUB_QUEUE_INFOS) if fields.optional("rda").is_some() => {
-                to_rda(fields.required("rda")?).map_err(|error| error.within("rda")).map(Self::Packed)
+                fields.read("rda", to_rda).map(Self::Packed)
             }
             Some(OptionType::SUB_QUEUE_INFOS) => {
                 let info = |value| {
                     let fields = Fields::of(value)?;
-                    let rda = to_rda(fields.required("rda")?).map_err(|error| error.within("rda"))?;
-                    Ok(SubQueueInfo { id: fields.number("id")?, rda })
+                    Ok(SubQueueInfo { id: fields.number("id")?, rda: fields.read("rda", to_rda)? })
                 };
                 fields.each("infos", info).map(Self::Infos)
             }
@@ -128,10 +127,7 @@ impl OwnedOption {
                     |value| crate::fields::number(value).map(|id| SubQueueInfo { id, rda: Rda::UNLIMITED });
                 fields.each("ids", id).map(Self::IdsOld)
             }
-            Some(OptionType::MSG_GROUP_ID) => {
-                let id = from_text_or_hex(fields.required("id")?).map_err(|error| error.within("id"))?;
-                Ok(Self::GroupId(id))
-            }
+            Some(OptionType::MSG_GROUP_ID) => fields.read("id", from_text_or_hex).map(Self::GroupId),
             _ => Err(FieldError::new("type", "cannot be encoded")),
         }
     }

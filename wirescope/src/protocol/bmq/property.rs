@@ -1,6 +1,6 @@
 //! Converts message properties to JSON and back.
 
-use crate::fields::{FieldError, Fields, bytes, from_text_or_hex};
+use crate::fields::{FieldError, Fields, boolean, bytes, from_text_or_hex, signed};
 use crate::sink::Sink;
 use bmq_codec::{NewProperty, OwnedProperty, Property, PropertyType, PropertyValue};
 use serde_json::Value;
@@ -26,13 +26,12 @@ pub(super) fn write(property: Property<'_>, json: &mut dyn Sink) {
 /// Reads the object that [`write`] writes.
 pub(super) fn read(property: &Value) -> Result<OwnedProperty, FieldError> {
     let fields = Fields::of(property)?;
-    let name = from_text_or_hex(fields.required("name")?).map_err(|error| error.within("name"))?;
+    let name = fields.read("name", from_text_or_hex)?;
     let kind = fields.text("type")?;
     let kind = PropertyType::from_name(kind)
         .ok_or_else(|| FieldError::new("type", format!("unknown value {kind:?}")))?;
-    let value = fields.required("value")?;
     let owned = |value: PropertyValue<'_>| OwnedProperty::from(NewProperty { name: &name, value });
-    read_value(kind, value, owned).map_err(|error| error.within("value"))
+    fields.read("value", |value| read_value(kind, value, owned))
 }
 
 /// Reads a value and passes it to a function, because it may borrow from a temporary buffer.
@@ -42,10 +41,7 @@ fn read_value<T>(
     take: impl FnOnce(PropertyValue<'_>) -> T,
 ) -> Result<T, FieldError> {
     Ok(match kind {
-        PropertyType::BOOL => {
-            let value = value.as_bool().ok_or_else(|| FieldError::new("", "must be true or false"))?;
-            take(PropertyValue::Bool(value))
-        }
+        PropertyType::BOOL => take(PropertyValue::Bool(boolean(value)?)),
         PropertyType::CHAR => match bytes(value)?[..] {
             [byte] => take(PropertyValue::Char(byte)),
             _ => return Err(FieldError::new("", "must be one byte as two hexadecimal digits")),
@@ -56,10 +52,4 @@ fn read_value<T>(
         PropertyType::STRING => take(PropertyValue::String(&from_text_or_hex(value)?)),
         _ => take(PropertyValue::Binary(&bytes(value)?)),
     })
-}
-
-fn signed<T: TryFrom<i64>>(value: &Value) -> Result<T, FieldError> {
-    let number = value.as_i64().or_else(|| value.as_str()?.parse().ok());
-    let number = number.ok_or_else(|| FieldError::new("", "must be an integer"))?;
-    T::try_from(number).map_err(|_| FieldError::new("", format!("{number} does not fit the type")))
 }

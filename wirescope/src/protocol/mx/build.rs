@@ -1,6 +1,6 @@
 //! Builds frames from lines.
 
-use crate::fields::{FieldError, Fields};
+use crate::fields::{FieldError, Fields, boolean};
 use crate::protocol::secrets::mx::check_payload;
 use codec_common::frame::PREFIX;
 use mx_codec::json::{RawBuf, Text};
@@ -50,8 +50,7 @@ fn message(kind: MessageType, fields: Fields<'_>) -> Result<Vec<u8>, FieldError>
             })
         }
         MessageType::Response => {
-            let success = fields.required("success")?.as_bool();
-            let outcome = match success.ok_or_else(|| FieldError::new("success", "must be true or false"))? {
+            let outcome = match fields.read("success", boolean)? {
                 true => Outcome::Success { payload: as_raw },
                 false => {
                     let error = fields.object("error")?;
