@@ -2,7 +2,7 @@
 
 use super::args::ExplainArgs;
 use super::frames::show;
-use super::output::{Selected, Show, Styled, heading, styled};
+use super::output::{Selected, Show, Styled, styled};
 use super::{Failure, Outcome};
 use crate::sink::members::{Head, Members};
 use crate::spans::Span;
@@ -29,12 +29,8 @@ impl Show for Explain {
         frame(selected.line(), &self.options, &mut self.out)
     }
 
-    fn file(&mut self, name: &str) -> io::Result<()> {
-        heading(name, &mut self.out.out)
-    }
-
-    fn flush(&mut self) -> io::Result<()> {
-        self.out.out.flush()
+    fn out(&mut self) -> &mut dyn Write {
+        &mut self.out.out
     }
 }
 

@@ -14,22 +14,16 @@ pub(super) const POLL: Duration = Duration::from_millis(50);
 
 static REQUESTED: OnceLock<Arc<AtomicBool>> = OnceLock::new();
 
-/// From now on, Ctrl-C and SIGTERM only make [`is_requested`] return true.
-fn catch() -> io::Result<()> {
-    let requested = REQUESTED.get_or_init(Arc::default);
-    [SIGINT, SIGTERM]
-        .into_iter()
-        .try_for_each(|signal| flag::register(signal, Arc::clone(requested)).map(drop))
-}
-
 pub(super) fn is_requested() -> bool {
     REQUESTED.get().is_some_and(|requested| requested.load(Ordering::Relaxed))
 }
 
-/// Ends the program if it still runs some time after a signal, for example because nobody reads its output. `stop`
-/// runs at once.
+/// From now on, Ctrl-C and SIGTERM only make [`is_requested`] return true, and run `stop`. The program is ended if it still
+/// runs some time after that, for example because nobody reads its output.
 pub(super) fn watch(grace: Duration, stop: impl FnOnce() + Send + 'static) -> io::Result<()> {
-    catch()?;
+    for signal in [SIGINT, SIGTERM] {
+        flag::register(signal, Arc::clone(REQUESTED.get_or_init(Arc::default)))?;
+    }
     let watch = move || {
         while !is_requested() {
             thread::sleep(POLL);

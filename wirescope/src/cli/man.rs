@@ -1,7 +1,8 @@
 //! `wirescope man`.
 
 use super::args::Cli;
-use super::{Failure, Outcome};
+use super::replace::cannot_write;
+use super::{Failure, Outcome, print};
 use clap::{Args, Command, CommandFactory};
 use clap_mangen::Man;
 use std::io::{self, Write};
@@ -18,11 +19,8 @@ pub(super) struct ManArgs {
 pub(super) fn run(args: &ManArgs) -> Result<Outcome, Failure> {
     let mut program = Cli::command();
     program.build();
-    let Some(folder) = &args.dir else {
-        io::stdout().lock().write_all(&whole(&program)?)?;
-        return Ok(Outcome::Clean);
-    };
-    let unwritable = |error| Failure::Usage(format!("cannot write {}: {error}", folder.display()));
+    let Some(folder) = &args.dir else { return print(&whole(&program)?) };
+    let unwritable = |error| cannot_write(folder, &error);
     fs::create_dir_all(folder).map_err(unwritable)?;
     for command in iter::once(&program).chain(commands(&program)) {
         let name = command.get_display_name().unwrap_or(command.get_name()).to_owned();

@@ -1,13 +1,14 @@
 //! `wirescope map`.
 
-use super::args::{MapArgs, RulesArg};
+use super::args::MapArgs;
 use super::json_input::JsonInput;
+use super::output::{Stdout, plain};
 use super::{Failure, Outcome, invalid_json};
 use crate::map::{Settings, Side, case, expand, from_aws, map_with_text};
 use crate::text::plain::{Plain, write_json};
-use bridge_codec::{Code, Rules};
+use bridge_codec::Code;
 use serde_json::{Value, json};
-use std::io::{self, BufWriter, Write};
+use std::io::{self, Write};
 use std::path::Path;
 use std::time::SystemTime;
 
@@ -25,11 +26,8 @@ fn run_messages(from: Side, to: Side, args: &MapArgs) -> Result<Outcome, Failure
         .map_err(|error| Failure::Usage(format!("--options: {}", invalid_json(&error))))?;
     let settings = Settings::read(&options, SystemTime::now().into())
         .map_err(|error| Failure::Usage(format!("--options: {error}")))?;
-    let mut settings = settings.with_rules(match args.rules {
-        RulesArg::Preserve => Rules::Preserve,
-        RulesArg::Gobridge => Rules::Gobridge,
-    });
-    let mut out = Out::new(args);
+    let mut settings = settings.with_rules(args.rules);
+    let mut out = plain();
     let mut outcome = Outcome::Clean;
     let mut input = JsonInput::open(&args.file)?;
     for number in 1.. {
@@ -52,24 +50,24 @@ fn run_messages(from: Side, to: Side, args: &MapArgs) -> Result<Outcome, Failure
                     if to == Side::Mqtt && is_bad_topic && !settings.has_address() {
                         say!(r#"message {number}: has no topic; add --options '{{"default_topic":"NAME"}}'"#);
                     }
-                    out.write(&mapping.to_json())?;
+                    write(&mapping.to_json(), args, &mut out)?;
                 }
                 Err(error) => {
                     say!("message {number}: {}", Plain(&error));
                     outcome = Outcome::Malformed;
-                    out.write(&json!({ "invalid": error.to_string() }))?;
+                    write(&json!({ "invalid": error.to_string() }), args, &mut out)?;
                 }
             }
             settings.next_message();
         }
     }
-    out.finish()?;
+    out.flush()?;
     Ok(outcome)
 }
 
 /// Runs test cases. Writes their results, and reports those that differ from the expectation.
 fn run_cases(path: &Path, args: &MapArgs) -> Result<Outcome, Failure> {
-    let mut out = Out::new(args);
+    let mut out = plain();
     let (mut run, mut failed) = (0_u64, 0_u64);
     for case in JsonInput::open(path)? {
         let (number, case) = case?;
@@ -77,11 +75,11 @@ fn run_cases(path: &Path, args: &MapArgs) -> Result<Outcome, Failure> {
         let case = case.map_err(|error| (format!("line {number}"), error));
         let differences = match case.and_then(|case| check(&case, number)) {
             Ok((result, differences)) => {
-                out.write(&result)?;
+                write(&result, args, &mut out)?;
                 differences
             }
             Err((name, error)) => {
-                out.write(&json!({ "invalid": error }))?;
+                write(&json!({ "invalid": error }), args, &mut out)?;
                 vec![format!("{name}: {error}")]
             }
         };
@@ -90,7 +88,7 @@ fn run_cases(path: &Path, args: &MapArgs) -> Result<Outcome, Failure> {
             say!("{}", Plain(difference));
         }
     }
-    out.finish()?;
+    out.flush()?;
     if failed == 0 {
         return Ok(Outcome::Clean);
     }
@@ -110,24 +108,8 @@ fn check(case: &Value, line: u64) -> Result<(Value, Vec<String>), (String, Strin
     Ok((result, differences.into_iter().map(|difference| format!("{name}: {difference}")).collect()))
 }
 
-/// Standard output for JSON.
-struct Out {
-    out: BufWriter<io::StdoutLock<'static>>,
-    pretty: bool,
-}
-
-impl Out {
-    fn new(args: &MapArgs) -> Self {
-        Self { out: BufWriter::with_capacity(64 * 1024, io::stdout().lock()), pretty: args.pretty }
-    }
-
-    fn write(&mut self, value: &Value) -> io::Result<()> {
-        let text = if self.pretty { serde_json::to_string_pretty(value)? } else { value.to_string() };
-        write_json(&text, &mut self.out)?;
-        self.out.write_all(b"\n")
-    }
-
-    fn finish(mut self) -> io::Result<()> {
-        self.out.flush()
-    }
+fn write(value: &Value, args: &MapArgs, out: &mut Stdout) -> io::Result<()> {
+    let text = if args.pretty { serde_json::to_string_pretty(value)? } else { value.to_string() };
+    write_json(&text, out)?;
+    out.write_all(b"\n")
 }

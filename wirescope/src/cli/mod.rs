@@ -3,9 +3,7 @@
 #[macro_use]
 mod say;
 mod args;
-mod completions;
 mod decode;
-mod dissector;
 mod encode;
 mod explain;
 mod frames;
@@ -23,6 +21,7 @@ mod select;
 mod stats;
 mod unpack;
 
+use crate::protocol::Protocol;
 use args::{Cli, Command};
 use clap::{CommandFactory as _, Parser};
 use std::ffi::{OsStr, OsString};
@@ -68,10 +67,10 @@ impl From<io::Error> for Failure {
 #[must_use]
 pub fn run() -> ExitCode {
     let cli = Cli::parse_from(with_command(env::args_os().collect()));
-    cli.color.apply();
+    cli.color.write_global();
     let result = match &cli.command {
-        Command::List(args) => decode::list(args),
-        Command::Decode(args) => decode::run(args),
+        Command::List(args) => decode::run(&args.decode, args.verbose),
+        Command::Decode(args) => decode::run(args, true),
         Command::Explain(args) => explain::run(args),
         Command::Messages(args) => messages::messages(args),
         Command::Clients(args) => messages::clients(args),
@@ -80,10 +79,17 @@ pub fn run() -> ExitCode {
         Command::Proxy(args) => proxy::run(args),
         Command::Map(args) => map::run(args),
         Command::Gen(args) => generate::run(args),
-        Command::Dissector(args) => dissector::run(args),
-        Command::Completions(args) => completions::run(args),
+        Command::Dissector { protocol } => {
+            let protocols = protocol.as_ref().map_or(Protocol::ALL, std::slice::from_ref);
+            print(crate::dissector::lua(protocols).as_bytes())
+        }
+        Command::Completions { shell } => {
+            let mut script = Vec::new();
+            clap_complete::generate(*shell, &mut Cli::command(), "wirescope", &mut script);
+            print(&script)
+        }
         Command::Man(args) => man::run(args),
-        Command::Schema => schema(),
+        Command::Schema => print(crate::schema::LINES.as_bytes()),
     };
     match result {
         Ok(Outcome::Clean) => ExitCode::SUCCESS,
@@ -127,8 +133,8 @@ fn similar_command(name: &str) -> Option<String> {
         .map(str::to_owned)
 }
 
-/// Runs `wirescope schema`.
-fn schema() -> Result<Outcome, Failure> {
-    io::stdout().lock().write_all(crate::schema::LINES.as_bytes())?;
+/// Writes the whole result of a command.
+fn print(text: &[u8]) -> Result<Outcome, Failure> {
+    io::stdout().lock().write_all(text)?;
     Ok(Outcome::Clean)
 }

@@ -1,11 +1,9 @@
 //! `wirescope stats`.
 
 use super::args::StatsArgs;
-use super::frames::counted;
 use super::output::{self, plain};
-use super::{Failure, Outcome, interrupt};
-use crate::stats::Stats;
-use std::io::{self, Write};
+use super::{Failure, Outcome, frames, interrupt};
+use std::io::Write;
 use std::time::Duration;
 
 pub(super) fn run(args: &StatsArgs) -> Result<Outcome, Failure> {
@@ -15,21 +13,16 @@ pub(super) fn run(args: &StatsArgs) -> Result<Outcome, Failure> {
         ));
     }
     interrupt::watch(Duration::from_secs(10), || ())?;
-    let (stats, outcome) = counted(&args.input, args.filter.selection()?)?;
+    let (stats, outcome) = frames::run(&args.input, args.filter.selection()?, None)?;
     if interrupt::is_requested() {
         say!("interrupted; the numbers cover the input so far");
     }
-    write(&stats, args.json)?;
-    outcome
-}
-
-fn write(stats: &Stats, json: bool) -> io::Result<()> {
-    if json {
-        let mut out = plain();
-        output::json(&stats.json(), &mut out)?;
-        return out.flush();
-    }
     let mut out = plain();
-    write!(out, "{stats}")?;
-    out.flush()
+    if args.json {
+        output::json(&stats.json(), &mut out)?;
+    } else {
+        write!(out, "{stats}")?;
+    }
+    out.flush()?;
+    outcome
 }

@@ -55,37 +55,6 @@ impl<'e> Event<'e> {
         Self { is_answer: true, ..Self::ask(id, kind) }
     }
 
-    /// A heartbeat, or the answer to one.
-    fn heartbeat(is_answer: bool) -> Self {
-        Self { is_answer, ..Self::ask(Id::Heartbeat, "HEARTBEAT_REQ") }
-    }
-
-    /// A PUT that asks for an ACK; `None` if it has neither a GUID nor a correlation id, which the ACK would repeat.
-    fn put(queue: u64, guid: MessageGuid, correlation: u64) -> Option<Self> {
-        let id = match correlation {
-            1.. => Id::Correlated(queue, correlation),
-            _ if guid.is_unset() => return None,
-            _ => Id::Put(queue, guid),
-        };
-        Some(Self::ask(id, "PUT"))
-    }
-
-    /// An ACK. A failure is told of although no ACK was asked for.
-    fn ack(queue: u64, guid: MessageGuid, correlation: u64, is_success: bool) -> Self {
-        let id = if correlation == 0 { Id::Put(queue, guid) } else { Id::Correlated(queue, correlation) };
-        Self { must_be_asked: is_success, ..Self::answer(id, "PUT") }
-    }
-
-    /// A PUSH to one subscription.
-    fn push(queue: u64, guid: MessageGuid) -> Self {
-        Self::ask(Id::Push(queue, guid), "PUSH")
-    }
-
-    /// A CONFIRM or REJECT.
-    fn confirm(queue: u64, guid: MessageGuid) -> Self {
-        Self::answer(Id::Push(queue, guid), "PUSH")
-    }
-
     /// A message of Fila; none for those that are neither requests nor answers.
     fn fila(kind: &'e str, request_id: i64) -> Option<Self> {
         let id = Id::Fila(request_id);
@@ -117,8 +86,8 @@ impl<'e> Event<'e> {
 pub(super) fn of(facts: &Facts, mut give: impl FnMut(Event<'_>)) {
     let Some(protocol) = facts.protocol.filter(|_| facts.has_message) else { return };
     let event = match (protocol, &*facts.kind, facts.request) {
-        (Protocol::Bmq, "HEARTBEAT_REQ", _) => Some(Event::heartbeat(false)),
-        (Protocol::Bmq, "HEARTBEAT_RSP", _) => Some(Event::heartbeat(true)),
+        (Protocol::Bmq, "HEARTBEAT_REQ", _) => Some(Event::ask(Id::Heartbeat, "HEARTBEAT_REQ")),
+        (Protocol::Bmq, "HEARTBEAT_RSP", _) => Some(Event::answer(Id::Heartbeat, "HEARTBEAT_REQ")),
         (Protocol::Bmq, "CONTROL" | "AUTHENTICATION", id) => facts.name().and_then(|name| control(name, id)),
         (Protocol::Bmq, kind, _) => {
             for (index, item) in facts.items.iter().enumerate() {
@@ -156,13 +125,18 @@ fn control(name: &str, request: Option<RequestId>) -> Option<Event<'_>> {
 }
 
 fn bmq_item<'e>(kind: &str, item: &Item, status: Option<&str>) -> impl Iterator<Item = Event<'e>> {
-    let id = item.correlation_id;
-    let event = item.queue_id().zip(item.guid).and_then(|(queue, guid)| match kind {
-        "PUT" if item.wants_ack => Event::put(queue, guid, id),
-        "ACK" => Some(Event::ack(queue, guid, id, status == Some("SUCCESS"))),
-        "PUSH" => Some(Event::push(queue, guid)),
-        "CONFIRM" | "REJECT" => Some(Event::confirm(queue, guid)),
-        _ => None,
+    let event = item.queue_id().zip(item.guid).and_then(|(queue, guid)| {
+        let id = item.correlation_id;
+        let put = if id == 0 { Id::Put(queue, guid) } else { Id::Correlated(queue, id) };
+        match kind {
+            // Without a GUID or a correlation id, the ACK has nothing to repeat.
+            "PUT" if item.wants_ack && (id != 0 || !guid.is_unset()) => Some(Event::ask(put, "PUT")),
+            // A failure is told of although no ACK was asked for.
+            "ACK" => Some(Event { must_be_asked: status == Some("SUCCESS"), ..Event::answer(put, "PUT") }),
+            "PUSH" => Some(Event::ask(Id::Push(queue, guid), "PUSH")),
+            "CONFIRM" | "REJECT" => Some(Event::answer(Id::Push(queue, guid), "PUSH")),
+            _ => None,
+        }
     });
     // Each subscription confirms for itself.
     let count = if kind == "PUSH" { item.subscriptions.max(1) } else { 1 };

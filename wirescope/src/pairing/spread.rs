@@ -6,24 +6,50 @@ use serde_json::{Map, Value};
 /// The largest value that percentiles distinguish.
 const CEILING: u64 = 1 << 48;
 
+/// The number, sum, minimum and maximum of values.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub(crate) struct Extent {
+    pub(crate) count: u64,
+    pub(crate) sum: u128,
+    pub(crate) min: u64,
+    pub(crate) max: u64,
+}
+
+impl Extent {
+    #[inline]
+    pub(crate) fn add(&mut self, value: u64) {
+        self.merge(Self { count: 1, sum: value.into(), min: value, max: value });
+    }
+
+    #[inline]
+    pub(crate) fn merge(&mut self, other: Self) {
+        if other.count == 0 {
+            return;
+        }
+        self.min = if self.count == 0 { other.min } else { self.min.min(other.min) };
+        self.max = self.max.max(other.max);
+        self.count += other.count;
+        self.sum += other.sum;
+    }
+
+    /// Returns the mean, or 0 if there are no values.
+    pub(crate) fn mean(&self) -> f64 {
+        if self.count == 0 { 0.0 } else { self.sum as f64 / self.count as f64 }
+    }
+}
+
 /// The distribution of any number of values, in constant memory. Minimum, maximum and sum are exact,
 /// percentiles to two digits.
 #[derive(Clone, Debug, PartialEq, Default)]
 pub struct Spread {
-    count: u64,
-    sum: u128,
-    min: u64,
-    max: u64,
+    extent: Extent,
     histogram: Option<Histogram<u64>>,
 }
 
 impl Spread {
     /// Adds a value.
     pub fn add(&mut self, value: u64) {
-        self.min = if self.count == 0 { value } else { self.min.min(value) };
-        self.max = self.max.max(value);
-        self.count += 1;
-        self.sum += u128::from(value);
+        self.extent.add(value);
         if self.histogram.is_none() {
             self.histogram = Histogram::new(2).ok();
         }
@@ -35,16 +61,11 @@ impl Spread {
 
     /// Adds all values of another distribution.
     pub(crate) fn merge(&mut self, other: &Self) {
-        if other.count == 0 {
-            return;
-        }
-        self.min = if self.count == 0 { other.min } else { self.min.min(other.min) };
-        self.max = self.max.max(other.max);
-        self.count += other.count;
-        self.sum += other.sum;
+        self.extent.merge(other.extent);
         match (&mut self.histogram, &other.histogram) {
             // Both have the same precision and grow on demand.
             (Some(histogram), Some(other)) => drop(histogram.add(other)),
+            (Some(_), None) => {}
             (histogram, other) => histogram.clone_from(other),
         }
     }
@@ -52,50 +73,50 @@ impl Spread {
     /// Returns the number of values.
     #[must_use]
     pub const fn count(&self) -> u64 {
-        self.count
+        self.extent.count
     }
 
     /// Returns the minimum, or 0 if there are no values.
     #[must_use]
     pub const fn min(&self) -> u64 {
-        self.min
+        self.extent.min
     }
 
     /// Returns the maximum, or 0 if there are no values.
     #[must_use]
     pub const fn max(&self) -> u64 {
-        self.max
+        self.extent.max
     }
 
     /// Returns the sum.
     #[must_use]
     pub const fn sum(&self) -> u128 {
-        self.sum
+        self.extent.sum
     }
 
     /// Returns the mean, or 0 if there are no values.
     #[must_use]
     pub fn mean(&self) -> f64 {
-        if self.count == 0 { 0.0 } else { self.sum as f64 / self.count as f64 }
+        self.extent.mean()
     }
 
     /// Returns the value that `percent` of all values do not exceed.
     #[must_use]
     pub fn percentile(&self, percent: f64) -> u64 {
         let value = self.histogram.as_ref().map_or(0, |histogram| histogram.value_at_percentile(percent));
-        value.clamp(self.min, self.max)
+        value.clamp(self.extent.min, self.extent.max)
     }
 
     /// Returns `min`, `mean`, `p50`, `p90`, `p99` and `max`, each converted by `show`.
     pub(crate) fn json(&self, show: impl Fn(f64) -> Value) -> Value {
         let mut json = Map::new();
         for (name, value) in [
-            ("min", self.min as f64),
+            ("min", self.extent.min as f64),
             ("mean", self.mean()),
             ("p50", self.percentile(50.0) as f64),
             ("p90", self.percentile(90.0) as f64),
             ("p99", self.percentile(99.0) as f64),
-            ("max", self.max as f64),
+            ("max", self.extent.max as f64),
         ] {
             json.insert(name.into(), show(value));
         }

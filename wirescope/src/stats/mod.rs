@@ -12,11 +12,12 @@ mod table;
 pub use crate::pairing::spread::Spread;
 
 use crate::Direction;
+use crate::model::Period;
 use crate::pairing::Pairing;
+use crate::pairing::spread::Extent;
 use crate::protocol::Protocol;
-use crate::time::Time;
 use keys::Keys;
-use queue::{Extent, Rows};
+use queue::Rows;
 use std::collections::BTreeMap;
 
 /// The maximum number of directions of connections that are counted separately.
@@ -51,8 +52,7 @@ pub struct Stats {
     /// The reasons of errors, prefixed with their layer, and of findings.
     reasons: [Keys<u64>; 2],
     connections: BTreeMap<(Option<u64>, Option<Direction>), Connection>,
-    first: Option<Time>,
-    last: Option<Time>,
+    period: Option<Period>,
     pairing: Pairing,
 }
 
@@ -119,16 +119,6 @@ impl Stats {
     /// Returns the requests and responses, to pair frames that are not counted.
     pub const fn pairing_mut(&mut self) -> &mut Pairing {
         &mut self.pairing
-    }
-
-    fn kind(&mut self, protocol: Protocol, kind: &str) -> &mut Kind {
-        let index = Protocol::ALL.iter().position(|known| *known == protocol).unwrap_or(0);
-        self.types[index].of(kind)
-    }
-
-    fn time(&mut self, time: Time) {
-        self.first = Some(self.first.map_or(time, |first| first.min(time)));
-        self.last = Some(self.last.map_or(time, |last| last.max(time)));
     }
 
     /// Returns the counts of a direction. If there are too many, the rest share one entry without connection

@@ -2,38 +2,12 @@
 
 use crate::model::Protocol;
 use crate::model::queues::Numbers;
+use crate::pairing::spread::Extent;
 use crate::text::names::cut;
 use std::collections::HashMap;
 
 /// The maximum number of queues that are counted separately.
 const MOST: usize = 10_000;
-
-/// The number, total size, minimum and maximum of payloads.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub(super) struct Extent {
-    pub(super) count: u64,
-    pub(super) sum: u64,
-    pub(super) min: u64,
-    pub(super) max: u64,
-}
-
-impl Extent {
-    #[inline]
-    pub(super) fn add(&mut self, value: u64) {
-        self.merge(Self { count: 1, sum: value, min: value, max: value });
-    }
-
-    #[inline]
-    pub(super) fn merge(&mut self, other: Self) {
-        if other.count == 0 {
-            return;
-        }
-        self.min = if self.count == 0 { other.min } else { self.min.min(other.min) };
-        self.max = self.max.max(other.max);
-        self.count += other.count;
-        self.sum = self.sum.saturating_add(other.sum);
-    }
-}
 
 /// The identification of a queue in a frame.
 #[derive(Clone, Copy, Debug)]

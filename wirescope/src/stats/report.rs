@@ -1,7 +1,7 @@
 //! Statistics as JSON. `docs/stats.md` describes the members.
 
-use super::queue::{Extent, Row};
-use super::{Connection, Kind, Spread, Stats};
+use super::queue::Row;
+use super::{Connection, Extent, Kind, Period, Spread, Stats};
 use crate::pairing::{Summary, seconds};
 use crate::protocol::Protocol;
 use serde_json::{Value, json};
@@ -12,7 +12,11 @@ impl Stats {
     pub fn json(&self) -> Value {
         let mut sizes = Spread::default();
         self.kinds().for_each(|(_, _, kind)| sizes.merge(&kind.sizes));
-        let mut json = json!({
+        let time = self.period.map(|Period { from, until }| {
+            json!({ "first": from.to_string(), "last": until.to_string(), "seconds": seconds(until.since(from)) })
+        });
+        let types = self.kinds().map(|(protocol, name, kind)| self.kind_json(protocol, name, kind));
+        without_nulls(json!({
             "frames": self.frames,
             "bytes": self.bytes,
             "unread": self.unread,
@@ -21,29 +25,19 @@ impl Stats {
             "errors": self.errors,
             "findings": self.findings,
             "sizes": sizes.json(number),
-        });
-        if let (Some(first), Some(last)) = (self.first, self.last) {
-            json["time"] = json!({
-                "first": first.to_string(),
-                "last": last.to_string(),
-                "seconds": seconds(last.since(first)),
-            });
-        }
-        if let Some((frames, bytes)) = self.rate(self.frames, self.bytes.into()) {
-            json["rate"] = json!({ "frames": frames, "bytes": bytes });
-        }
-        json["types"] =
-            self.kinds().map(|(protocol, name, kind)| self.kind_json(protocol, name, kind)).collect();
-        json["queues"] = self.sorted_queues().into_iter().map(queue).collect();
-        json["reasons"] = self.reason_list().collect();
-        json["connections"] = self.connection_list().map(connection).collect();
-        json["pairs"] = self.pairing.summary().iter().map(pairs).collect();
-        json
+            "time": time,
+            "rate": self.rate(self.frames, self.bytes.into()).map(rate),
+            "types": types.collect::<Value>(),
+            "queues": self.sorted_queues().into_iter().map(queue).collect::<Value>(),
+            "reasons": self.reason_list().collect::<Value>(),
+            "connections": self.connection_list().map(connection).collect::<Value>(),
+            "pairs": self.pairing.summary().iter().map(pairs).collect::<Value>(),
+        }))
     }
 
     /// Returns frames and bytes per second, if there are two different times.
     pub(super) fn rate(&self, frames: u64, bytes: u128) -> Option<(f64, f64)> {
-        let nanos = self.last?.since(self.first?);
+        let nanos = self.period?.until.since(self.period?.from);
         let rate = |count: u128| count as f64 / (nanos as f64 / 1e9);
         (nanos > 0).then(|| (rate(frames.into()), rate(bytes)))
     }
@@ -88,7 +82,10 @@ impl Stats {
     }
 
     fn kind_json(&self, protocol: Protocol, name: Option<&str>, kind: &Kind) -> Value {
-        let mut json = json!({
+        let names = kind.names.sorted().into_iter();
+        let names: Vec<_> =
+            names.map(|(name, count)| json!({ "name": name.unwrap_or("other"), "count": count })).collect();
+        without_nulls(json!({
             "protocol": protocol.name(),
             "type": name.unwrap_or("other"),
             "frames": kind.sizes.count(),
@@ -98,18 +95,14 @@ impl Stats {
             "payload": extent(&kind.payloads),
             "errors": kind.errors,
             "findings": kind.findings,
-        });
-        if let Some((frames, bytes)) = self.rate(kind.sizes.count(), kind.sizes.sum()) {
-            json["rate"] = json!({ "frames": frames, "bytes": bytes });
-        }
-        let names = kind.names.sorted();
-        if !names.is_empty() {
-            let names = names.into_iter();
-            let names = names.map(|(name, count)| json!({ "name": name.unwrap_or("other"), "count": count }));
-            json["names"] = names.collect();
-        }
-        json
+            "rate": self.rate(kind.sizes.count(), kind.sizes.sum()).map(rate),
+            "names": (!names.is_empty()).then_some(names),
+        }))
     }
+}
+
+fn rate((frames, bytes): (f64, f64)) -> Value {
+    json!({ "frames": frames, "bytes": bytes })
 }
 
 /// Returns a number, as an integer if it is one.
@@ -117,15 +110,9 @@ fn number(value: f64) -> Value {
     if value.fract() == 0.0 && (0.0..9e15).contains(&value) { json!(value as u64) } else { json!(value) }
 }
 
-impl Extent {
-    /// Returns the mean, or 0 if there are no values.
-    pub(super) fn mean(&self) -> f64 {
-        if self.count == 0 { 0.0 } else { self.sum as f64 / self.count as f64 }
-    }
-}
-
 fn extent(extent: &Extent) -> Value {
-    let Extent { count, sum, min, max } = extent;
+    let Extent { count, sum, min, max } = *extent;
+    let sum = u64::try_from(sum).unwrap_or(u64::MAX);
     json!({ "count": count, "bytes": sum, "min": min, "mean": number(extent.mean()), "max": max })
 }
 
@@ -164,15 +151,12 @@ fn without_nulls(mut json: Value) -> Value {
 }
 
 fn pairs(summary: &Summary) -> Value {
-    let mut json = json!({
+    without_nulls(json!({
         "protocol": summary.protocol,
         "kind": summary.kind,
         "pairs": summary.pairs,
         "unanswered": summary.unanswered,
         "unasked": summary.unasked,
-    });
-    if summary.latency.count() > 0 {
-        json["latency"] = summary.latency.json(|nanos| json!(nanos / 1e9));
-    }
-    json
+        "latency": (summary.latency.count() > 0).then(|| summary.latency.json(|nanos| json!(nanos / 1e9))),
+    }))
 }

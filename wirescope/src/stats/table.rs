@@ -1,7 +1,7 @@
 //! Statistics as tables for people.
 
-use super::queue::{Extent, Row};
-use super::{Stats, UNREADABLE};
+use super::queue::Row;
+use super::{Extent, Period, Stats, UNREADABLE};
 use crate::pairing::Summary;
 use crate::text::plain::count;
 use crate::time::span;
@@ -75,8 +75,8 @@ impl Stats {
         if *unread > 0 {
             writeln!(f, "{unread} bytes in no frame")?;
         }
-        if let (Some(first), Some(last)) = (self.first, self.last) {
-            write!(f, "{first} to {last}")?;
+        if let Some(Period { from, until }) = self.period {
+            write!(f, "{from} to {until}")?;
             if let Some((frames, bytes)) = self.rate(*frames, u128::from(*bytes)) {
                 write!(f, "; {} frames, {} bytes a second", decimal(frames), decimal(bytes))?;
             }

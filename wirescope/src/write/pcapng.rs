@@ -5,7 +5,7 @@ use crate::input::capture::{RAW_IP, Segment};
 use crate::input::stream::Part;
 use crate::model::{Origin, Protocol};
 use crate::time::Time;
-use std::collections::HashMap;
+use std::collections::hash_map::{Entry, HashMap};
 use std::io::{self, Write};
 use std::net::{IpAddr, SocketAddr};
 
@@ -21,7 +21,7 @@ const MOST_OPENED: u64 = 1024;
 
 /// Writes packets to a file.
 pub(crate) struct CaptureWriter<W> {
-    pub(super) out: W,
+    pub(crate) out: W,
 }
 
 impl<W: Write> CaptureWriter<W> {
@@ -63,12 +63,6 @@ impl<W: Write> CaptureWriter<W> {
             // This block has only one length. The header of IP still shows that bytes are missing.
             None => block(&mut self.out, 3, &[&captured[..], &packet].concat()),
         }
-    }
-
-    /// Writes all buffered output.
-    #[cfg(feature = "cli")]
-    pub(crate) fn flush(&mut self) -> io::Result<()> {
-        self.out.flush()
     }
 }
 
@@ -124,46 +118,33 @@ fn packet(segment: &Segment<'_>) -> Vec<u8> {
 /// A TCP connection that is built from the bytes it carries.
 #[derive(Debug)]
 pub(crate) struct Conversation {
-    client: SocketAddr,
-    server: SocketAddr,
+    /// Client and server.
+    pub(crate) ends: [SocketAddr; 2],
     /// The next sequence numbers of client and server.
     next: [u32; 2],
 }
 
-/// Receives segments.
-pub(crate) type Send<'s> = &'s mut dyn FnMut(&Segment<'_>);
-
 impl Conversation {
-    /// Opens a connection. Only its `first` sequence number tells it from an earlier one between the same addresses.
-    pub(crate) fn open(client: SocketAddr, server: SocketAddr, first: u32, send: Send<'_>) -> Self {
-        let mut this = Self { client, server, next: [first; 2] };
-        send(&Segment { syn: true, ack: None, ..this.segment(Direction::ClientToServer, &[]) });
-        this.next[0] = first.wrapping_add(1);
-        send(&Segment { syn: true, ..this.segment(Direction::ServerToClient, &[]) });
-        this.next[1] = first.wrapping_add(1);
-        send(&this.segment(Direction::ClientToServer, &[]));
-        this
+    /// Opens a connection, and returns its handshake. Only its `first` sequence number tells it from an earlier one between
+    /// the same addresses.
+    pub(crate) fn open(ends: [SocketAddr; 2], first: u32) -> (Self, [Segment<'static>; 3]) {
+        let mut this = Self { ends, next: [first; 2] };
+        let [syn, answer] = Direction::ALL.map(|direction| Segment { syn: true, ..this.flag(direction) });
+        let last = this.send(Direction::ClientToServer, &[], 0);
+        (this, [Segment { ack: None, ..syn }, answer, last])
     }
 
-    /// Sends bytes.
-    pub(crate) fn data(&mut self, direction: Direction, bytes: &[u8], send: Send<'_>) {
-        self.send(direction, bytes, 0, send);
+    /// Returns the next segment of a side, with these bytes, and `cut` more that were not captured.
+    pub(crate) fn send<'a>(&mut self, direction: Direction, payload: &'a [u8], cut: usize) -> Segment<'a> {
+        let [from, to] = [direction as usize, direction.other() as usize];
+        let seq = self.next[from];
+        self.next[from] = seq.wrapping_add((payload.len() + cut) as u32);
+        Segment { seq, ack: Some(self.next[to]), payload, cut, ..empty(self.ends[from], self.ends[to]) }
     }
 
-    /// Sends bytes, and `cut` more that were not captured.
-    fn send(&mut self, direction: Direction, bytes: &[u8], cut: usize, send: Send<'_>) {
-        send(&Segment { cut, ..self.segment(direction, bytes) });
-        let next = &mut self.next[usize::from(direction == Direction::ServerToClient)];
-        *next = next.wrapping_add((bytes.len() + cut) as u32);
-    }
-
-    fn segment<'a>(&self, direction: Direction, payload: &'a [u8]) -> Segment<'a> {
-        let [client, server] = self.next;
-        let (from, to, seq, ack) = match direction {
-            Direction::ClientToServer => (self.client, self.server, client, server),
-            Direction::ServerToClient => (self.server, self.client, server, client),
-        };
-        Segment { seq, ack: Some(ack), payload, ..empty(from, to) }
+    /// Returns a segment for a SYN or a FIN, which takes one sequence number.
+    pub(crate) fn flag(&mut self, direction: Direction) -> Segment<'static> {
+        Segment { cut: 0, ..self.send(direction, &[], 1) }
     }
 }
 
@@ -171,32 +152,6 @@ impl Conversation {
 pub(super) const fn empty(from: SocketAddr, to: SocketAddr) -> Segment<'static> {
     let (syn, fin, rst) = (false, false, false);
     Segment { from, to, seq: 0, ack: None, syn, fin, rst, header: &[], payload: &[], cut: 0 }
-}
-
-/// The steps that only the proxy records.
-#[cfg(feature = "cli")]
-impl Conversation {
-    /// Returns the addresses of client and server.
-    pub(crate) const fn ends(&self) -> [SocketAddr; 2] {
-        [self.client, self.server]
-    }
-
-    /// Sends a segment without data.
-    pub(crate) fn acknowledge(&self, send: Send<'_>) {
-        send(&self.segment(Direction::ClientToServer, &[]));
-    }
-
-    /// Finishes a side.
-    pub(crate) fn close(&mut self, direction: Direction, send: Send<'_>) {
-        send(&Segment { fin: true, ..self.segment(direction, &[]) });
-        let side = usize::from(direction == Direction::ServerToClient);
-        self.next[side] = self.next[side].wrapping_add(1);
-    }
-
-    /// Resets the connection.
-    pub(crate) fn reset(&self, direction: Direction, send: Send<'_>) {
-        send(&Segment { rst: true, ..self.segment(direction, &[]) });
-    }
 }
 
 /// Connections whose addresses are unknown, as those of lines and dumps are. They keep their numbers.
@@ -225,40 +180,34 @@ impl MadeUp {
     ) -> io::Result<()> {
         let number = conn.unwrap_or(0);
         let direction = dir.unwrap_or(Direction::ClientToServer);
-        let mut result = Ok(());
-        let mut send = |segment: &Segment<'_>| {
-            if result.is_ok() {
-                result = writer.segment(segment, time);
-            }
-        };
         let is_near = number.checked_sub(self.opened).is_some_and(|gap| gap < MOST_OPENED);
         for number in if is_near { self.opened } else { number }..=number {
             let index = self.connections.len() as u64;
-            self.connections.entry(number).or_insert_with(|| {
+            if let Entry::Vacant(entry) = self.connections.entry(number) {
                 let Start { protocol, has_syn } = start_of(number);
-                let (client, server) = addresses(index, protocol);
-                Conversation::open(client, server, 0, &mut |segment| {
-                    let syn = segment.syn && has_syn[usize::from(segment.from == server)];
-                    send(&Segment { syn, ..*segment });
-                })
-            });
+                let (connection, mut handshake) = Conversation::open(addresses(index, protocol), 0);
+                entry.insert(connection);
+                [handshake[0].syn, handshake[1].syn] = has_syn;
+                handshake.iter().try_for_each(|segment| writer.segment(segment, time))?;
+            }
         }
         self.opened = self.opened.max(number.saturating_add(1));
         match (self.connections.get_mut(&number), part) {
-            (Some(connection), Part::Bytes(bytes @ [_, ..])) => connection.data(direction, bytes, &mut send),
-            (Some(connection), Part::Gap(len)) => {
-                connection.send(direction, &[], len.min(LONGEST_GAP) as usize, &mut send);
-                // Without an acknowledgement, a reader would wait for these bytes, and the next gaps would add up.
-                connection.send(direction.other(), &[], 0, &mut send);
+            (Some(open), Part::Bytes(bytes @ [_, ..])) => {
+                writer.segment(&open.send(direction, bytes, 0), time)
             }
-            _ => {}
+            (Some(open), Part::Gap(len)) => {
+                writer.segment(&open.send(direction, &[], len.min(LONGEST_GAP) as usize), time)?;
+                // Without an acknowledgement, a reader would wait for these bytes, and the next gaps would add up.
+                writer.segment(&open.send(direction.other(), &[], 0), time)
+            }
+            _ => Ok(()),
         }
-        result
     }
 }
 
 /// Returns the addresses of a connection. Each connection has a different client address. Wireshark chooses its dissector by the port.
-fn addresses(number: u64, protocol: Protocol) -> (SocketAddr, SocketAddr) {
+fn addresses(number: u64, protocol: Protocol) -> [SocketAddr; 2] {
     let [.., a, b, c] = number.to_be_bytes();
-    (SocketAddr::from(([10, a, b, c], 49_152)), SocketAddr::from(([192, 0, 2, 1], protocol.port())))
+    [SocketAddr::from(([10, a, b, c], 49_152)), SocketAddr::from(([192, 0, 2, 1], protocol.port()))]
 }
