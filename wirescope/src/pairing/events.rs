@@ -131,7 +131,7 @@ fn bmq_item<'e>(kind: &str, item: &Item, status: Option<&str>) -> impl Iterator<
         match kind {
             // Without a GUID or a correlation id, the ACK has nothing to repeat.
             "PUT" if item.wants_ack && (id != 0 || !guid.is_unset()) => Some(Event::ask(put, "PUT")),
-            // A failure is told of although no ACK was asked for.
+            // The broker reports a failure even if no ACK was requested.
             "ACK" => Some(Event { must_be_asked: status == Some("SUCCESS"), ..Event::answer(put, "PUT") }),
             "PUSH" => Some(Event::ask(Id::Push(queue, guid), "PUSH")),
             "CONFIRM" | "REJECT" => Some(Event::answer(Id::Push(queue, guid), "PUSH")),

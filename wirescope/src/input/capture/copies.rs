@@ -5,7 +5,7 @@
 use super::packet::Segment;
 use super::seen::{MAX_JUMP, Seen};
 use super::tracker::Ends;
-use crate::input::Context;
+use crate::input::{Context, Event};
 use crate::model::{Doubled, Origin};
 use crate::time::Time;
 use crate::{Note, NoteKind};
@@ -26,37 +26,67 @@ const MAX_COPIES: usize = 3;
 
 const SECOND_NANOS: u64 = 1_000_000_000;
 
-/// The connections of all files, each as a whole: skipping only the part in one file would leave a gap.
+/// The connections of all files. Each is judged as a whole: skipping only the part in one file would leave a gap.
 #[derive(Clone, Default)]
 pub(super) struct Survey {
     all: Vec<Seen>,
     /// The positions of the connections with these ends. There are several if a client uses its port again.
     by_ends: HashMap<Ends, Vec<usize>>,
-    /// For each file, the time of its first segment, and the first of the rotated files that it continues.
-    files: Vec<(Option<Time>, usize)>,
+    /// For each file, the time of its first segment.
+    starts: Vec<Option<Time>>,
 }
 
 impl Survey {
-    /// Returns the connection whose numbers are nearest to those of a segment, up to a distance.
-    pub(super) fn find(&self, segment: &Segment<'_>, time: Option<Time>, max: i64) -> Option<usize> {
-        let alike = self.by_ends.get(&segment.ends())?.iter().rev().take(MAX_ALIKE);
-        let (distance, at) = alike.map(|at| (self.all[*at].distance(segment, time), *at)).min()?;
+    /// Returns the nearest connection with these ends, up to a distance. Of equally near ones, it is the latest.
+    fn find(&self, ends: Ends, max: i64, distance: &dyn Fn(&Seen) -> i64) -> Option<usize> {
+        let alike = self.by_ends.get(&ends)?.iter().rev().take(MAX_ALIKE);
+        let (distance, at) = alike.map(|at| (distance(&self.all[*at]), *at)).min_by_key(|found| found.0)?;
         (distance <= max).then_some(at)
     }
 
+    pub(super) fn has(&self, segment: &Segment<'_>) -> bool {
+        !self.all.is_empty() && self.find(segment.ends(), 0, &|seen| seen.distance(segment)).is_some()
+    }
+
+    /// Files come in any order, so each has its own part of a connection while there is room.
     pub(super) fn add(&mut self, file: usize, segment: &Segment<'_>, time: Option<Time>) {
-        let at = self.find(segment, time, MAX_JUMP).unwrap_or(self.all.len());
-        if at == self.all.len() && at < MAX_SURVEYED {
+        let is_full = self.all.len() >= MAX_SURVEYED;
+        let distance =
+            |seen: &Seen| if seen.file == file || is_full { seen.distance(segment) } else { i64::MAX };
+        let at = self.find(segment.ends(), MAX_JUMP, &distance).unwrap_or(self.all.len());
+        if at == self.all.len() && !is_full {
             self.push(Seen::new(segment.ends(), file, time));
         }
-        self.files.extend((self.files.len()..=file).map(|file| (None, file)));
-        self.files[file].0 = self.files[file].0.or(time);
+        self.starts.resize(self.starts.len().max(file + 1), None);
+        self.starts[file] = self.starts[file].or(time);
         if let Some(seen) = self.all.get_mut(at) {
-            if seen.file != file && self.files[file].0 >= Some(seen.times.until) {
-                self.files[file].1 = self.files[seen.file].1;
-            }
             seen.add(file, segment, time);
         }
+    }
+
+    /// Joins the parts in the order of their times, because only that tells the connections of one port apart. Also returns,
+    /// for each file, the first of the rotated files that it continues.
+    fn joined(mut self) -> (Vec<Seen>, Vec<usize>) {
+        let mut firsts: Vec<_> = (0..self.starts.len()).collect();
+        // The parts move to the front of the same list, because a second one would double the memory.
+        self.all.sort_unstable_by_key(|part| (part.times.from, part.file));
+        self.by_ends.values_mut().for_each(Vec::clear);
+        let mut count = 0;
+        for next in 0..self.all.len() {
+            let part = self.all[next].clone();
+            if let Some(at) = self.find(part.ends, MAX_JUMP, &|seen| seen.distance_of_part(&part)) {
+                if self.starts[part.file] >= Some(self.all[at].times.until) {
+                    firsts[part.file] = firsts[self.all[at].file];
+                }
+                self.all[at].join(part);
+            } else {
+                self.by_ends.entry(part.ends).or_default().push(count);
+                self.all.swap(count, next);
+                count += 1;
+            }
+        }
+        self.all.truncate(count);
+        (self.all, firsts)
     }
 
     fn push(&mut self, seen: Seen) {
@@ -66,28 +96,29 @@ impl Survey {
 
     /// Returns the copies that a copy in another file contains, and their number.
     pub(super) fn contained(self) -> (Self, u64) {
+        let (all, firsts) = self.joined();
         // The end and the size of each capture, by its first file.
-        let mut captures = vec![(Time(0), 0); self.files.len()];
-        for seen in &self.all {
-            let (until, size) = &mut captures[self.files[seen.file].1];
+        let mut captures = vec![(Time(0), 0); firsts.len()];
+        for seen in &all {
+            let (until, size) = &mut captures[firsts[seen.file]];
             *until = seen.times.until.max(*until);
             *size += seen.size();
         }
         // Of equal copies, one with a much longer silence after it shows more: that a consumer hangs. Otherwise the
         // largest capture counts, so that as many connections as possible have the same clock and the same addresses.
         let rank = |seen: &Seen| {
-            let capture = self.files[seen.file].1;
+            let capture = firsts[seen.file];
             let (until, size) = captures[capture];
             ((until.since(seen.last_bytes) / SECOND_NANOS).checked_ilog2(), size, capture, seen.file)
         };
-        let mut is_contained = vec![false; self.all.len()];
-        for (first, second) in pairs(&self.all) {
-            let (one, other) = (&self.all[first], &self.all[second]);
+        let mut is_contained = vec![false; all.len()];
+        for (first, second) in pairs(&all).0 {
+            let (one, other) = (&all[first], &all[second]);
             let is_better = one.file != other.file && (rank(one) > rank(other) || !other.contains(one));
             is_contained[second] |= is_better && one.contains(other);
         }
         let mut contained = Self::default();
-        for (seen, _) in self.all.into_iter().zip(is_contained).filter(|(_, is_contained)| *is_contained) {
+        for (seen, _) in all.into_iter().zip(is_contained).filter(|(_, is_contained)| *is_contained) {
             contained.push(seen);
         }
         let count = contained.all.len() as u64;
@@ -132,7 +163,15 @@ impl Copies {
     pub(super) fn report(&mut self, cx: &mut Context<'_>) {
         let ended = std::mem::take(&mut self.ended);
         let numbers = std::mem::take(&mut self.numbers);
-        for (first, second) in pairs(&ended) {
+        let (pairs, replay) = pairs(&ended);
+        if let Some([earlier, later]) = replay.map(|both| both.map(|at| numbers[at].0)) {
+            let text = format!(
+                "counts as a replay of connection {earlier}, because they are over ten minutes apart; if the clocks of \
+                 the captures differ, frames and messages count twice, and `editcap -t` corrects a clock"
+            );
+            cx.note(Note::new(NoteKind::Order, text).of(Origin { conn: Some(later), ..Origin::default() }));
+        }
+        for (first, second) in pairs {
             let (own, other) = (&ended[first], &ended[second]);
             let ((conn, is_copy), (copy, has_original)) = (numbers[first], numbers[second]);
             if conn > copy && !is_copy && !has_original {
@@ -145,27 +184,34 @@ impl Copies {
                 own.file == other.file && other.times.until.since(own.times.until) < SECOND_NANOS;
             let lack = own.lack(other).filter(|lack| lack.direction || !is_alongside || !has_original);
             let is_contained = other.contains(own) && !own.contains(other);
-            cx.doubled(Doubled { conn, copy, lacking: lack.map_or(0, |lack| lack.bytes), is_contained });
+            let lacking = lack.map_or(0, |lack| lack.bytes);
+            cx.give(Event::Doubled(Doubled { conn, copy, lacking, is_contained }));
         }
     }
 }
 
 /// Returns the positions of the connections that are one, with different addresses. Each pair comes in both orders.
-fn pairs(all: &[Seen]) -> Vec<(usize, usize)> {
+/// Also returns a replay in another file, which a wrong clock would explain as well.
+fn pairs(all: &[Seen]) -> (Vec<(usize, usize)>, Option<[usize; 2]>) {
     let mut marks = Vec::new();
     for (at, seen) in all.iter().enumerate() {
         marks.extend(seen.marks().into_iter().flatten().map(|mark| (mark as usize, at)));
     }
     marks.sort_unstable();
-    let mut pairs = Vec::new();
+    let (mut pairs, mut replay) = (Vec::new(), None);
     for alike in marks.chunk_by(|one, other| one.0 == other.0).filter(|alike| alike.len() <= MAX_ALIKE) {
         for (count, &(_, at)) in alike.iter().enumerate() {
-            let is_copy = |other: &Seen| other.ends != all[at].ends && other.lack(&all[at]).is_some();
-            let copies = alike[..count].iter().filter(|(_, other)| is_copy(&all[*other]));
+            let copies = alike[..count].iter().filter(|&&(_, other)| {
+                let lack = (all[other].ends != all[at].ends).then(|| all[other].compare(&all[at])).flatten();
+                if lack.as_ref().is_some_and(|lack| lack.is_replay) && all[other].file != all[at].file {
+                    replay.get_or_insert([other, at]);
+                }
+                lack.is_some_and(|lack| !lack.is_replay)
+            });
             pairs.extend(copies.take(MAX_COPIES).flat_map(|&(_, other)| [(other, at), (at, other)]));
         }
     }
     pairs.sort_unstable();
     pairs.dedup();
-    pairs
+    (pairs, replay)
 }

@@ -1,5 +1,6 @@
 //! Reads the packets of pcap and pcapng files.
 
+use super::link::ETHERNET;
 use crate::Format;
 use crate::time::Time;
 use pcap_parser::nom;
@@ -129,9 +130,6 @@ fn record<'a>(header: &PcapHeader, bytes: &'a [u8]) -> Step<'a> {
 /// A packet of an undeclared interface. It is counted as unreadable.
 const UNDECLARED: Packet<'_> = Packet { time: None, link: ETHERNET, data: &[], is_cut: false };
 
-/// The link type of Ethernet.
-const ETHERNET: i32 = 1;
-
 /// Returns the word at `at`.
 fn word(bytes: &[u8], at: usize, big_endian: bool) -> Option<u32> {
     let bytes = bytes.get(at..)?.first_chunk()?;
@@ -149,39 +147,16 @@ pub(super) struct PcapNg {
 struct Interface {
     link: i32,
     snaplen: u32,
-    /// Time units per second, and an offset in seconds.
-    resolution: Resolution,
+    /// The unit of time is 10 to the power of -n seconds, or with the highest bit 2 to that power.
+    resolution: u8,
+    /// The seconds that are added to each time.
     offset: i64,
-}
-
-#[derive(Clone, Copy)]
-enum Resolution {
-    /// Units of 10 to the power of -n seconds.
-    Decimal(u32),
-    /// Units of 2 to the power of -n seconds.
-    Binary(u32),
-}
-
-impl Resolution {
-    /// Converts ticks to nanoseconds. Returns `None` on overflow.
-    fn nanos(self, ticks: u64) -> Option<u64> {
-        match self {
-            Self::Decimal(power @ 0..=9) => ticks.checked_mul(10_u64.pow(9 - power)),
-            // If the divisor overflows, the time is less than a nanosecond.
-            Self::Decimal(power) => Some(10_u64.checked_pow(power - 9).map_or(0, |units| ticks / units)),
-            Self::Binary(power) => u64::try_from((u128::from(ticks) * 1_000_000_000) >> power.min(127)).ok(),
-        }
-    }
 }
 
 impl Interface {
     fn new(block: &InterfaceDescriptionBlock<'_>, big_endian: bool) -> Self {
         let value = |code: OptionCode| block.options.iter().find(|o| o.code == code).map(|o| &*o.value);
-        let resolution = match value(OptionCode::IfTsresol).and_then(|value| value.first()) {
-            Some(binary @ 0x80..) => Resolution::Binary(u32::from(binary & 0x7F)),
-            Some(decimal) => Resolution::Decimal(u32::from(*decimal)),
-            None => Resolution::Decimal(6),
-        };
+        let resolution = value(OptionCode::IfTsresol).and_then(|value| value.first().copied()).unwrap_or(6);
         let offset = value(OptionCode::IfTsoffset).and_then(|value| value.first_chunk());
         let offset = offset.map_or(0, |bytes| {
             if big_endian { i64::from_be_bytes(*bytes) } else { i64::from_le_bytes(*bytes) }
@@ -192,7 +167,13 @@ impl Interface {
     /// Converts ticks to a time. Returns `None` for times outside 1970 to 2554.
     fn time(&self, ticks: u64) -> Option<Time> {
         let offset = self.offset.checked_mul(1_000_000_000)?;
-        self.resolution.nanos(ticks)?.checked_add_signed(offset).map(Time)
+        let nanos = match u32::from(self.resolution) {
+            power @ 0..=9 => ticks.checked_mul(10_u64.pow(9 - power))?,
+            // If the divisor overflows, the time is less than a nanosecond.
+            power @ 10..0x80 => 10_u64.checked_pow(power - 9).map_or(0, |units| ticks / units),
+            power => u64::try_from((u128::from(ticks) * 1_000_000_000) >> (power & 0x7F)).ok()?,
+        };
+        nanos.checked_add_signed(offset).map(Time)
     }
 }
 
@@ -248,16 +229,9 @@ impl PcapNg {
                 Step::Skip(length as u64)
             }
             Ok((_, Block::EnhancedPacket(packet))) => {
-                let Some(interface) = self.interfaces.get(packet.if_id as usize) else {
-                    return Step::Packet(length, UNDECLARED);
-                };
                 let ticks = u64::from(packet.ts_high) << 32 | u64::from(packet.ts_low);
                 let data = packet.data.get(..packet.caplen as usize).unwrap_or(packet.data);
-                let is_cut = packet.origlen > packet.caplen;
-                Step::Packet(
-                    length,
-                    Packet { time: interface.time(ticks), link: interface.link, data, is_cut },
-                )
+                Step::Packet(length, self.packet(packet.if_id, ticks, data, packet.origlen > packet.caplen))
             }
             Ok((_, Block::SimplePacket(packet))) => {
                 let Some(interface) = self.interfaces.first() else {
@@ -294,7 +268,11 @@ impl PcapNg {
         // Unlike in an enhanced block, the interface has 16 bits. A count of dropped packets follows it.
         let id = [header[0], header[1]];
         let id = if self.big_endian { u16::from_be_bytes(id) } else { u16::from_le_bytes(id) };
-        let Some(interface) = self.interfaces.get(usize::from(id)) else { return Some(UNDECLARED) };
-        Some(Packet { time: interface.time(ticks), link: interface.link, data, is_cut })
+        Some(self.packet(id.into(), ticks, data, is_cut))
+    }
+
+    fn packet<'a>(&self, interface: u32, ticks: u64, data: &'a [u8], is_cut: bool) -> Packet<'a> {
+        let Some(interface) = self.interfaces.get(interface as usize) else { return UNDECLARED };
+        Packet { time: interface.time(ticks), link: interface.link, data, is_cut }
     }
 }

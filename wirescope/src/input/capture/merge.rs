@@ -14,6 +14,7 @@ use std::cmp::Reverse;
 use std::collections::{BinaryHeap, HashMap};
 
 /// Several captures. Only one at a time needs more bytes.
+#[derive(Default)]
 pub(crate) struct Merge {
     ahead: Ahead,
     tracker: Tracker,
@@ -39,13 +40,7 @@ impl Merge {
     pub(crate) fn new(starts: &[Time]) -> Self {
         let files = starts.iter().map(|_| File::Unread(Vec::new())).collect();
         let due = starts.iter().enumerate().map(|(file, start)| Reverse((*start, file))).collect();
-        Self {
-            ahead: Ahead::default(),
-            tracker: Tracker::default(),
-            files,
-            due,
-            survey: Some(Default::default()),
-        }
+        Self { files, due, survey: Some(Default::default()), ..Self::default() }
     }
 
     /// Returns a merge for another pass over the same files, which skips the same copies of connections.
@@ -89,7 +84,7 @@ impl Merge {
     /// Reads the next bytes of the wanted file. No bytes mean that it has ended.
     pub(crate) fn feed(&mut self, chunk: &[u8], cx: &mut Context<'_>) {
         let Some(index) = self.wanted() else { return };
-        cx.file(index);
+        cx.give(Event::File(index));
         if let Some((survey, _)) = self.survey.take() {
             self.skip_copies(survey, cx);
         }
@@ -101,7 +96,7 @@ impl Merge {
             let until = self.due.peek().map_or(Time(u64::MAX), |Reverse((time, _))| *time);
             let mut next = None;
             if let File::Open(source) = &mut self.files[index] {
-                cx.file(index);
+                cx.give(Event::File(index));
                 next = source.read(until, &mut |packet, _| self.ahead.push(index, packet), cx);
             }
             self.due.push(Reverse((next.unwrap_or(time), index)));

@@ -1,10 +1,8 @@
-//! Tells connections apart that have the same addresses and ports at the same time, in different VLANs or virtual networks.
+//! Tells connections apart that have the same addresses and ports at the same time, in different VLANs, or networks of VXLAN
+//! or Geneve.
 //!
 //! The network alone cannot decide: a router passes the same packet through two VLANs, and each direction can have its
-//! own. So the sequence numbers decide first.
-//!
-//! Connections with the same addresses and ports in different VLANs, or networks of VXLAN or Geneve, are told apart by
-//! their sequence numbers. Packets that pass through two networks count once.
+//! own. So the sequence numbers decide first, and packets that pass through two networks count once.
 
 use super::link::Network;
 use super::packet::Segment;
@@ -40,7 +38,7 @@ impl Networks {
         self.alike = self.alike.max(1);
         let fits = |key: Ends| {
             let (seen, first) = open(&key)?;
-            let fit = (seen.distance(segment, None) <= NEAR_BYTES, first == network);
+            let fit = (seen.distance(segment) <= NEAR_BYTES, first == network);
             (fit != (false, false)).then_some((fit, key))
         };
         if let Some((_, key)) = (0..self.alike).filter_map(|place| fits(nth(ends, place))).max() {

@@ -47,6 +47,8 @@ pub(super) struct Lack {
     pub(super) bytes: u64,
     start: bool,
     pub(super) direction: bool,
+    /// True if the two are too far apart in time to be copies.
+    pub(super) is_replay: bool,
 }
 
 impl Seen {
@@ -60,12 +62,12 @@ impl Seen {
         usize::from(segment.from != self.ends.0 && segment.to != self.ends.1)
     }
 
-    /// Returns how far the numbers of a segment are from those seen so far. A SYN must be the start, or be older.
-    pub(super) fn distance(&self, segment: &Segment<'_>, time: Option<Time>) -> i64 {
+    /// Returns how far the numbers of a segment are from those seen so far. A SYN must be the start.
+    pub(super) fn distance(&self, segment: &Segment<'_>) -> i64 {
         let sender = self.sender(segment);
-        let is_older = time.is_some_and(|time| time < self.times.from);
         let seq = match &self.sides[sender] {
-            Some(sent) if segment.syn && !sent.starts_at(segment.seq) && (sent.has_syn || !is_older) => LAP,
+            Some(sent) if segment.syn && !sent.starts_at(segment.seq) => LAP,
+            None if segment.syn && self.is_reset => LAP,
             // A reset with an acknowledgement can have the number 0.
             Some(sent) if !segment.rst || segment.ack.is_none() => sent.distance(segment.seq),
             _ => 0,
@@ -89,6 +91,33 @@ impl Seen {
         Sent::add(&mut self.sides[sender], segment.seq, len, segment.cut, segment.syn);
         if let Some(ack) = segment.ack {
             Sent::add(&mut self.sides[1 - sender], ack, 0, 0, false);
+        }
+    }
+
+    /// Like [`distance`](Self::distance), for the start of what another file has.
+    pub(super) fn distance_of_part(&self, part: &Self) -> i64 {
+        let sides = self.sides.iter().zip(&part.sides).filter_map(|(own, part)| {
+            let (own, Sent { span, has_syn, .. }) = own.as_ref().zip(part.as_ref())?;
+            let first = span.start as u32;
+            Some(if *has_syn && !own.starts_at(first) { LAP } else { own.distance(first) })
+        });
+        // A lone reset is near to everything, but nothing follows it.
+        sides.max().unwrap_or(if part.sides.iter().any(Option::is_some) && self.is_reset { LAP } else { 0 })
+    }
+
+    /// Adds a part that does not begin earlier.
+    pub(super) fn join(&mut self, part: Self) {
+        if part.times.until >= self.times.until {
+            (self.file, self.times.until) = (part.file, part.times.until);
+        }
+        self.last_bytes = self.last_bytes.max(part.last_bytes);
+        self.is_reset |= part.is_reset;
+        for (own, part) in self.sides.iter_mut().zip(part.sides) {
+            match (own.as_mut(), part) {
+                (Some(own), Some(part)) => own.join(&part),
+                (None, part) => *own = part,
+                (_, None) => {}
+            }
         }
     }
 
@@ -118,6 +147,11 @@ impl Seen {
 
     /// Returns what this connection lacks of another one, or `None` if that is no copy of it.
     pub(super) fn lack(&self, other: &Self) -> Option<Lack> {
+        self.compare(other).filter(|lack| !lack.is_replay)
+    }
+
+    /// Like [`lack`](Self::lack), but also for a replay.
+    pub(super) fn compare(&self, other: &Self) -> Option<Lack> {
         let [lower, higher] = [self.sides[0].as_ref()?, self.sides[1].as_ref()?];
         let [one, another] = [other.sides[0].as_ref()?, other.sides[1].as_ref()?];
         let align = |one, another| Some([(lower, lower.align(one)?), (higher, higher.align(another)?)]);
@@ -132,7 +166,8 @@ impl Seen {
             || self.shares_port(other)
             || other.shares_port(self);
         let reset = u64::from(other.is_reset && !self.is_reset);
-        (is_alike && pause <= MAX_SKEW_NANOS).then(|| Lack {
+        is_alike.then(|| Lack {
+            is_replay: pause > MAX_SKEW_NANOS,
             bytes: both.iter().map(|(own, copy)| own.lacking(copy)).fold(reset, u64::max),
             start: both.iter().any(|(own, copy)| copy.span.start < own.span.start),
             direction: both.iter().any(|(own, copy)| own.captured.is_empty() && !copy.captured.is_empty()),
@@ -150,19 +185,31 @@ impl Sent {
         if (start - sent.span.end).abs() > MAX_JUMP || sent.has_syn && start < sent.span.start {
             return;
         }
-        let mut new = start..start + len as i64;
+        let end = start + len as i64;
         sent.has_syn |= has_syn;
-        sent.span = sent.span.start.min(start)..sent.span.end.max(new.end + cut as i64);
-        if let Some(last) = sent.captured.last_mut().filter(|last| last.end == start) {
+        sent.span = sent.span.start.min(start)..sent.span.end.max(end + cut as i64);
+        sent.capture(start..end);
+    }
+
+    fn capture(&mut self, mut new: Range<i64>) {
+        if let Some(last) = self.captured.last_mut().filter(|last| last.end == new.start) {
             last.end = new.end;
-        } else if len > 0 && sent.captured.len() <= MAX_GAPS {
-            let first = sent.captured.partition_point(|known| known.end < new.start);
-            let end = sent.captured.partition_point(|known| known.start <= new.end);
-            for touched in sent.captured.drain(first..end) {
+        } else if !new.is_empty() && self.captured.len() <= MAX_GAPS {
+            let first = self.captured.partition_point(|known| known.end < new.start);
+            let end = self.captured.partition_point(|known| known.start <= new.end);
+            for touched in self.captured.drain(first..end) {
                 new = new.start.min(touched.start)..new.end.max(touched.end);
             }
-            sent.captured.insert(first, new);
+            self.captured.insert(first, new);
         }
+    }
+
+    /// Adds a part, in the last lap in which it can begin.
+    fn join(&mut self, part: &Self) {
+        let shift = (self.span.end + MAX_JUMP - part.span.start).div_euclid(LAP) * LAP;
+        self.has_syn |= part.has_syn;
+        self.span = self.span.start.min(part.span.start + shift)..self.span.end.max(part.span.end + shift);
+        part.captured.iter().for_each(|range| self.capture(range.start + shift..range.end + shift));
     }
 
     fn distance(&self, number: u32) -> i64 {

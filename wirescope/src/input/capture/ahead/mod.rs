@@ -10,7 +10,7 @@ mod position;
 use super::file::Packet;
 use super::packet::{self, Content};
 use super::tracker::{Ends, Tracker};
-use crate::input::Context;
+use crate::input::{Context, Event};
 use crate::time::{Time, span};
 use crate::{Note, NoteKind};
 use overlap::Overlap;
@@ -95,7 +95,7 @@ impl Ahead {
         let Waiting { file, time, link, data, is_cut, .. } =
             self.packets.get_mut(packet.wrapping_sub(self.first) as usize)?.take()?;
         self.cost -= data.len();
-        cx.file(file);
+        cx.give(Event::File(file));
         tracker.packet(file, &Packet { time, link, data: &data, is_cut }, cx);
         time
     }
