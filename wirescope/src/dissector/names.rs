@@ -13,7 +13,7 @@ pub(super) fn write(script: &mut String) {
     script.push_str("local bmq_names = {\n");
     macro_rules! enums {
         ($($name:ident)*) => {$(
-            let values: Vec<_> = $name::ALL.iter().map(|value| (value.name().unwrap_or_default(), value.0.into())).collect();
+            let values: Vec<_> = $name::ALL.iter().map(|value| (value.name().unwrap_or_default(), value.0)).collect();
             script.push_str(&format!("    {} = {},\n", stringify!($name), by_number(&values)));
         )*};
     }
@@ -31,7 +31,7 @@ pub(super) fn write(script: &mut String) {
 }
 
 /// Returns a table of names by number.
-pub(super) fn by_number(values: &[(&str, u64)]) -> String {
+pub(super) fn by_number(values: &[(&str, impl std::fmt::Display)]) -> String {
     let rows: Vec<String> =
         values.iter().map(|(name, number)| format!("[{number}] = {}", quoted(name))).collect();
     format!("{{ {} }}", rows.join(", "))

@@ -1,5 +1,6 @@
 //! Writes BlazingMQ's schema as Lua tables.
 
+use super::names::by_number;
 use super::quoted;
 use bmq_codec::schema::{
     AuthenticationMessage, ClusterMessage, ControlMessage, ElectorMessage, Member, NegotiationMessage,
@@ -50,9 +51,7 @@ pub(super) fn write(script: &mut String) {
     MESSAGES.iter().for_each(|shape| found.look(shape));
     script.push_str("local bmq_schema_enums = {\n");
     for (name, values) in &found.enums {
-        let rows: Vec<String> =
-            values.iter().map(|(name, number)| format!("[{number}] = {}", quoted(name))).collect();
-        script.push_str(&format!("    {name} = {{ {} }},\n", rows.join(", ")));
+        script.push_str(&format!("    {name} = {},\n", by_number(values)));
     }
     script.push_str("}\nlocal bmq_schema = {\n");
     for (name, members) in &found.types {

@@ -30,11 +30,7 @@ fn written_out(value: &Value, left: &mut u64) -> Result<Value, FieldError> {
                 *left = left
                     .checked_sub(bytes)
                     .ok_or_else(|| FieldError::new("repeat", "repetitions expand to more than 64 MiB"))?;
-                if text.is_empty() {
-                    Value::String(String::new())
-                } else {
-                    text.repeat(times as usize).into()
-                }
+                text.repeat(times as usize).into()
             }
             _ => {
                 let each = |(name, value): (&String, &Value)| Ok((name.clone(), written_out(value, left)?));
