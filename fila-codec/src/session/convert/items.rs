@@ -50,9 +50,10 @@ impl Item for EnqueueItemResult {
 }
 
 impl Item for deployed::EnqueueItemResult<'_> {
-    /// The node of a cluster puts it in the place of the id.
+    /// The node of a cluster puts it in the place of the id. A real id is no reason.
     fn reason(&self) -> Option<&str> {
-        (!self.error_code.is_ok()).then(|| self.message_id.as_str())
+        let text = self.message_id.as_str();
+        (!self.error_code.is_ok()).then(|| if Uuid::try_parse(text).is_ok() { "" } else { text })
     }
 
     fn convert(self, out: &mut Vec<u8>) -> Result<(), EncodeError> {

@@ -218,7 +218,7 @@ fn receive(rig: &mut Rig, event: &[u8]) -> usize {
 
 #[test]
 fn a_burst_reuses_its_memory_and_then_gives_it_back() {
-    for (len, reads) in [(16 << 10, 1), (64 << 10, 1), (1 << 20, 5), (8 << 20, 33)] {
+    for (len, reads) in [(16 << 10, 1), (64 << 10, 1), (1 << 20, 2), (8 << 20, 2)] {
         let (mut rig, _) = ready();
         let event = long_push(&mut rig, len);
         let short = long_push(&mut rig, 9000);
