@@ -96,11 +96,11 @@ impl Survey {
 
     /// Returns the copies that a copy in another file contains, and their number.
     pub(super) fn contained(self) -> (Self, u64) {
+        // The end, the size and the start of each capture, by its first file. Unlike an index, a start depends on no order.
+        let mut captures: Vec<_> = self.starts.iter().map(|start| (Time(0), 0, *start)).collect();
         let (all, firsts) = self.joined();
-        // The end and the size of each capture, by its first file.
-        let mut captures = vec![(Time(0), 0); firsts.len()];
         for seen in &all {
-            let (until, size) = &mut captures[firsts[seen.file]];
+            let (until, size, _) = &mut captures[firsts[seen.file]];
             *until = seen.times.until.max(*until);
             *size += seen.size();
         }
@@ -108,8 +108,8 @@ impl Survey {
         // largest capture counts, so that as many connections as possible have the same clock and the same addresses.
         let rank = |seen: &Seen| {
             let capture = firsts[seen.file];
-            let (until, size) = captures[capture];
-            ((until.since(seen.last_bytes) / SECOND_NANOS).checked_ilog2(), size, capture, seen.file)
+            let (until, size, start) = captures[capture];
+            ((until.since(seen.last_bytes) / SECOND_NANOS).checked_ilog2(), size, start, capture, seen.file)
         };
         let mut is_contained = vec![false; all.len()];
         for (first, second) in pairs(&all).0 {
