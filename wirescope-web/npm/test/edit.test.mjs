@@ -3,6 +3,7 @@
 import assert from "node:assert/strict";
 import { readdirSync, readFileSync } from "node:fs";
 import { test } from "node:test";
+import { deflateSync } from "node:zlib";
 import { Capture, load, parse, stringify } from "broker-codecs";
 import { randomOf, streams } from "./fixtures.mjs";
 
@@ -137,4 +138,82 @@ test("an edit that would lose a member which the line does not show is refused",
   const capture = open(data("pcap/three-protocols.pcap"));
   assert.throws(() => capture.edit(58, ["message", "error", "code"], "D"), /bytes at offset \d+ that no member shows/);
   assert.ok(!capture.isEdited(58));
+});
+
+/** Returns a frame of each type and shape in some recordings, and messages with each kind of option and of properties. */
+function samples() {
+  const message = (type, more) => bmq.encode({ type, message: { messages: [{ queueId: 1, guid: "40".repeat(16), payload: "61", ...more }] } });
+  const chunk = { chunkType: "DATA", partitionId: 1, chunkSequenceNumber: 1, chunk: "61616161" };
+  const frames = new Map([
+    ["properties", message("PUT", { properties: PROPERTIES })],
+    ["packed", message("PUSH", { options: [{ type: "SUB_QUEUE_INFOS", rda: "unlimited" }], properties: PROPERTIES, schemaId: 0 })],
+    ["infos", message("PUSH", { options: [{ type: "SUB_QUEUE_INFOS", infos: [{ id: 1, rda: "unlimited" }] }] })],
+    ["ids", message("PUSH", { options: [{ type: "SUB_QUEUE_IDS_OLD", ids: [1] }, { type: "MSG_GROUP_ID", id: "abc" }] })],
+    ["recovery", bmq.encode({ type: "RECOVERY", message: { messages: [chunk] } })],
+  ]);
+  for (const capture of [open(data("cluster/cluster-fsm.pcap")), open(data("nat/broker.pcap"))]) {
+    for (const [index, { type, message }] of [...capture].entries()) {
+      const bytes = capture.saved(index);
+      if (!/CONTROL|ELECTOR|PUT|PUSH/.test(type) && message && !(frames.get(type)?.length <= bytes.length)) frames.set(type, bytes);
+    }
+  }
+  return frames;
+}
+
+const PROPERTIES = [{ name: "a", type: "BOOL", value: false }, { name: "b", type: "STRING", value: "text" }];
+const fieldsOf = (field) => [field, ...field.fields.flatMap(fieldsOf)];
+const DERIVED = new Set(["raw", "findings", "crc32c", "dialect"]);
+const shownOf = (line) => JSON.stringify(line, (name, value) => (DERIVED.has(name) ? undefined : typeof value === "bigint" ? `${value}` : value));
+
+test("no edit loses a bit that its line does not show", () => {
+  const refused = new Set();
+  for (const [name, frame] of samples()) {
+    const plain = open(frame);
+    if (plain.length !== 1) continue;
+    const line = plain.line(0);
+    const leaves = leavesOf(line.message, ["message"]);
+    // An edit of a queue id would keep the other bytes of a PUT or PUSH.
+    const [path, old] = ["payload", "chunk", "queueId", "sequenceNumber"].flatMap((name) => leaves.filter(([path]) => path.at(-1) === name))[0] ?? [];
+    if (path === undefined) continue;
+    const value = typeof old === "string" ? `${old}62626262` : 7777;
+    const padding = plain.explain(0).fields.flatMap(fieldsOf).filter(({ name }) => name === "padding" || name === "crc32c");
+    plain.edit(0, path, value);
+    for (let bit = 0; bit < 8 * Math.min(frame.length, 76); bit++) {
+      const at = bit >> 3;
+      if (padding.some(({ start, end }) => start <= at && at < end)) continue;
+      const capture = open(frame.map((byte, place) => (place === at ? byte ^ (0x80 >> bit % 8) : byte)), { protocol: line.protocol, showSecrets: true });
+      if (capture.length === 1 && shownOf(capture.line(0)) === shownOf(line)) {
+        assert.throws(() => capture.edit(0, path, value), /that no member shows/, `${name}, byte ${at}, bit ${bit % 8}`);
+        refused.add(name);
+      }
+      capture.free();
+    }
+  }
+  for (const name of ["properties", "packed", "infos", "ids", "recovery", "STORAGE", "CLUSTER_STATE", "ACK"]) assert.ok(refused.has(name), name);
+});
+
+test("an edit does not lose the unused bits of compressed properties", () => {
+  const message = { queueId: 1, guid: "40".repeat(16), schemaId: 0, properties: PROPERTIES, payload: "61".repeat(2000) };
+  const plain = Buffer.from(bmq.encode({ type: "PUSH", message: { messages: [message] } }));
+  const editWith = (unused) => {
+    const contents = Buffer.from(plain.subarray(40, -plain.at(-1)));
+    contents[4] = unused;
+    const deflated = deflateSync(contents);
+    const padding = 4 - (deflated.length % 4);
+    const event = Buffer.concat([plain.subarray(0, 40), deflated, Buffer.alloc(padding, padding)]);
+    event.writeUInt32BE(event.length, 0);
+    event.writeUInt16BE((event.length - 8) / 4, 10);
+    event[15] |= 0x20;
+    open(event).edit(0, [...MESSAGE, "payload"], "62");
+  };
+  editWith(0);
+  assert.throws(() => editWith(1), /that no member shows/);
+});
+
+test("an edit does not make a Fila frame malformed by a wrong guess of its layout", () => {
+  const capture = open(data("nat/broker.pcap"));
+  for (const code of [150, 244]) {
+    assert.deepEqual(capture.edit(58, ["message", "results", 0, "error_code"], code), []);
+    assert.equal(capture.line(58).message.results[0].error_code, code);
+  }
 });

@@ -148,6 +148,19 @@ describe("saving", () => {
     assert.ok(await page.isHidden("#save"));
   });
 
+  test("has the edit in a copy that starts late", async () => {
+    // The two recordings have the same link layer, so the packets of one can follow those of the other.
+    const input = Buffer.concat([data("nat/broker.pcap"), data("nat/late.pcap").subarray(24)]);
+    await openFrame("late.pcap", input);
+    await page.click("#frame-0");
+    await page.keyboard.press("End");
+    await choose(linesOf(input).findLastIndex(({ type }) => type === "Enqueue"));
+    await edit("/request_id", "7777");
+    await shows("#changes", /frame \d+, request_id \d+ → 7777/);
+    await shots("late-copy");
+    assert.equal(linesOf((await save()).bytes).filter((line) => line.request_id === 7777).length, 2);
+  });
+
   test("keeps the flags and the window of a segment", async () => {
     // The flags URG, ACK and PSH, and a window of 0, instead of those that `encode` writes.
     const [written, special] = ["5010ffff0000", "503800000000"];

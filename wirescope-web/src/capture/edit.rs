@@ -1,5 +1,6 @@
 //! Edits the frames of a capture.
 
+use super::copies::Stream;
 use super::{Capture, frames, mark};
 use crate::Failure;
 use serde_json::{Map, Value};
@@ -65,20 +66,21 @@ impl Capture {
     /// would still have the old value.
     #[must_use]
     pub fn copies(&self, index: usize) -> Vec<usize> {
-        let Self { frames, originals, .. } = self;
-        if originals.iter().next().is_none() || index >= frames.len() {
+        let frames = &self.frames;
+        let streams = if index < frames.len() { self.copies.of(self.stream(index)) } else { Vec::new() };
+        if streams.is_empty() {
             return vec![index];
         }
-        let place = |index: usize| {
-            let conn = frames.conns[index].saturating_sub(1) as usize;
-            (*originals.get(&conn).unwrap_or(&conn), frames.marks[index] & mark::SERVER_TO_CLIENT)
+        let is_copy = |other: usize| {
+            let shift = frames.offset(other).wrapping_sub(frames.offset(index)).cast_signed();
+            streams.contains(&(self.stream(other), shift)) && frames.bytes(other) == frames.bytes(index)
         };
-        let is_copy = |other: &usize| {
-            frames.offset(*other) == frames.offset(index)
-                && place(*other) == place(index)
-                && frames.bytes(*other) == frames.bytes(index)
-        };
-        (0..frames.len()).filter(is_copy).collect()
+        (0..frames.len()).filter(|other| *other == index || is_copy(*other)).collect()
+    }
+
+    pub(super) fn stream(&self, index: usize) -> Stream {
+        let is_reply = self.frames.marks[index] & mark::SERVER_TO_CLIENT != 0;
+        (self.frames.conns[index].saturating_sub(1).into(), is_reply.into())
     }
 
     /// Returns true if a frame has edits.

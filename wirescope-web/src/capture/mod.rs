@@ -1,6 +1,7 @@
 //! An index of the frames in a capture. It stores the bytes and, for each frame, only the values that a list shows.
 //! Lines and fields are decoded again when they are needed.
 
+mod copies;
 mod edit;
 mod filter;
 mod frames;
@@ -14,6 +15,7 @@ mod sorted;
 use crate::Failure;
 use crate::codec::{explained, text_of};
 use crate::options::{self, object};
+use copies::Copies;
 pub use filter::Test;
 use frames::Frames;
 use messages::Messages;
@@ -53,8 +55,7 @@ pub struct Capture {
     messages: Option<Messages>,
     /// The new bytes of edited frames.
     edits: Sorted<usize, Vec<u8>>,
-    /// For each connection that repeats the packets of earlier ones under other addresses, the first of these.
-    originals: Sorted<usize, usize>,
+    copies: Copies,
     /// The notes since the last call of [`Self::notes`], as JSON lines.
     notes: String,
     /// The first error that prevented a frame from being stored.
@@ -84,7 +85,7 @@ impl Capture {
             pairs: Pairs::default(),
             messages: recording.has_messages.then(|| Messages::new(recording.is_for_page)),
             edits: Sorted::default(),
-            originals: Sorted::default(),
+            copies: Copies::default(),
             notes: String::new(),
             full: None,
         })
@@ -132,7 +133,8 @@ impl Capture {
     fn read(&mut self, chunk: Option<&[u8]>) -> Result<(), Failure> {
         let Self { session, frames, pairing, pairs, messages, notes, full, has_gaps, .. } = self;
         let ledger = messages.as_mut().map(|messages| &mut messages.ledger);
-        session.outline(chunk, ledger, pairing, &mut |given, file| match given {
+        let linked = &mut |conn, copy, starts| self.copies.add(conn, copy, starts);
+        session.outline(chunk, ledger, pairing, linked, &mut |given, file| match given {
             Ok(mut frame) if full.is_none() => match frames.push(&mut frame, file) {
                 Ok(()) => pairs.take(frames.len() - 1, frame.pairs),
                 Err(failure) => *full = Some(failure),
@@ -140,10 +142,6 @@ impl Capture {
             Ok(_) => {}
             Err(note) => {
                 *has_gaps |= note.kind == NoteKind::Gap;
-                if let (Some(copy), Some(original)) = (note.conn, note.original) {
-                    let first = self.originals.get(&(original as usize)).copied();
-                    self.originals.insert(copy as usize, first.unwrap_or(original as usize));
-                }
                 push_note(&note, file, notes);
             }
         });
@@ -284,12 +282,14 @@ impl Capture {
     pub(crate) fn made(&self, index: usize) -> Result<Line, Failure> {
         let parts = self.frames.operation(index);
         let parts: Result<Vec<_>, _> = parts.into_iter().map(|part| self.bytes(part)).collect();
-        let mut options = self.options.clone();
-        // An edit can change the layout.
-        if self.edits.get(&index).is_none() {
-            options.layout = Some(self.frames.layout(index));
-        }
-        let mut line = self.frames.make(index, &parts?, &options)?;
+        let (parts, mut options) = (parts?, self.options.clone());
+        // An edit can change the layout. But one frame can mislead the guess, so an error is checked with the old layout.
+        let guessed = self.is_edited(index).then(|| self.frames.make(index, &parts, &options)).transpose()?;
+        options.layout = Some(self.frames.layout(index));
+        let mut line = match guessed {
+            Some(line) if !line.is_error => line,
+            _ => self.frames.make(index, &parts, &options)?,
+        };
         self.pairs.write(index, &mut line);
         self.frames.name_file(index, &mut line);
         Ok(line)

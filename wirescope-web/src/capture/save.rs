@@ -1,8 +1,11 @@
 //! Saves a capture with its edits.
 
-use super::{Capture, mark};
+use super::Capture;
 use crate::Failure;
 use wirescope::{Direction, Format, Session};
+
+/// The length of the length at the start of a frame, by which a reader finds the next one.
+const LENGTH_LEN: usize = 4;
 
 /// Reads the input of a capture a second time, and writes it with the edits.
 #[derive(Debug)]
@@ -27,11 +30,21 @@ impl Capture {
         };
         let mut saver = wirescope::Saver::new(format);
         for index in 0..frames.len() {
-            let conn = u64::from(frames.conns[index].saturating_sub(1));
-            let direction = Direction::ALL[usize::from(frames.marks[index] & mark::SERVER_TO_CLIENT != 0)];
-            let old_len = frames.bytes(index).map_or(0, <[u8]>::len);
-            let edit = self.edits.get(&index).map(|bytes| (old_len, &bytes[..]));
-            saver.frame((conn, direction), frames.kind(index).protocol, frames.offset(index), edit);
+            let ((conn, side), offset) = (self.stream(index), frames.offset(index));
+            let old = frames.bytes(index).unwrap_or_default();
+            let edit = self.edits.get(&index).map(|bytes| (old.len(), &bytes[..]));
+            saver.frame((conn, Direction::ALL[side]), frames.kind(index).protocol, offset, edit);
+            let Some((len, new)) = edit else { continue };
+            // A copy that has only a part of the frame cannot take the edit, and must not keep the old value either.
+            let same = old.iter().zip(new).skip(LENGTH_LEN).take_while(|(old, new)| old == new).count();
+            for ((conn, side), shift) in self.copies.of((conn, side)) {
+                let at = |index: usize| offset.cast_signed() + shift + index.min(len) as i64;
+                saver
+                    .erased
+                    .entry((conn, Direction::ALL[side]))
+                    .or_default()
+                    .push(at(LENGTH_LEN + same)..at(len));
+            }
         }
         Saver { session: self.session.again(), saver, format }
     }

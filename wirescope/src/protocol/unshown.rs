@@ -1,17 +1,20 @@
 //! Finds the bytes of a frame that no member of its line shows, so that building the frame would lose them.
 
-use super::{Protocol, inspect};
+use super::{Protocol, bmq, inspect};
 use crate::Options;
 use codec_common::FieldRef;
 use codec_common::inspect::{Value, Visitor};
 use std::ops::Range;
 
-/// Returns the offsets of unknown and repeated members, and of reserved bytes that are set. Padding, white space and
-/// the choice of a zlib stream are only forms of the same values. Unused bits next to a field are not found.
+/// Returns the offsets of unknown and repeated members, and of unused bits that are set. Padding, white space and
+/// the choice of a zlib stream are only forms of the same values.
 pub(super) fn offsets(protocol: Protocol, frame: &[u8]) -> Vec<usize> {
     let mut unshown = Unshown { frame, end: 0, offsets: Vec::new(), open: Vec::new() };
     // The fields before an error count too.
     let _ = inspect(protocol, frame, &Options::default(), &mut unshown);
+    if protocol == Protocol::Bmq {
+        unshown.offsets.extend(bmq::messages_with_unused_property_bits(frame));
+    }
     unshown.offsets
 }
 
@@ -45,12 +48,20 @@ impl Unshown<'_> {
 
 impl Visitor for Unshown<'_> {
     fn value(&mut self, at: FieldRef, span: Range<usize>, value: Value<'_>) {
+        let bytes = self.frame.get(span.start..).unwrap_or_default();
         let is_unshown = match (at.message, at.field, value) {
             (_, "padding", _) | ("Event" | "EventHeader" | "AckMessage", "body" | "reserved", _) => false,
             (.., Value::Filler(bytes)) => !bytes.trim_ascii().is_empty(),
             (_, "reserved", Value::Unsigned(1..)) => true,
-            // The header of the properties has one reserved byte.
-            (_, "headers", Value::Bytes([_, _, _, _, 1..=255, ..])) => true,
+            // These fields share their first byte with unused bits. A storage message is always built with version 1.
+            (_, "storageProtocolVersion", _) => !matches!(bytes, [0x10..=0x1F, ..]),
+            ("RecoveryHeader", "isFinalChunk", _) => !matches!(bytes, [..=0x0F | 0x80..=0x8F, ..]),
+            (_, "leaderAdvisoryWords", _) => matches!(bytes, [0x10..=0xFF, ..]),
+            // Only a list of infos uses `typeSpecific`, and a packed one (14) uses only its last byte.
+            ("OptionHeader", "type", _) => {
+                let has_type_specific = matches!(bytes, [5 | 9 | 15, ..] | [4 | 8 | 14, 0x20..=0xFF, ..]);
+                has_type_specific || matches!(bytes, [14, high, middle, ..] if high | middle != 0)
+            }
             _ => self.is_repeated(at),
         };
         self.offsets.extend(is_unshown.then_some(span.start));

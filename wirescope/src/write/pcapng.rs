@@ -69,15 +69,9 @@ impl<W: Write> CaptureWriter<W> {
 /// Writes a block: type, length, contents with padding, and the length again. It is written in one call, so that the
 /// file stays readable if the program is stopped.
 fn block(out: &mut impl Write, kind: u32, contents: &[u8]) -> io::Result<()> {
-    let padded = contents.len().next_multiple_of(4);
-    let length = u32::try_from(padded + 12).unwrap_or(u32::MAX).to_le_bytes();
-    let mut block = Vec::with_capacity(padded + 12);
-    block.extend(kind.to_le_bytes());
-    block.extend(length);
-    block.extend_from_slice(contents);
-    block.resize(padded + 8, 0);
-    block.extend(length);
-    out.write_all(&block)
+    let padding = &[0; 3][..contents.len().next_multiple_of(4) - contents.len()];
+    let length = u32::try_from(contents.len() + padding.len() + 12).unwrap_or(u32::MAX).to_le_bytes();
+    out.write_all(&[&kind.to_le_bytes()[..], &length, contents, padding, &length].concat())
 }
 
 /// Returns an IP packet with the segment. Its checksums are 0, which readers accept because network cards compute
@@ -86,8 +80,7 @@ fn packet(segment: &Segment<'_>) -> Vec<u8> {
     let Segment { from, to, seq, ack, syn, fin, rst, header, payload, cut } = segment;
     let (fixed, options) = header.split_first_chunk().unwrap_or((&[0; 20], &[]));
     let window = if header.is_empty() { &[0xFF; 2] } else { &fixed[14..16] };
-    // The options of a SYN scale the windows. Later ones can have sequence numbers, which an edit moves.
-    let options = if *syn && payload.len() + cut == 0 { options } else { &[] };
+    let options = &if *syn && payload.len() + cut == 0 { window_options(options) } else { Vec::new() };
     let length = u16::try_from(20 + options.len() + payload.len() + cut).unwrap_or(u16::MAX);
     let mut packet = match (from.ip(), to.ip()) {
         (IpAddr::V4(from), IpAddr::V4(to)) => {
@@ -104,15 +97,23 @@ fn packet(segment: &Segment<'_>) -> Vec<u8> {
         }
     };
     let flags = u8::from(*fin) | u8::from(*syn) << 1 | u8::from(*rst) << 2 | u8::from(ack.is_some()) << 4;
-    packet.extend(from.port().to_be_bytes());
-    packet.extend(to.port().to_be_bytes());
-    packet.extend(seq.to_be_bytes());
-    packet.extend(ack.unwrap_or(0).to_be_bytes());
+    packet.extend([from, to].map(|end| end.port().to_be_bytes()).concat());
+    packet.extend([*seq, ack.unwrap_or(0)].map(u32::to_be_bytes).concat());
     packet.extend([(5 + options.len() as u8 / 4) << 4 | fixed[12] & 0x0F, flags | fixed[13] & !0x17]);
-    for part in [window, &[0; 2], &fixed[18..], options, payload] {
-        packet.extend_from_slice(part);
+    [&packet[..], window, &[0; 2], &fixed[18..], options, payload].concat()
+}
+
+/// Returns the options of a SYN, of which the segment size, the window scale and SACK stay. The others become padding,
+/// because they can have addresses, keys and cookies that no line shows.
+fn window_options(mut rest: &[u8]) -> Vec<u8> {
+    let mut kept = Vec::new();
+    while let [kind, tail @ ..] = rest {
+        let len = tail.first().filter(|_| *kind > 1).map_or(1, |len| usize::from(*len).clamp(1, rest.len()));
+        let is_kept = matches!(rest[..len], [2, 4, _, _] | [3, 3, _] | [4, 2]);
+        kept.extend(rest[..len].iter().map(|byte| if is_kept { *byte } else { 1 }));
+        rest = &rest[len..];
     }
-    packet
+    kept
 }
 
 /// A TCP connection that is built from the bytes it carries.

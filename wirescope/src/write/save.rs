@@ -14,6 +14,7 @@ use crate::{Direction, Format, Session, hex};
 use std::collections::HashMap;
 use std::io::Write as _;
 use std::net::{IpAddr, SocketAddr};
+use std::ops::Range;
 
 /// The number of bytes in a row of a dump.
 const ROW_BYTES: usize = 16;
@@ -24,6 +25,8 @@ pub struct Saver {
     output: Output,
     /// The streams with frames, by connection and direction. A raw stream counts as connection 0.
     streams: HashMap<(u64, Direction), Stream>,
+    /// The ranges of streams that become zeros unless an edit replaces them, as far as the input has them.
+    pub erased: HashMap<(u64, Direction), Vec<Range<i64>>>,
     /// The number of connections that have a packet in the saved file.
     written: u64,
     /// The time of the last segment, if it was left out. The end of a capture decides whether a message is stuck.
@@ -59,7 +62,7 @@ impl Saver {
                 Output::Capture(writer, MadeUp::default(), Addresses::default())
             }
         };
-        Self { output, streams: HashMap::new(), written: 0, end: None, failure: None }
+        Self { output, streams: HashMap::new(), erased: HashMap::new(), written: 0, end: None, failure: None }
     }
 
     /// Adds the next frame of the input. If it was edited, `edit` has its old length and its new bytes.
@@ -85,9 +88,7 @@ impl Saver {
     /// If the input is not the one that the frames are from.
     pub fn save(&mut self, session: &mut Session, chunk: Option<&[u8]>) -> Result<Vec<u8>, &'static str> {
         session.copy(chunk, self);
-        if let Some(failure) = self.failure {
-            return Err(failure);
-        }
+        self.failure.map_or(Ok(()), Err)?;
         if chunk.is_none() {
             if !self.streams.values().all(|stream| stream.splice.is_applied()) {
                 return Err("an edited frame is missing; the input must be the same as before");
@@ -125,37 +126,36 @@ impl Copier for Saver {
             }
             self.written += 1;
         }
-        self.end = time;
+        self.end = time.filter(|_| !self.has_frames(conn));
         if !self.has_frames(conn) {
             return;
         }
-        self.end = None;
         let Output::Capture(writer, _, addresses) = &mut self.output else {
-            self.failure = Some(UNEXPECTED);
-            return;
+            return self.failure = Some(UNEXPECTED);
         };
         let mut copy = *segment;
         addresses.keep_apart(&mut copy, conn, direction);
         if let (Some(stream), Some(acked)) = (self.streams.get(&(conn, direction.other())), acked) {
-            copy.ack = copy.ack.map(|ack| moved(ack, acked, stream.splice.position(acked)));
+            copy.ack = copy.ack.map(|ack| ack.wrapping_add((stream.splice.position(acked) - acked) as u32));
         }
-        let payload;
+        // Bytes that are not in the stream were neither shown nor edited.
+        let mut payload =
+            if offset.is_some() { segment.payload.to_vec() } else { vec![0; segment.payload.len()] };
+        for range in self.erased.get(&(conn, direction)).into_iter().flatten() {
+            let index = |at: i64| (at - offset.unwrap_or(0)).clamp(0, segment.payload.len() as i64) as usize;
+            payload[index(range.start)..index(range.end)].fill(0);
+        }
         if let (Some(Stream { splice, .. }), Some(offset)) =
             (self.streams.get_mut(&(conn, direction)), offset)
         {
             let new_offset;
-            (new_offset, payload) = splice.apply(offset, segment.payload);
-            copy.payload = &payload;
-            copy.seq = moved(segment.seq, offset, new_offset);
+            (new_offset, payload) = splice.apply(offset, &payload);
+            copy.seq = segment.seq.wrapping_add((new_offset - offset) as u32);
             let sent_end = splice.position(offset + (segment.payload.len() + segment.cut) as i64);
             copy.cut = usize::try_from(sent_end - new_offset - payload.len() as i64).unwrap_or(0);
-        } else if offset.is_none() {
-            // These bytes are not in the stream, so they were neither shown nor edited.
-            payload = vec![0; segment.payload.len()];
-            copy.payload = &payload;
         }
         // Writing into memory cannot fail.
-        let _ = writer.segment(&copy, time);
+        let _ = writer.segment(&Segment { payload: &payload, ..copy }, time);
     }
 
     fn part(&mut self, conn: Option<u64>, direction: Direction, part: Part<'_>, time: Option<Time>) {
@@ -199,11 +199,6 @@ const UNEXPECTED: &str = "the input has gaps or connections after the part that 
 fn reserved_address(conn: u64) -> IpAddr {
     let [.., a, b, c] = conn.to_be_bytes();
     [240, a, b, c].into()
-}
-
-/// Returns the sequence number of a byte that has moved from one offset to another.
-fn moved(seq: u32, from: i64, to: i64) -> u32 {
-    seq.wrapping_add((to - from) as u32)
 }
 
 /// Returns how a connection of a dump begins.

@@ -50,23 +50,28 @@ pub type Outlined<'g> = &'g mut dyn FnMut(Result<Outline<'_>, Note>, Option<usiz
 
 impl Session {
     /// Like [`record`](Self::record), or without a chunk like [`finish_record`](Self::finish_record). This is for
-    /// `wirescope-web`, and may change.
+    /// `wirescope-web`, and may change. `linked` gets a connection, its copy after NAT, and its first sequence numbers.
     #[doc(hidden)]
     pub fn outline(
         &mut self,
         chunk: Option<&[u8]>,
         ledger: Option<&mut Ledger>,
         pairing: &mut Pairing,
+        linked: &mut dyn FnMut(u64, Option<u64>, [Option<u32>; 2]),
         give: Outlined<'_>,
     ) {
         let mut file = None;
         self.pass(chunk, ledger, &mut |event| match event {
             Event::Frame(frame) => give(Ok(outline(frame, pairing)), file),
             Event::Note(note) => give(Err(note), file),
-            Event::Link(link) => pairing.link(&link),
+            Event::Link(link) => {
+                pairing.link(&link);
+                linked(link.conn, link.copy_of, link.seqs);
+            }
+            Event::Doubled(doubled) => linked(doubled.conn, Some(doubled.copy), [None; 2]),
             Event::File(index) => file = Some(index),
             // All files have ended, so later notes are about the whole input.
-            Event::Doubled(_) | Event::Periods(_) => file = None,
+            Event::Periods(_) => file = None,
         });
     }
 }

@@ -8,8 +8,7 @@ use bmq_codec::build::{Build, PartitionSync, Recovery, Storage, replication_rece
 use bmq_codec::compression::Deflater;
 use bmq_codec::{
     AppData, Body, DecodeError, Dialect, Event, EventBuilder, EventHeader, EventType, Kind, MessageGuid,
-    MessageOption, Messages, NewMessage, NewProperty, OwnedProperty, Push, PushFlags, Put, PutFlags,
-    SchemaId,
+    Messages, NewMessage, NewProperty, OwnedProperty, Push, PushFlags, Put, PutFlags, SchemaId,
 };
 use serde_json::{Map, Value};
 use std::cell::RefCell;
@@ -31,14 +30,8 @@ pub(crate) fn build(line: &Map<String, Value>) -> Result<Vec<u8>, FieldError> {
 fn body(event_type: EventType, message: Fields<'_>) -> Result<Vec<u8>, FieldError> {
     let mut out = Vec::new();
     match event_type {
-        EventType::PUT => {
-            let flag = |name: &str| PutFlags::from_name(name).map(|flag| flag.0);
-            messages::<Put>(&mut out, message, flag)?;
-        }
-        EventType::PUSH => {
-            let flag = |name: &str| PushFlags::from_name(name).map(|flag| flag.0);
-            messages::<Push>(&mut out, message, flag)?;
-        }
+        EventType::PUT => messages::<Put>(&mut out, message, |name| Some(PutFlags::from_name(name)?.0))?,
+        EventType::PUSH => messages::<Push>(&mut out, message, |name| Some(PushFlags::from_name(name)?.0))?,
         EventType::ACK => items(&mut out, message.each("messages", item::to_ack)?)?,
         EventType::CONFIRM => items(&mut out, message.each("messages", item::to_confirm)?)?,
         EventType::REJECT => items(&mut out, message.each("messages", item::to_reject)?)?,
@@ -46,9 +39,7 @@ fn body(event_type: EventType, message: Fields<'_>) -> Result<Vec<u8>, FieldErro
             control::build(&mut out, event_type, message)?;
         }
         EventType::STORAGE => interbroker::build_storage::<Storage>(&mut out, message)?,
-        EventType::PARTITION_SYNC => {
-            interbroker::build_storage::<PartitionSync>(&mut out, message)?;
-        }
+        EventType::PARTITION_SYNC => interbroker::build_storage::<PartitionSync>(&mut out, message)?,
         EventType::RECOVERY => interbroker::build_recovery(&mut out, message)?,
         EventType::REPLICATION_RECEIPT => interbroker::build_receipt(&mut out, message)?,
         EventType::CLUSTER_STATE => interbroker::build_cluster_state(&mut out, message)?,
@@ -134,29 +125,27 @@ fn messages<K>(out: &mut Vec<u8>, message: Fields<'_>, flag: Names) -> Result<()
 where
     K: Kind + for<'n> Build<New<'n> = NewMessage<'n, K>>,
 {
-    let start = out.len();
     let mut given_crcs = Vec::new();
     let mut event = EventBuilder::<_, K>::new(&mut *out);
     for draft in message.one_by_one("messages", |value| Draft::read(value, flag))? {
         let draft = draft?;
         // The first message follows the event header.
-        let offset = event.bytes().len().max(EventHeader::LEN);
-        given_crcs.extend(draft.crc32c.map(|crc| (offset, crc)));
-        let options: Vec<_> = draft.options.iter().map(OwnedOption::borrow).collect();
-        let properties: Vec<_> = draft.properties.iter().map(OwnedProperty::as_new).collect();
+        let crc_at = event.bytes().len().max(EventHeader::LEN) + CRC_OFFSET;
+        given_crcs.extend(draft.crc32c.filter(|_| K::EVENT_TYPE == EventType::PUT).map(|crc| (crc_at, crc)));
+        let options = &draft.options.iter().map(OwnedOption::borrow).collect::<Vec<_>>();
+        let properties = &draft.properties.iter().map(OwnedProperty::as_new).collect::<Vec<_>>();
         event.set_dialect(draft.dialect);
-        let new = draft.borrow(&options, &properties);
+        let Draft { queue_id, guid, schema_id, ref payload, .. } = draft;
+        let flags = K::flags(draft.flags);
+        let new = NewMessage { queue_id, guid, flags, schema_id, options, properties, payload };
         if draft.compressed {
             DEFLATER.with_borrow_mut(|deflater| event.push_compressed(&new, deflater))?;
         } else {
             event.push(&new)?;
         }
     }
-    if K::EVENT_TYPE == EventType::PUT {
-        for (offset, crc) in given_crcs {
-            let crc_at = start + offset + CRC_OFFSET;
-            out[crc_at..crc_at + 4].copy_from_slice(&crc.to_be_bytes());
-        }
+    for (crc_at, crc) in given_crcs {
+        out[crc_at..crc_at + 4].copy_from_slice(&crc.to_be_bytes());
     }
     Ok(())
 }
@@ -172,8 +161,7 @@ fn patch_header(event: &mut [u8], fields: Fields<'_>) -> Result<(), FieldError> 
     header.protocol_version = fields.number_or("protocolVersion", header.protocol_version)?;
     header.type_specific = fields.number_or("typeSpecific", header.type_specific)?;
     header.reserved = fields.number_or("reserved", header.reserved)?;
-    let words: u8 = fields.number_or("headerWords", header.header_words)?;
-    if words != header.header_words {
+    if fields.number_or("headerWords", header.header_words)? != header.header_words {
         return Err(FieldError::new("headerWords", "can only be kept with the event's own bytes (raw)"));
     }
     *bytes = header.to_bytes()?;
@@ -223,15 +211,13 @@ impl Draft {
         if flag("IMPLICIT_PAYLOAD").is_none_or(|implicit| flags & implicit == 0) {
             flags &= !PutFlags::MESSAGE_PROPERTIES.0;
         }
+        // An object reports the checksum that was read. A number is a checksum to write.
+        let given_crc = fields.optional("crc32c").filter(|crc| crc.is_number());
         Ok(Self {
             queue_id: fields.number("queueId")?,
             guid,
             flags,
-            // An object reports the checksum that was read. A number is a checksum to write.
-            crc32c: match fields.optional("crc32c") {
-                Some(Value::Number(_)) => Some(fields.number("crc32c")?),
-                _ => None,
-            },
+            crc32c: given_crc.map(|_| fields.number("crc32c")).transpose()?,
             compressed: match fields.optional("compression").map(|value| value.as_str().unwrap_or_default()) {
                 None | Some("NONE") => false,
                 Some("ZLIB") => true,
@@ -243,22 +229,6 @@ impl Draft {
             payload: fields.bytes_or_none("payload")?,
             dialect,
         })
-    }
-
-    fn borrow<'m, K: Kind>(
-        &'m self,
-        options: &'m [MessageOption<'m>],
-        properties: &'m [NewProperty<'m>],
-    ) -> NewMessage<'m, K> {
-        NewMessage {
-            queue_id: self.queue_id,
-            guid: self.guid,
-            flags: K::flags(self.flags),
-            schema_id: self.schema_id,
-            options,
-            properties,
-            payload: &self.payload,
-        }
     }
 }
 

@@ -21,8 +21,7 @@ pub(super) fn confirm(message: ConfirmMessage, json: &mut dyn Sink) {
     json.number("subQueueId", message.sub_queue_id.into());
 }
 
-pub(super) fn reject(message: RejectMessage, json: &mut dyn Sink) {
-    let RejectMessage { queue_id, guid, sub_queue_id } = message;
+pub(super) fn reject(RejectMessage { queue_id, guid, sub_queue_id }: RejectMessage, json: &mut dyn Sink) {
     confirm(ConfirmMessage { queue_id, guid, sub_queue_id }, json);
 }
 
@@ -32,15 +31,13 @@ pub(super) fn guid(fields: Fields<'_>, name: &str) -> Result<MessageGuid, FieldE
 
 pub(super) fn to_ack(value: &Value) -> Result<AckMessage, FieldError> {
     let fields = Fields::of(value)?;
-    let status =
-        AckStatus(fields.code("status", 4, |name| AckStatus::from_name(name).map(|status| status.0))?);
     let reserved = fields.number_or("reserved", 0)?;
     if reserved > 15 {
         return Err(FieldError::new("reserved", format!("{reserved} does not fit 4 bits")));
     }
     Ok(AckMessage {
         reserved,
-        status,
+        status: AckStatus(fields.code("status", 4, |name| Some(AckStatus::from_name(name)?.0))?),
         correlation_id: correlation_id(fields)?,
         guid: guid(fields, "guid")?,
         queue_id: fields.number("queueId")?,
@@ -49,12 +46,10 @@ pub(super) fn to_ack(value: &Value) -> Result<AckMessage, FieldError> {
 
 /// Reads a correlation id. 0 means none.
 pub(super) fn correlation_id(fields: Fields<'_>) -> Result<Option<CorrelationId>, FieldError> {
-    match fields.number_or("correlationId", 0)? {
-        0 => Ok(None),
-        id => match CorrelationId::new(id) {
-            None => Err(FieldError::new("correlationId", "does not fit 24 bits")),
-            id => Ok(id),
-        },
+    let id = fields.number_or("correlationId", 0)?;
+    match CorrelationId::new(id) {
+        None if id != 0 => Err(FieldError::new("correlationId", "does not fit 24 bits")),
+        id => Ok(id),
     }
 }
 

@@ -107,11 +107,7 @@ pub(super) enum OwnedOption {
 impl OwnedOption {
     pub(super) fn read(value: &Value) -> Result<Self, FieldError> {
         let fields = Fields::of(value)?;
-        let kind = match fields.required("type")? {
-            Value::String(name) => OptionType::from_name(name),
-            _ => None,
-        };
-        match kind {
+        match fields.required("type")?.as_str().and_then(OptionType::from_name) {
             Some(OptionType::SUB_QUEUE_INFOS) if fields.optional("rda").is_some() => {
                 fields.read("rda", to_rda).map(Self::Packed)
             }

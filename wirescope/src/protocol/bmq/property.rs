@@ -2,7 +2,7 @@
 
 use crate::fields::{FieldError, Fields, boolean, bytes, from_text_or_hex, signed};
 use crate::sink::Sink;
-use bmq_codec::{NewProperty, OwnedProperty, Property, PropertyType, PropertyValue};
+use bmq_codec::{NewProperty, OwnedProperty, Properties, Property, PropertyType, PropertyValue};
 use serde_json::Value;
 
 /// Writes `{"name","type","value"}`; a CHAR is a byte and so hexadecimal text.
@@ -23,6 +23,20 @@ pub(super) fn write(property: Property<'_>, json: &mut dyn Sink) {
     json.end();
 }
 
+/// Returns true if bits are set that [`write`] does not show: in a header, after its six known bytes, or in a BOOL.
+pub(super) fn has_unused_bits(properties: Properties<'_>) -> bool {
+    let has_any = |header: &[u8], [first, fifth]: [u8; 2]| {
+        header[0] & first != 0 || header[4] & fifth != 0 || header[6..].iter().any(|byte| *byte != 0)
+    };
+    let area = properties.bytes();
+    let [len, stride] = [area[0], area[0] >> 3].map(|half| usize::from(half & 7) * 2);
+    has_any(&area[..len], [0xC0, 0xFF])
+        || area[len..].chunks(stride).zip(properties).any(|(header, property)| {
+            has_any(header, [0x80, 0xF0])
+                || matches!((property.value(), property.raw()), (PropertyValue::Bool(_), [2..=255]))
+        })
+}
+
 /// Reads the object that [`write`] writes.
 pub(super) fn read(property: &Value) -> Result<OwnedProperty, FieldError> {
     let fields = Fields::of(property)?;
@@ -30,16 +44,11 @@ pub(super) fn read(property: &Value) -> Result<OwnedProperty, FieldError> {
     let kind = fields.text("type")?;
     let kind = PropertyType::from_name(kind)
         .ok_or_else(|| FieldError::new("type", format!("unknown value {kind:?}")))?;
-    let owned = |value: PropertyValue<'_>| OwnedProperty::from(NewProperty { name: &name, value });
-    fields.read("value", |value| read_value(kind, value, owned))
+    fields.read("value", |value| read_value(&name, kind, value))
 }
 
-/// Reads a value and passes it to a function, because it may borrow from a temporary buffer.
-fn read_value<T>(
-    kind: PropertyType,
-    value: &Value,
-    take: impl FnOnce(PropertyValue<'_>) -> T,
-) -> Result<T, FieldError> {
+fn read_value(name: &[u8], kind: PropertyType, value: &Value) -> Result<OwnedProperty, FieldError> {
+    let take = |value: PropertyValue<'_>| OwnedProperty::from(NewProperty { name, value });
     Ok(match kind {
         PropertyType::BOOL => take(PropertyValue::Bool(boolean(value)?)),
         PropertyType::CHAR => match bytes(value)?[..] {
