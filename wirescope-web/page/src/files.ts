@@ -1,7 +1,7 @@
 /** Reads the files of an input in the order in which the decoder needs them. This runs in the worker. */
 
 import type { Note } from "broker-codecs";
-import { EMPTY, type InputFile } from "./messages";
+import { EMPTY, NO_PACKETS, type InputFile } from "./messages";
 import { plain } from "./text";
 import { chunksOf } from "./unpack";
 
@@ -70,7 +70,7 @@ export class Files {
   notes(decoded: readonly Note[]): Note[] {
     // Without a file, the decoder says only that its input is empty.
     const named = (this.length === 0 ? [] : decoded).map((note) => {
-      const isOfOnlyFile = this.#hasSeveral && this.length === 1 && note.note === "unrecognised";
+      const isOfOnlyFile = this.#hasSeveral && this.length === 1 && (note.note === "unrecognised" || note.text === NO_PACKETS);
       const file = this.#files[note.file ?? (isOfOnlyFile ? 0 : -1)];
       return file === undefined ? note : { ...note, shown: `${file.name}: ${note.shown}` };
     });

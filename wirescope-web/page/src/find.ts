@@ -60,9 +60,11 @@ export class FindBox {
     try {
       const text = fromEditable(typed);
       const isBytes = /^0x(\s*[0-9a-f]\s*[0-9a-f])+\s*$/i.test(text);
-      const bytes = isBytes ? fromHex(text.slice(2)) : new TextEncoder().encode(text);
+      const find = (bytes: Uint8Array) => this.#client.ask("find", { text, bytes, from, step, within: this.#list.shown });
       say("Searching…");
-      const found = await this.#client.ask("find", { text, bytes, from, step, within: this.#list.shown });
+      let found = isBytes ? await find(fromHex(text.slice(2))) : undefined;
+      // A payload can also have "0xCAFE" as text.
+      if (turn === this.#turn) found ??= await find(new TextEncoder().encode(text));
       if (turn !== this.#turn) return;
       this.element.setAttribute("aria-invalid", String(found === undefined));
       const advice = !isBytes && /^0x/i.test(text) ? " For bytes, type pairs of hexadecimal digits after 0x." : "";

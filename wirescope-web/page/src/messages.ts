@@ -9,8 +9,9 @@ export interface InputFile {
   blob: Blob | undefined;
 }
 
-/** The end of the note about a file without contents. */
+/** The ends of the notes about files without contents. */
 export const EMPTY = "the input is empty";
+export const NO_PACKETS = "the capture has no packets";
 
 /** The details of a frame. */
 export interface Detail {

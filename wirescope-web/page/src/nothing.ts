@@ -2,12 +2,10 @@
 
 import type { Note } from "broker-codecs";
 import { byId } from "./dom";
-import { EMPTY } from "./messages";
+import { EMPTY, NO_PACKETS } from "./messages";
 import { listItems } from "./notes";
 import { options } from "./options";
 import { showView } from "./views";
-
-const NO_PACKETS = "the capture has no packets";
 
 export const TOO_LARGE = "The program wirescope reads larger captures: run “wirescope clients FILE” or “wirescope messages FILE”.";
 

@@ -164,7 +164,8 @@ describe("like the program, the page", () => {
     for (const [input, frame, member, length] of cases) {
       await pick(page, "short", input);
       await page.click("#view-frames");
-      await page.click(`#frame-${frame}`);
+      // A click on the selected frame would show its fields again, at any time during the next steps.
+      if (frame > 0) await page.click(`#frame-${frame}`);
       await page.waitForSelector(`body[data-frame="${frame}"]`);
       await page.press("#tree", "*");
       await select(`/partial/${member}`);
@@ -185,6 +186,8 @@ describe("like the program, the page", () => {
     await browser.shot("no-packets");
     await drop(page, ["a.pcap", data("pcap/empty.pcap")], ["b.pcapng", header]);
     await shows("#nothing-notes", "b.pcapng: the capture has no packets");
+    await drop(page, ["a.pcap", ""], ["c.pcapng", header]);
+    await shows("#nothing-notes", "c.pcapng: the capture has no packets");
     await drop(page, ["a.pcap", data("pcap/empty.pcap")], ["tls.pcap", data("everyday/encrypted.pcap")]);
     await shows("#nothing-title", "No frames found");
   });
@@ -262,6 +265,17 @@ describe("a view", () => {
     await go("back");
     await page.waitForSelector("#panes");
     assert.equal(await page.inputValue("#filter"), "");
+  });
+
+  test("has the frames of the selected message, although its details have not arrived", async () => {
+    await pick(page, "flow.pcap", FLOW);
+    await page.click("#view-messages");
+    await page.waitForSelector("#message-detail");
+    await page.locator("#message-list").evaluate((list) => {
+      for (const key of ["ArrowDown", "Enter"]) list.dispatchEvent(new KeyboardEvent("keydown", { key }));
+    });
+    await shows("#shown", /\d shown/);
+    assert.equal(await page.inputValue("#filter"), `guid = "${rowsOf(FLOW)[1].id}"`);
   });
 
   test("keeps the same message, or none, when an option removes rows", async () => {
@@ -383,7 +397,7 @@ describe("a view", () => {
 
 describe("typed text", () => {
   test("that is no filter can be searched for", async () => {
-    const texts = ["user=alice", "<sku>AB-12</sku>", "https://example.com/a?b=c", '"user":"bob"', "0xygen", "a = b"];
+    const texts = ["user=alice", "<sku>AB-12</sku>", "https://example.com/a?b=c", '"user":"bob"', "0xygen", "0xCAFE", "a = b"];
     const publish = (message) => Buffer.from(mx.encode({ type: "COMMAND", message: { version: 1, command: "PUBLISH", requestId: message, payload: { message } } }));
     const numbered = (text, at) => bmq.encode({ type: "PUT", message: { messages: [{ queueId: 1, guid: `4${at}`.repeat(16), payload: hex(text) }] } });
     for (const frameOf of [numbered, publish]) {
@@ -398,7 +412,7 @@ describe("typed text", () => {
         await page.click("#view-messages");
         await setFilter("#message-filter", text);
         await page.click("#message-filter-search");
-        await shows("#message-shown", "1 of 7 shown");
+        await shows("#message-shown", "1 of 8 shown");
         await shows("#payload", text);
       }
     }
