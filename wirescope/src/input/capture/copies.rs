@@ -169,7 +169,9 @@ impl Copies {
                 "counts as a replay of connection {earlier}, because they are over ten minutes apart; if the clocks of \
                  the captures differ, frames and messages count twice, and `editcap -t` corrects a clock"
             );
-            cx.note(Note::new(NoteKind::Order, text).of(Origin { conn: Some(later), ..Origin::default() }));
+            cx.note(
+                Note::new(NoteKind::Ambiguous, text).of(Origin { conn: Some(later), ..Origin::default() }),
+            );
         }
         for (first, second) in pairs {
             let (own, other) = (&ended[first], &ended[second]);

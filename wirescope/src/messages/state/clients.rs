@@ -73,7 +73,7 @@ impl Clients {
     }
 
     pub(crate) fn note(&mut self, note: &Note) {
-        self.is_mixed |= note.kind == NoteKind::Ambiguous;
+        self.is_mixed |= note.kind == NoteKind::Ambiguous && note.conn.is_none();
         if matches!(note.kind, NoteKind::MidStream | NoteKind::Gap | NoteKind::Lost) {
             let client = self.client(note.conn);
             self.all[client].note(note);
