@@ -66,8 +66,7 @@ impl ReadFrame<'_> {
             if self.protocol == Protocol::Fila && layout != Layout::SPECIFIED {
                 sink.text("layout", layout.name());
             }
-            let shown =
-                self.secrets().shown_start(Structure::start(layout, self.facts.offset, &error.reason));
+            let shown = self.secrets().shown_start(Structure::start(layout, &error.reason));
             if let Some(partial) = truncated::partial(self.protocol, self.bytes, shown, self.options) {
                 sink.value("partial", partial);
             }

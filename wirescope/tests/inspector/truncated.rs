@@ -5,15 +5,22 @@ use serde_json::{Value, json};
 use wirescope::generate::{Generator, Wanted};
 use wirescope::protocol::Protocol;
 use wirescope::spans::Span;
-use wirescope::{Encoder, Layout, Line, Options, Stream};
+use wirescope::{Encoder, Format, Layout, Line, Options};
 
-/// Returns the last line of a stream.
-fn last(protocol: Protocol, bytes: &[u8], options: &Options) -> Line {
-    let mut lines = Vec::new();
-    let mut stream = Stream::new(protocol, options);
-    stream.feed(bytes, &mut |line| lines.push(line));
-    stream.finish(&mut |line| lines.push(line));
-    lines.pop().unwrap()
+/// Returns the line of a frame of which a dump has only the first bytes.
+fn shortened(protocol: Protocol, frame: &[u8], len: usize, options: &Options) -> Line {
+    let row = |(at, bytes): (usize, &[u8])| {
+        let groups: Vec<_> = bytes.chunks(2).map(wirescope::hex::encode).collect();
+        format!("{:08x}: {}\n", 16 * at, groups.join(" "))
+    };
+    let mut dump: String = frame[..len].chunks(16).enumerate().map(row).collect();
+    if len < frame.len() {
+        dump += &format!("+ {} more bytes\n", frame.len() - len);
+    }
+    let mut options = options.clone();
+    options.protocol = Some(protocol);
+    options.format = Some(Format::HexDump);
+    wirescope::dissect(dump.as_bytes(), &options).frames.remove(0).line
 }
 
 fn encode(line: &Value) -> Vec<u8> {
@@ -95,9 +102,9 @@ fn every_start_of_a_frame_has_only_fields_of_the_whole_one() {
         let mut compared = 0;
         for _ in 0..4 {
             let frame = generator.frame().unwrap();
-            let whole = last(protocol, &frame, &options).spans(&options).0;
+            let whole = shortened(protocol, &frame, frame.len(), &options).spans(&options).0;
             for len in (1..frame.len().min(400)).step_by(3) {
-                let spans = last(protocol, &frame[..len], &options).spans(&options).0;
+                let spans = shortened(protocol, &frame, len, &options).spans(&options).0;
                 assert_eq!(spans.iter().map(|span| span.range.end).max(), Some(len));
                 // The last field may lack its end.
                 for span in spans.iter().filter(|span| !span.value.is_empty() && span.range.end < len) {
@@ -122,7 +129,7 @@ fn a_truncated_fila_frame_has_the_layout_of_its_stream() {
         for (chosen, is_ack) in [(layout, true), (other, false)] {
             let mut options = Options::default();
             options.layout = Some(chosen);
-            let line = last(Protocol::Fila, &frame[..12], &options);
+            let line = shortened(Protocol::Fila, &frame, 12, &options);
             assert_eq!(line.json["partial"]["type"] == "Ack", is_ack);
             assert_eq!(line.spans(&options).0[1].value.starts_with("Ack ("), is_ack);
         }
@@ -174,4 +181,13 @@ fn filters_test_the_fields_of_a_truncated_message() {
         let done = run(&["--json", "--where", &filter, "-"], log.as_bytes());
         assert_eq!((done.lines().len(), done.status), (expected, 1), "{filter}: {}", done.err);
     }
+}
+
+#[test]
+fn the_start_of_a_fila_stream_is_no_frame_to_show_without_a_gap() {
+    // The stream may begin inside a key, whose bytes then pass for a header.
+    let mut options = Options::default();
+    options.protocol = Some(Protocol::Fila);
+    let found = wirescope::dissect(&enqueue(1, 1000)[..100], &options).frames.remove(0);
+    assert!(!found.line.json.contains_key("partial") && found.spans.iter().all(|span| span.is_hidden));
 }

@@ -6,6 +6,7 @@ use super::may_be_text;
 use crate::model::Protocol;
 use bmq_codec::EventType;
 use fila_codec::Opcode;
+use fila_codec::deployed::Opcodes;
 
 /// The protocol version and the type, which are one byte, of events that may contain credentials.
 const AUTHENTICATION: u8 = 0x40 | EventType::AUTHENTICATION.0;
@@ -27,6 +28,14 @@ pub(super) fn has_credentials(protocol: Protocol, body: &[u8]) -> bool {
         // Two JSON texts in a row are an error, so no field is shown.
         Protocol::Mx => false,
     }
+}
+
+/// Returns true for a list of Fila's result codes that looks like text. Any bytes are such a list, but real codes are no characters.
+pub(super) fn has_text_as_codes(opcode: Opcode, body: &[u8]) -> bool {
+    matches!(opcode, Opcodes::ACK_RESULT | Opcodes::NACK_RESULT)
+        && body.split_first_chunk().is_some_and(|(count, codes)| {
+            u32::try_from(codes.len()) == Ok(u32::from_be_bytes(*count)) && may_be_text(codes)
+        })
 }
 
 /// Tries `begins` at each place with a length below 16 MiB, one of the `types`, and `next` or `next + 1`.
