@@ -18,7 +18,8 @@ const FILLER_BYTES: usize = 64 << 10;
 /// This byte is valid as padding, as text and as a boolean.
 const FILLER: u8 = 1;
 
-/// Visits the fields of `start`. The last one may lack its end, unless they are for a line.
+/// Visits the fields of `start`. The last one may lack its end, unless they are for a line. Returns false if
+/// the bytes after them cannot be a part of the message.
 pub(super) fn inspect(
     protocol: Protocol,
     start: &[u8],
@@ -26,8 +27,9 @@ pub(super) fn inspect(
     is_for_line: bool,
     options: &Options,
     visitor: &mut dyn Visitor,
-) {
-    let Some(length) = word(start, 0) else { return };
+) -> bool {
+    let Some(length) = word(start, 0) else { return true };
+    let mut may_continue = true;
     let captured = &mut Captured { visitor, start, is_for_line, end: 0, open: 0, beyond: 0 };
     let mut frame = start.to_vec();
     // The filler causes an error sooner or later.
@@ -42,11 +44,12 @@ pub(super) fn inspect(
         Protocol::Fila => {
             frame
                 .resize(length.saturating_add(PREFIX).clamp(start.len(), start.len() + FILLER_BYTES), FILLER);
-            _ = fila::inspect(&frame, layout, false, captured);
+            may_continue = fila::inspect(&frame, layout, false, captured).is_err();
         }
         Protocol::Mx => inspect_members(start, length, captured),
     }
     (0..captured.open).for_each(|_| captured.visitor.leave(captured.end));
+    may_continue
 }
 
 /// Returns the member `partial` of a line. Without a `layout`, the fields of the truncated message may not be shown.

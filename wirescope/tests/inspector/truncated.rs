@@ -191,3 +191,13 @@ fn the_start_of_a_fila_stream_is_no_frame_to_show_without_a_gap() {
     let found = wirescope::dissect(&enqueue(1, 1000)[..100], &options).frames.remove(0);
     assert!(!found.line.json.contains_key("partial") && found.spans.iter().all(|span| span.is_hidden));
 }
+
+#[test]
+fn text_after_a_complete_fila_message_is_hidden_in_a_shortened_frame_too() {
+    // A wrong length lets a `Ping` take in the frames after it.
+    let ping = [&[0, 0, 1, 0, 3, 0, 0, 0, 0, 5][..], &b"mellon".repeat(42)[..250]].concat();
+    let options = Options::default();
+    let line = shortened(Protocol::Fila, &ping, 100, &options);
+    assert_eq!(line.json["partial"]["type"], "Ping");
+    assert_eq!(line.shown_bytes(&options)[10..], [b'*'; 90]);
+}
