@@ -40,6 +40,8 @@ after(async () => {
 });
 
 const shows = (selector, text) => page.locator(selector, { hasText: text }).first().waitFor();
+/** Waits for the next picture, in which the lists draw their changed rows. */
+const drawn = () => page.evaluate(() => new Promise((resolve) => requestAnimationFrame(() => resolve())));
 const hex = (text) => Buffer.from(text).toString("hex");
 const go = (move) => page.evaluate((move) => new Promise((resolve) => (addEventListener("popstate", () => resolve(), { once: true }), history[move]())), move);
 const event = (payload) => Buffer.from(mx.encode({ type: "EVENT", message: { version: 1, event: "E", payload } }));
@@ -169,6 +171,7 @@ describe("like the program, the page", () => {
       await page.waitForSelector(`body[data-frame="${frame}"]`);
       await page.press("#tree", "*");
       await select(`/partial/${member}`);
+      await drawn();
       assert.equal(await page.locator("#hex .row:not([hidden]) [id^=byte-].in").count(), length, member);
       await browser.shot(`shortened-${member.replaceAll("/", "-")}`);
       await page.keyboard.press("f");
@@ -298,6 +301,7 @@ describe("a view", () => {
       await setOption("#protocol", "bmq");
       await shows("#message-shown", /^[1-9]/);
       assert.ok(await page.isHidden("#message-detail"));
+      await drawn();
       assert.equal(await page.locator("#message-list .selected").count(), 0);
       await browser.shot("no-message");
       await setOption("#protocol", "auto");
@@ -311,6 +315,7 @@ describe("a view", () => {
     await page.click("#frame-3");
     const { protocol } = linesOf(THREE)[3];
     await setOption("#protocol", protocol === "mx" ? "fila" : "mx");
+    await drawn();
     assert.equal(await page.locator("#list .selected").count(), 0);
     await setOption("#protocol", "auto");
     await shows("#tree-title", /^Frame 4$/);
