@@ -146,6 +146,7 @@ describe("like the program, the page", () => {
       await page.click("#message-frames");
       await shows("#shown", /\d shown/);
       await page.waitForSelector(`body[data-frame="${frames[0] - 1}"]`);
+      await drawn();
       const numbers = await page.locator("#list .row:not([hidden]) .number").allTextContents();
       assert.deepEqual(numbers.map(Number).sort((a, b) => a - b), frames);
       assert.equal(linesOf(input, "--where", await page.inputValue("#filter")).length, frames.length);
