@@ -48,7 +48,8 @@ impl Output<'_> {
         Ok(items.len())
     }
 
-    fn item(
+    /// Writes a value without its constructor.
+    pub(super) fn item(
         &mut self,
         item: &AmqpValue,
         narrow: bool,
@@ -102,7 +103,7 @@ impl Output<'_> {
 }
 
 /// Returns true if a value fits the narrow form of its type.
-fn is_narrow(value: &AmqpValue) -> bool {
+pub(super) fn is_narrow(value: &AmqpValue) -> bool {
     let short = |len: usize| u8::try_from(len).is_ok();
     match value {
         AmqpValue::Uint(number) => u8::try_from(*number).is_ok(),
@@ -116,7 +117,7 @@ fn is_narrow(value: &AmqpValue) -> bool {
 }
 
 /// Returns the constructor for items like this one.
-const fn code(item: &AmqpValue, narrow: bool) -> u8 {
+pub(super) const fn code(item: &AmqpValue, narrow: bool) -> u8 {
     match (item, narrow) {
         (AmqpValue::Null | AmqpValue::Described(_), _) => codes::NULL,
         (AmqpValue::Boolean(_), _) => codes::BOOLEAN,
