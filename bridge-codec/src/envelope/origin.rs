@@ -47,6 +47,12 @@ pub(crate) enum Form {
     Sqs(String),
 }
 
+impl Role {
+    pub(crate) fn header(self, value: impl Into<HeaderValue>) -> Header {
+        Header { value: value.into(), role: self, form: None }
+    }
+}
+
 impl Header {
     pub(crate) fn new(value: impl Into<HeaderValue>, form: Option<Form>) -> Self {
         Self { value: value.into(), role: Role::Data, form: form.map(Box::new) }

@@ -6,7 +6,7 @@ use super::{FAIRNESS_KEY, FilaDelivery, PREFIX, WEIGHT};
 use crate::envelope::{Header, Role};
 use crate::names::FILA_ATTEMPT_COUNT;
 use crate::own::Incoming;
-use crate::{Envelope, Identity, Mapped, Report, Rules, Timestamp, Why, amqp};
+use crate::{Envelope, Identity, Mapped, Report, Rules, Timestamp, amqp};
 
 /// Converts a Fila message to an envelope.
 ///
@@ -38,8 +38,8 @@ impl Rules {
         for (name, text) in core::mem::take(&mut delivery.headers) {
             if self == Self::Gobridge || !stands_for_field(&name, &text, &delivery) {
                 incoming.take(&name, Header::new(text, None), PREFIX, &mut report);
-            } else if incoming.headers.insert(&name, text).is_some() {
-                report.leave_out(name, Why::Superseded);
+            } else {
+                incoming.headers.set(name, Header::new(text, None), &mut report);
             }
         }
         let Incoming { mut headers, id, subject } = incoming;
