@@ -4,73 +4,48 @@ use alloc::{collections::BTreeMap, string::String, vec::Vec};
 use core::fmt;
 
 use crate::Counter;
+use crate::named::named;
 
 /// The name of the expiry in reports.
 pub(crate) const EXPIRY: &str = "expiry";
 
-/// Why a header, attribute or property was left out.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
-#[non_exhaustive]
-pub enum Why {
-    /// The name is reserved for bridges.
-    Reserved,
-    /// The header is only for use inside a bridge.
-    Private,
-    /// The name is reserved for the native properties of a transport.
-    TransportName,
-    /// It is a retry count of another broker, or one that the publisher has set.
-    RetryCount,
-    /// Another value with the same name or purpose takes precedence.
-    Superseded,
-    /// The value is not text.
-    NotText,
-    /// The destination does not support the type of the value.
-    UnsupportedType,
-    /// The number is out of range or has a fraction.
-    OutOfRange,
-    /// The name or value is too long.
-    TooLong,
-    /// The text is not valid UTF-8 or has control characters.
-    Unsafe,
-    /// The destination does not allow the name.
-    InvalidName,
-    /// The value is empty, which the destination does not allow.
-    Empty,
-    /// The value has characters that the destination does not allow.
-    Characters,
-    /// The text is not valid base64, or is empty.
-    Undecodable,
-    /// The message already has the maximum number of them.
-    NoPlace,
-    /// The message would be too large.
-    NoRoom,
-    /// The protocol version does not support it.
-    NotInProtocol,
-}
-
-impl Why {
-    /// Returns the name.
-    #[must_use]
-    pub const fn name(self) -> &'static str {
-        match self {
-            Self::Reserved => "reserved",
-            Self::Private => "private",
-            Self::TransportName => "transport_name",
-            Self::RetryCount => "retry_count",
-            Self::Superseded => "superseded",
-            Self::NotText => "not_text",
-            Self::UnsupportedType => "unsupported_type",
-            Self::OutOfRange => "out_of_range",
-            Self::TooLong => "too_long",
-            Self::Unsafe => "unsafe",
-            Self::InvalidName => "invalid_name",
-            Self::Empty => "empty",
-            Self::Characters => "characters",
-            Self::Undecodable => "undecodable",
-            Self::NoPlace => "no_place",
-            Self::NoRoom => "no_room",
-            Self::NotInProtocol => "not_in_protocol",
-        }
+named! {
+    /// Why a header, attribute or property was left out.
+    pub enum Why {
+        /// The name is reserved for bridges.
+        Reserved = "reserved",
+        /// The header is only for use inside a bridge.
+        Private = "private",
+        /// The name is reserved for the native properties of a transport.
+        TransportName = "transport_name",
+        /// It is a retry count of another broker, or one that the publisher has set.
+        RetryCount = "retry_count",
+        /// Another value with the same name or purpose takes precedence.
+        Superseded = "superseded",
+        /// The value is not text.
+        NotText = "not_text",
+        /// The destination does not support the type of the value.
+        UnsupportedType = "unsupported_type",
+        /// The number is out of range or has a fraction.
+        OutOfRange = "out_of_range",
+        /// The name or value is too long.
+        TooLong = "too_long",
+        /// The text is not valid UTF-8 or has control characters.
+        Unsafe = "unsafe",
+        /// The destination does not allow the name.
+        InvalidName = "invalid_name",
+        /// The value is empty, which the destination does not allow.
+        Empty = "empty",
+        /// The value has characters that the destination does not allow.
+        Characters = "characters",
+        /// The text is not valid base64, or is empty.
+        Undecodable = "undecodable",
+        /// The message already has the maximum number of them.
+        NoPlace = "no_place",
+        /// The message would be too large.
+        NoRoom = "no_room",
+        /// The protocol version does not support it.
+        NotInProtocol = "not_in_protocol",
     }
 }
 

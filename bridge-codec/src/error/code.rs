@@ -2,35 +2,25 @@
 
 use core::fmt;
 
-/// The kind of an error, which decides whether the message is sent again.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
-#[non_exhaustive]
-pub enum Kind {
-    /// A temporary failure. The message is sent again.
-    Transient,
-    /// The destination cannot be used. The message is not sent again.
-    Permanent,
-    /// The destination will never accept this message. It is not sent again.
-    Rejected,
-    /// The message has expired. It is not sent again.
-    Expired,
-    /// The settings are invalid. No message is sent.
-    Config,
+use crate::named::named;
+
+named! {
+    /// The kind of an error, which decides whether the message is sent again.
+    pub enum Kind {
+        /// A temporary failure. The message is sent again.
+        Transient = "transient",
+        /// The destination cannot be used. The message is not sent again.
+        Permanent = "permanent",
+        /// The destination will never accept this message. It is not sent again.
+        Rejected = "rejected",
+        /// The message has expired. It is not sent again.
+        Expired = "expired",
+        /// The settings are invalid. No message is sent.
+        Config = "config",
+    }
 }
 
 impl Kind {
-    /// Returns the name.
-    #[must_use]
-    pub const fn name(self) -> &'static str {
-        match self {
-            Self::Transient => "transient",
-            Self::Permanent => "permanent",
-            Self::Rejected => "rejected",
-            Self::Expired => "expired",
-            Self::Config => "config",
-        }
-    }
-
     /// Returns true if the message is sent again.
     #[must_use]
     pub const fn retry(self) -> bool {
@@ -40,21 +30,12 @@ impl Kind {
 
 macro_rules! codes {
     ($($(#[$doc:meta])* $variant:ident $name:literal $kind:ident;)+) => {
-        /// The code of an error.
-        #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
-        #[non_exhaustive]
-        pub enum Code { $($(#[$doc])* $variant,)+ }
+        named! {
+            /// The code of an error.
+            pub enum Code { $($(#[$doc])* $variant = $name,)+ }
+        }
 
         impl Code {
-            /// All codes.
-            pub const ALL: &'static [Self] = &[$(Self::$variant,)+];
-
-            /// Returns the name.
-            #[must_use]
-            pub const fn name(self) -> &'static str {
-                match self { $(Self::$variant => $name,)+ }
-            }
-
             /// Returns the kind of the error.
             #[must_use]
             pub const fn kind(self) -> Kind {

@@ -3,61 +3,35 @@
 use core::fmt;
 
 use super::Counter;
+use crate::named::named;
 
-/// Why a message cannot be converted.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
-#[non_exhaustive]
-pub enum PoisonClass {
-    /// MQTT: the payload is longer than `max_payload_bytes`.
-    Payload,
-    /// MQTT: a packet has more than 65,535 properties, or more than 128 user properties with gobridge's rules.
-    UserProperties,
-    /// MQTT with gobridge's rules: topic and properties are longer than 131,072 bytes.
-    Metadata,
-    /// AMQP: the body is neither bytes nor text.
-    Body,
-    /// SQS: the JSON object is not a valid message.
-    Malformed,
-}
-
-impl PoisonClass {
-    /// Returns the name.
-    #[must_use]
-    pub const fn name(self) -> &'static str {
-        match self {
-            Self::Payload => "payload",
-            Self::UserProperties => "user_properties",
-            Self::Metadata => "metadata",
-            Self::Body => "body",
-            Self::Malformed => "malformed",
-        }
+named! {
+    /// Why a message cannot be converted.
+    pub enum PoisonClass {
+        /// MQTT: the payload is longer than `max_payload_bytes`.
+        Payload = "payload",
+        /// MQTT: a packet has more than 65,535 properties, or more than 128 user properties with gobridge's rules.
+        UserProperties = "user_properties",
+        /// MQTT with gobridge's rules: topic and properties are longer than 131,072 bytes.
+        Metadata = "metadata",
+        /// AMQP: the body is neither bytes nor text.
+        Body = "body",
+        /// SQS: the JSON object is not a valid message.
+        Malformed = "malformed",
     }
 }
 
-/// How a receiver settles a message that it drops.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
-#[non_exhaustive]
-pub enum Settle {
-    /// The message is acknowledged, so the broker does not deliver it again.
-    Acked,
-    /// The message is rejected.
-    Rejected,
-    /// The message stays in the queue, which delivers it again.
-    Kept,
-    /// The message is deleted.
-    Deleted,
-}
-
-impl Settle {
-    /// Returns the name.
-    #[must_use]
-    pub const fn name(self) -> &'static str {
-        match self {
-            Self::Acked => "acked",
-            Self::Rejected => "rejected",
-            Self::Kept => "kept",
-            Self::Deleted => "deleted",
-        }
+named! {
+    /// How a receiver settles a message that it drops.
+    pub enum Settle {
+        /// The message is acknowledged, so the broker does not deliver it again.
+        Acked = "acked",
+        /// The message is rejected.
+        Rejected = "rejected",
+        /// The message stays in the queue, which delivers it again.
+        Kept = "kept",
+        /// The message is deleted.
+        Deleted = "deleted",
     }
 }
 
