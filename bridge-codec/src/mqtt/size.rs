@@ -1,6 +1,7 @@
 //! Sizes of publishes.
 
 use super::{MqttPublish, MqttText};
+use crate::room::total;
 
 /// The maximum length of the metadata of a publish that gobridge's rules convert.
 pub const MAX_METADATA: usize = 131_072;
@@ -28,9 +29,7 @@ pub(super) fn remaining_len(publish: &MqttPublish) -> usize {
     let packet_id = if publish.qos > 0 { 2 } else { 0 };
     let indicator = if publish.payload.is_marked_as_text() { 2 } else { 0 };
     let properties = properties_len(publish).saturating_add(indicator);
-    [publish.topic.len(), packet_id, integer_len(properties), properties, publish.payload.len()]
-        .into_iter()
-        .fold(2, usize::saturating_add)
+    total([2, publish.topic.len(), packet_id, integer_len(properties), properties, publish.payload.len()])
 }
 
 /// Returns the length of the properties, without their length field.
@@ -43,7 +42,7 @@ fn properties_len(publish: &MqttPublish) -> usize {
         field(publish.response_topic.as_ref().map(|text| text.len())),
         if publish.message_expiry_interval.is_some() { 5 } else { 0 },
     ];
-    publish.user_properties.iter().map(user).chain(fields).fold(0, usize::saturating_add)
+    total(publish.user_properties.iter().map(user).chain(fields))
 }
 
 /// Returns the length of a variable byte integer.

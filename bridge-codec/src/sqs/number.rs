@@ -1,7 +1,6 @@
 //! Prints floating-point numbers as Go does.
 
 use alloc::{format, string::String};
-use core::fmt::Write;
 
 /// Returns the shortest digits that read back as the same number. The format is `d.ddde+NN` if the decimal
 /// exponent is below -4 or above 5.
@@ -16,13 +15,7 @@ pub(crate) fn float(number: f64) -> String {
     let Some((digits, exponent)) = scientific.split_once('e') else { return scientific };
     match exponent.parse::<i16>() {
         Ok(-4..=5) | Err(_) => format!("{number}"),
-        Ok(exponent) => {
-            let sign = if exponent < 0 { '-' } else { '+' };
-            let mut text = String::from(digits);
-            // Writing to a string cannot fail.
-            let _ = write!(text, "e{sign}{:02}", exponent.unsigned_abs());
-            text
-        }
+        Ok(exponent) => format!("{digits}e{exponent:+03}"),
     }
 }
 

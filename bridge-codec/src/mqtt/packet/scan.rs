@@ -118,31 +118,18 @@ impl Cursor<'_> {
     /// Skips a property.
     fn property(&mut self) -> Result<(), MqttPacketError> {
         let start = self.offset;
-        let fixed = match self.byte()? {
-            0x01 => 1,
-            0x02 => 4,
-            0x23 => 2,
-            0x03 | 0x08 => {
-                self.run(Text::Yes)?;
-                0
-            }
-            0x09 => {
-                self.run(Text::No)?;
-                0
-            }
-            0x0B => {
-                self.integer()?;
-                0
-            }
+        match self.byte()? {
+            0x01 => _ = self.byte()?,
+            0x02 => _ = [self.short()?, self.short()?],
+            0x23 => _ = self.short()?,
+            0x03 | 0x08 => self.run(Text::Yes)?,
+            0x09 => self.run(Text::No)?,
+            0x0B => _ = self.integer()?,
             0x26 => {
                 self.run(Text::Yes)?;
                 self.run(Text::Yes)?;
-                0
             }
             _ => return Err(malformed(start, "a PUBLISH cannot have this property")),
-        };
-        for _ in 0..fixed {
-            self.byte()?;
         }
         Ok(())
     }

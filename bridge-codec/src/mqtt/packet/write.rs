@@ -3,14 +3,14 @@
 use alloc::vec::Vec;
 use mqtt_protocol_core::mqtt::packet::{
     ContentType, CorrelationData, MessageExpiryInterval, PayloadFormat, PayloadFormatIndicator, Properties,
-    Property, Qos, ResponseTopic, SubscriptionIdentifier, TopicAlias, UserProperty, v5_0::Publish,
+    Qos, ResponseTopic, SubscriptionIdentifier, TopicAlias, UserProperty, v5_0::Publish,
 };
 use mqtt_protocol_core::mqtt::result_code::MqttError;
 
 use super::{MAX_SUBSCRIPTION_IDENTIFIER, MqttPacket};
+use crate::mqtt::MqttPublish;
 use crate::mqtt::limits::{check_fields, is_response_topic};
 use crate::mqtt::size::{MAX_REMAINING, remaining_len};
-use crate::mqtt::{MqttPublish, MqttText};
 use crate::{Code, MapError};
 
 impl MqttPacket {
@@ -33,11 +33,12 @@ impl MqttPacket {
         if remaining_len(publish).saturating_add(more) > MAX_REMAINING {
             return Err(MapError::new(Code::PayloadTooLarge, "packet", "is over the maximum length of MQTT"));
         }
-        let properties = self.properties()?;
-        self.build(properties).map(|packet| packet.to_continuous_buffer()).map_err(|_| refused("packet"))
+        // The checks above cover every value that `mqtt-protocol-core` is known to refuse.
+        let packet = self.build().map_err(|_| MapError::new(Code::InvalidPayload, "packet", "is refused"))?;
+        Ok(packet.to_continuous_buffer())
     }
 
-    fn build(&self, properties: Properties) -> Result<Publish, MqttError> {
+    fn build(&self) -> Result<Publish, MqttError> {
         let publish = &self.publish;
         let qos = match publish.qos {
             0 => Qos::AtMostOnce,
@@ -49,7 +50,7 @@ impl MqttPacket {
             .qos(qos)
             .dup(self.dup)
             .retain(publish.retain)
-            .props(properties)
+            .props(self.properties()?)
             .payload(&*publish.payload);
         match self.packet_id {
             Some(id) => builder.packet_id(id.get()).build(),
@@ -88,54 +89,35 @@ impl MqttPacket {
         Ok(())
     }
 
-    fn properties(&self) -> Result<Properties, MapError> {
+    fn properties(&self) -> Result<Properties, MqttError> {
         let publish = &self.publish;
         let mut made = Vec::new();
-        let mut put = |part: &str, property: Result<Property, MqttError>| -> Result<(), MapError> {
-            made.push(property.map_err(|_| refused(part))?);
-            Ok(())
-        };
         if let Some(is_text) = self.payload_is_text.or(publish.payload.is_marked_as_text().then_some(true)) {
             let format = if is_text { PayloadFormat::String } else { PayloadFormat::Binary };
-            put(
-                "Payload Format Indicator",
-                PayloadFormatIndicator::new(format).map(Property::PayloadFormatIndicator),
-            )?;
+            made.push(PayloadFormatIndicator::new(format)?.into());
         }
         if let Some(seconds) = publish.message_expiry_interval {
-            let interval = MessageExpiryInterval::new(seconds);
-            put("Message Expiry Interval", interval.map(Property::MessageExpiryInterval))?;
+            made.push(MessageExpiryInterval::new(seconds)?.into());
         }
         if let Some(kind) = publish.content_type.as_deref() {
-            put("Content Type", ContentType::new(kind).map(Property::ContentType))?;
+            made.push(ContentType::new(kind)?.into());
         }
         if let Some(topic) = publish.response_topic.as_deref() {
-            put("Response Topic", ResponseTopic::new(topic).map(Property::ResponseTopic))?;
+            made.push(ResponseTopic::new(topic)?.into());
         }
         if let Some(data) = publish.correlation_data.as_deref() {
-            let data = CorrelationData::new(data.to_vec());
-            put("Correlation Data", data.map(Property::CorrelationData))?;
+            made.push(CorrelationData::new(data.to_vec())?.into());
         }
         for id in &self.subscription_identifiers {
-            let id = SubscriptionIdentifier::new(*id);
-            put("Subscription Identifier", id.map(Property::SubscriptionIdentifier))?;
+            made.push(SubscriptionIdentifier::new(*id)?.into());
         }
         if let Some(alias) = self.topic_alias {
-            put("Topic Alias", TopicAlias::new(alias.get()).map(Property::TopicAlias))?;
+            made.push(TopicAlias::new(alias.get())?.into());
         }
         for (key, value) in &publish.user_properties {
-            let user = UserProperty::new(text(key)?, text(value)?);
-            put("user property", user.map(Property::UserProperty))?;
+            let (key, value) = key.as_str().zip(value.as_str()).ok_or(MqttError::MalformedPacket)?;
+            made.push(UserProperty::new(key, value)?.into());
         }
         Ok(made)
     }
-}
-
-fn text(text: &MqttText) -> Result<&str, MapError> {
-    text.as_str().ok_or_else(|| MapError::new(Code::InvalidPayload, "user property", "is not UTF-8"))
-}
-
-/// The error for a value that `mqtt-protocol-core` refuses although it was checked.
-fn refused(part: &str) -> MapError {
-    MapError::new(Code::InvalidPayload, part, "is refused")
 }

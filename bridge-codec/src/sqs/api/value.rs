@@ -21,15 +21,12 @@ pub(super) struct Members(Map<String, Value>);
 impl Members {
     /// Parses a successful response, which must be one JSON object.
     pub(super) fn parse(response: &[u8]) -> Result<Self, SqsResponseError> {
-        match serde_json::from_slice(response) {
-            Ok(Value::Object(members)) => {
-                match FOREIGN.iter().find(|(name, _)| members.contains_key(*name)) {
-                    Some((name, text)) => Err(SqsResponseError::new(name, text)),
-                    None => Ok(Self(members)),
-                }
-            }
-            Ok(_) => Err(SqsResponseError::new("", "must be a JSON object")),
-            Err(_) => Err(SqsResponseError::new("", "invalid JSON")),
+        let value =
+            serde_json::from_slice(response).map_err(|_| SqsResponseError::new("", "invalid JSON"))?;
+        let members = Self::of(value).ok_or(SqsResponseError::new("", "must be a JSON object"))?;
+        match FOREIGN.iter().find(|(name, _)| members.0.contains_key(*name)) {
+            Some((name, text)) => Err(SqsResponseError::new(name, text)),
+            None => Ok(members),
         }
     }
 
