@@ -8,7 +8,7 @@ use crate::sink::Values;
 use crate::{Layout, Options};
 use codec_common::frame::PREFIX;
 use codec_common::inspect::{Value, Visitor};
-use codec_common::{Field, FieldRef};
+use codec_common::{DecodeError, Field, FieldRef, Reason};
 use serde_json::{Deserializer, Value as Json, json};
 use std::ops::Range;
 
@@ -29,25 +29,34 @@ pub(super) fn inspect(
     visitor: &mut dyn Visitor,
 ) -> bool {
     let Some(length) = word(start, 0) else { return true };
-    let mut may_continue = true;
     let captured = &mut Captured { visitor, start, is_for_line, end: 0, open: 0, beyond: 0 };
     let mut frame = start.to_vec();
-    // The filler causes an error sooner or later.
-    match protocol {
+    // The filler causes an error sooner or later. One in the captured bytes is damage.
+    let is_in_filler = |error: DecodeError| error.offset() >= start.len();
+    let may_continue = match protocol {
         Protocol::Bmq => {
             // An ACK or a CONFIRM must keep a whole number of items.
             let excess = length.saturating_sub(start.len() + FILLER_BYTES) / 24 * 24;
             frame.resize((length - excess).max(start.len()), FILLER);
             shorten_event(&mut frame, start);
-            _ = bmq::explain(&frame, options, captured);
+            bmq::explain(&frame, options, captured).is_err_and(is_in_filler)
         }
         Protocol::Fila => {
-            frame
-                .resize(length.saturating_add(PREFIX).clamp(start.len(), start.len() + FILLER_BYTES), FILLER);
-            may_continue = fila::inspect(&frame, layout, false, captured).is_err();
+            let len = length.saturating_add(PREFIX);
+            frame.resize(len.clamp(start.len(), start.len() + FILLER_BYTES), FILLER);
+            // A stand-in that is shorter than the frame also makes correct lengths and counts too large.
+            let is_too_large = |error: DecodeError| {
+                frame.len() < len
+                    && matches!(error.reason(), Reason::Truncated { .. } | Reason::CountTooLarge { .. })
+            };
+            fila::inspect(&frame, layout, false, captured)
+                .is_err_and(|error| is_in_filler(error) || is_too_large(error))
         }
-        Protocol::Mx => inspect_members(start, length, captured),
-    }
+        Protocol::Mx => {
+            inspect_members(start, length, captured);
+            true
+        }
+    };
     (0..captured.open).for_each(|_| captured.visitor.leave(captured.end));
     may_continue
 }
@@ -88,7 +97,7 @@ pub(super) fn path_in(partial: &Json, path: &str) -> String {
     }
 }
 
-fn word(bytes: &[u8], at: usize) -> Option<usize> {
+pub(super) fn word(bytes: &[u8], at: usize) -> Option<usize> {
     u32::from_be_bytes(*bytes.get(at..)?.first_chunk()?).try_into().ok()
 }
 

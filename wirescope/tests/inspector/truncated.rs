@@ -201,3 +201,35 @@ fn text_after_a_complete_fila_message_is_hidden_in_a_shortened_frame_too() {
     assert_eq!(line.json["partial"]["type"], "Ping");
     assert_eq!(line.shown_bytes(&options)[10..], [b'*'; 90]);
 }
+
+#[test]
+fn a_shortened_frame_hides_the_text_that_the_whole_one_hides() {
+    let text = b"mellon".repeat(50);
+    let codes = [&[0, 0, 1, 54, 0x17, 0, 0, 0, 0, 1, 0, 0, 1, 44][..], &text].concat();
+    // The name of the queue is not UTF-8, and the message is longer than its event.
+    let mut bad_name = enqueue(1, 1000);
+    bad_name[16] = 0xFF;
+    let mut bad_length = put(&[1000]);
+    bad_length[8..16].fill(0x0F);
+    for (protocol, mut frame) in
+        [(Protocol::Fila, codes), (Protocol::Fila, bad_name), (Protocol::Bmq, bad_length)]
+    {
+        frame[100..160].copy_from_slice(&text[..60]);
+        let mut options = Options::default();
+        options.layout = Some(Layout::DEPLOYED);
+        for len in [frame.len(), 200] {
+            let shown = shortened(protocol, &frame, len, &options).shown_bytes(&options);
+            assert_eq!(shown[100..160], [b'*'; 60], "{len} bytes of {:?}", &frame[..8]);
+        }
+    }
+}
+
+#[test]
+fn a_shortened_frame_shows_the_start_of_a_payload_of_any_length() {
+    let options = Options::default();
+    for len in [1000, 1 << 20] {
+        for (protocol, frame) in [(Protocol::Fila, enqueue(1, len)), (Protocol::Bmq, put(&[len]))] {
+            assert_eq!(shortened(protocol, &frame, 200, &options).shown_bytes(&options), frame[..200]);
+        }
+    }
+}

@@ -31,10 +31,11 @@ pub(super) fn has_credentials(protocol: Protocol, body: &[u8]) -> bool {
 }
 
 /// Returns true for a list of Fila's result codes that looks like text. Any bytes are such a list, but real codes are no characters.
-pub(super) fn has_text_as_codes(opcode: Opcode, body: &[u8]) -> bool {
+/// `missing` bytes at the end of the body were not captured.
+pub(super) fn has_text_as_codes(opcode: Opcode, body: &[u8], missing: usize) -> bool {
     matches!(opcode, Opcodes::ACK_RESULT | Opcodes::NACK_RESULT)
         && body.split_first_chunk().is_some_and(|(count, codes)| {
-            u32::try_from(codes.len()) == Ok(u32::from_be_bytes(*count)) && may_be_text(codes)
+            u32::try_from(codes.len() + missing) == Ok(u32::from_be_bytes(*count)) && may_be_text(codes)
         })
 }
 
