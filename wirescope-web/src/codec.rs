@@ -1,24 +1,28 @@
 //! Decodes, explains and encodes frames.
 
 use crate::Failure;
-use crate::options::{self, protocol};
+use crate::options;
 use serde_json::{Value, json};
 use std::fmt::{Display, Write};
+use wasm_bindgen::prelude::wasm_bindgen;
 use wirescope::protocol::Protocol;
 use wirescope::spans::Span;
 use wirescope::{Line, Stream, parse_line};
 
 /// Decodes one direction of a connection, whose bytes arrive in chunks.
+#[wasm_bindgen]
 #[derive(Debug)]
 pub struct Decoder(Stream);
 
+#[wasm_bindgen]
 impl Decoder {
     /// Creates a decoder for a stream. `options` is the JSON text of the TypeScript type `Options`, or empty.
     ///
     /// # Errors
     /// Returns an error if the protocol or an option is unknown.
-    pub fn new(name: &str, options: &str) -> Result<Self, Failure> {
-        Ok(Self(Stream::new(protocol(name)?, &options::parse(options)?)))
+    #[wasm_bindgen(constructor)]
+    pub fn new(protocol: &str, options: &str) -> Result<Self, Failure> {
+        Ok(Self(Stream::new(options::protocol(protocol)?, &options::parse(options)?)))
     }
 
     /// Reads the next bytes. Returns the lines of the frames that are now complete, each followed by a line feed.
@@ -36,6 +40,7 @@ impl Decoder {
     }
 
     /// Returns true if no more frames can be found after an error.
+    #[wasm_bindgen(getter, js_name = isBroken)]
     #[must_use]
     pub fn is_broken(&self) -> bool {
         self.0.is_broken()
@@ -53,21 +58,31 @@ pub(crate) fn text_of(line: &Line) -> String {
 }
 
 /// Encodes lines, each the JSON text of an object. Use one encoder for all lines of a stream, in order.
+#[wasm_bindgen]
 #[derive(Debug, Default)]
 pub struct Encoder(wirescope::Encoder);
 
+#[wasm_bindgen]
 impl Encoder {
+    /// Creates an encoder for a stream.
+    #[wasm_bindgen(constructor)]
+    #[must_use]
+    pub fn new() -> Self {
+        Self::default()
+    }
+
     /// Returns the bytes of a line's frame.
     ///
     /// # Errors
     /// Returns the member that is invalid, and the reason.
     pub fn encode(&mut self, line: &str) -> Result<Vec<u8>, Failure> {
-        parse_line(line).and_then(|line| self.0.encode(&line)).map_err(|error| error.to_string())
+        parse_line(line).and_then(|line| self.0.encode(&line)).map_err(|error| Failure(error.to_string()))
     }
 }
 
 /// Detects the protocol of a stream from its first bytes. Returns `{"protocol","reason"}`, or `None` if it is
 /// unknown.
+#[wasm_bindgen]
 #[must_use]
 pub fn detect(head: &[u8]) -> Option<String> {
     let (protocol, reason) = Protocol::detect(head)?;
@@ -79,8 +94,9 @@ pub fn detect(head: &[u8]) -> Option<String> {
 ///
 /// # Errors
 /// Returns an error if the protocol or an option is unknown.
-pub fn explain(name: &str, frame: &[u8], options: &str) -> Result<String, Failure> {
-    Ok(explained(wirescope::spans::explain(protocol(name)?, frame, &options::parse(options)?)))
+#[wasm_bindgen]
+pub fn explain(protocol: &str, frame: &[u8], options: &str) -> Result<String, Failure> {
+    Ok(explained(wirescope::spans::explain(options::protocol(protocol)?, frame, &options::parse(options)?)))
 }
 
 /// Writes the result of [`explain`]. Building a JSON object for each field would need more code.

@@ -1,12 +1,11 @@
 //! Reads options from JSON.
 
-use crate::Failure;
 use serde_json::{Map, Value};
 use wirescope::protocol::Protocol;
 use wirescope::{Dialect, Format, Layout, Options, Strictness};
 
 /// Reads options from a JSON object of the TypeScript type `CaptureOptions`. Empty text gives the defaults.
-pub(crate) fn parse(text: &str) -> Result<Options, Failure> {
+pub(crate) fn parse(text: &str) -> Result<Options, String> {
     Ok(parse_for_capture(text)?.0)
 }
 
@@ -20,7 +19,7 @@ pub(crate) struct Recording {
 }
 
 /// Like [`parse`], and also returns the options that only a capture uses.
-pub(crate) fn parse_for_capture(text: &str) -> Result<(Options, Recording), Failure> {
+pub(crate) fn parse_for_capture(text: &str) -> Result<(Options, Recording), String> {
     let mut options = Options::default();
     let mut recording = Recording::default();
     if text.is_empty() {
@@ -43,7 +42,7 @@ pub(crate) fn parse_for_capture(text: &str) -> Result<(Options, Recording), Fail
 }
 
 /// Reads a JSON object.
-pub(crate) fn object(text: &str) -> Result<Map<String, Value>, Failure> {
+pub(crate) fn object(text: &str) -> Result<Map<String, Value>, String> {
     match serde_json::from_str(text) {
         Ok(Value::Object(members)) => Ok(members),
         Ok(_) => Err("must be a JSON object".to_owned()),
@@ -51,7 +50,7 @@ pub(crate) fn object(text: &str) -> Result<Map<String, Value>, Failure> {
     }
 }
 
-fn set(options: &mut Options, name: &str, value: &Value) -> Result<(), Failure> {
+fn set(options: &mut Options, name: &str, value: &Value) -> Result<(), String> {
     match name {
         "strict" => {
             options.strictness = if flag(name, value)? { Strictness::Official } else { Strictness::Lenient };
@@ -67,10 +66,9 @@ fn set(options: &mut Options, name: &str, value: &Value) -> Result<(), Failure> 
         "layout" => {
             options.layout = match text(name, value)? {
                 "auto" => None,
-                known => match Layout::from_name(known) {
-                    None => return Err("options.layout: must be auto, deployed or specified".to_owned()),
-                    layout => layout,
-                },
+                known => Some(
+                    Layout::from_name(known).ok_or("options.layout: must be auto, deployed or specified")?,
+                ),
             };
         }
         "protocol" => {
@@ -82,11 +80,10 @@ fn set(options: &mut Options, name: &str, value: &Value) -> Result<(), Failure> 
         "format" => {
             options.format = match text(name, value)? {
                 "auto" => None,
-                "raw" => Some(Format::Raw),
-                "pcap" => Some(Format::Pcap),
-                "pcapng" => Some(Format::PcapNg),
-                "hexdump" => Some(Format::HexDump),
-                _ => return Err("options.format: must be auto, raw, pcap, pcapng or hexdump".to_owned()),
+                known => Some(
+                    Format::from_name(known)
+                        .ok_or("options.format: must be auto, raw, pcap, pcapng or hexdump")?,
+                ),
             };
         }
         "maxFrame" => options.max_frame = Some(size(name, value)?),
@@ -102,19 +99,19 @@ fn set(options: &mut Options, name: &str, value: &Value) -> Result<(), Failure> 
 }
 
 /// Returns the protocol with this name.
-pub(crate) fn protocol(name: &str) -> Result<Protocol, Failure> {
+pub(crate) fn protocol(name: &str) -> Result<Protocol, String> {
     Protocol::from_name(name).ok_or_else(|| format!("unknown protocol {name:?}, expected bmq, fila or mx"))
 }
 
-fn flag(name: &str, value: &Value) -> Result<bool, Failure> {
+fn flag(name: &str, value: &Value) -> Result<bool, String> {
     value.as_bool().ok_or_else(|| format!("options.{name}: must be true or false"))
 }
 
-fn text<'v>(name: &str, value: &'v Value) -> Result<&'v str, Failure> {
+fn text<'v>(name: &str, value: &'v Value) -> Result<&'v str, String> {
     value.as_str().ok_or_else(|| format!("options.{name}: must be text"))
 }
 
-fn size(name: &str, value: &Value) -> Result<usize, Failure> {
+fn size(name: &str, value: &Value) -> Result<usize, String> {
     value
         .as_u64()
         .and_then(|size| usize::try_from(size).ok())

@@ -4,8 +4,10 @@ use super::copies::Stream;
 use super::{Capture, frames, mark};
 use crate::Failure;
 use serde_json::{Map, Value};
+use wasm_bindgen::prelude::wasm_bindgen;
 use wirescope::{Audit, Encoder, Ignored, parse_line};
 
+#[wasm_bindgen]
 impl Capture {
     /// Replaces a member of a frame's line, and encodes the frame again. `path` is a JSON array of names and indices,
     /// and `value` is JSON text.
@@ -16,8 +18,8 @@ impl Capture {
     pub fn edit(&mut self, index: usize, path: &str, value: &str) -> Result<(), Failure> {
         let path = match serde_json::from_str(path) {
             Ok(Value::Array(steps)) => steps,
-            Ok(_) => return Err("invalid path: must be a JSON array".to_owned()),
-            Err(error) => return Err(format!("invalid path: {error}")),
+            Ok(_) => return Err("invalid path: must be a JSON array".into()),
+            Err(error) => return Err(format!("invalid path: {error}").into()),
         };
         let mut line = self.object(index)?;
         let new = parse_value(&line, value)?;
@@ -31,7 +33,7 @@ impl Capture {
         // Other members may be ignored too, because this edit outdates them.
         let ignored = Audit::default().ignored(&line, &bytes);
         if let Some(text) = ignored.iter().map(Ignored::to_string).find(|text| text.starts_with(&refusal)) {
-            return Err(text);
+            return Err(text.into());
         }
         // The audit has only the new line, so it cannot tell whether a computed member was edited or is outdated.
         let before = self.bytes(index)?.to_vec();
@@ -48,9 +50,9 @@ impl Capture {
         if may_be_same(&old, &new) {
             Ok(())
         } else if line.contains_key("bytes") {
-            Err(refusal + "a malformed frame is written as it was read")
+            Err(Failure(refusal + "a malformed frame is written as it was read"))
         } else {
-            Err(refusal + "it follows from the other members of the frame")
+            Err(Failure(refusal + "it follows from the other members of the frame"))
         }
     }
 
@@ -84,6 +86,7 @@ impl Capture {
     }
 
     /// Returns true if a frame has edits.
+    #[wasm_bindgen(js_name = isEdited)]
     #[must_use]
     pub fn is_edited(&self, index: usize) -> bool {
         self.edits.get(&index).is_some()
@@ -114,7 +117,7 @@ impl Capture {
                 encoder.encode(&self.object(part)?).map_err(|error| error.to_string())?;
             }
         }
-        encoder.encode(line).map_err(|error| error.to_string())
+        encoder.encode(line).map_err(|error| Failure(error.to_string()))
     }
 
     /// Updates what the index has of a frame, after its bytes have changed.

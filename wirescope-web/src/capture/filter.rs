@@ -3,18 +3,22 @@
 use super::Capture;
 use super::sieve::Sieve;
 use crate::Failure;
+use wasm_bindgen::prelude::wasm_bindgen;
 use wirescope::Line;
 use wirescope::filter::Filter;
 
 /// A filter in the language of the option `--where` (docs/filters.md).
+#[wasm_bindgen]
 #[derive(Debug)]
 pub struct Test(Filter, Sieve);
 
+#[wasm_bindgen]
 impl Test {
     /// Parses a filter.
     ///
     /// # Errors
     /// Returns the position of the error, and the expected input.
+    #[wasm_bindgen(constructor)]
     pub fn parse(text: &str) -> Result<Self, Failure> {
         let filter = Filter::checked(text)?;
         let sieve = Sieve::of(filter.expr());
@@ -22,6 +26,7 @@ impl Test {
     }
 }
 
+#[wasm_bindgen]
 impl Capture {
     /// Returns the frames between `from` and `to` that match a filter.
     ///
@@ -29,8 +34,7 @@ impl Capture {
     /// Returns an error if a frame does not exist.
     pub fn matches(&self, test: &Test, from: usize, to: usize) -> Result<Vec<u32>, Failure> {
         // Decoding a frame is slow, and its type often decides.
-        let kinds = self.frames.kinds().iter();
-        let by_type: Vec<_> = kinds.map(|kind| test.0.matches_type(&kind.names()[1])).collect();
+        let by_type: Vec<_> = self.frames.kinds.iter().map(|kind| test.0.matches_type(&kind.name)).collect();
         let mut found = Vec::new();
         for index in from..to {
             let kind = self.frames.types.get(index).filter(|_| self.edits.get(&index).is_none());
@@ -50,6 +54,7 @@ impl Capture {
     ///
     /// # Errors
     /// Returns an error if the frame does not exist.
+    #[wasm_bindgen(js_name = summaryMatching)]
     pub fn summary_matching(&self, test: &Test, index: usize) -> Result<String, Failure> {
         let mut line = self.tested(index)?;
         line.focus(&mut |line| self.satisfies(test, index, line));

@@ -34,8 +34,8 @@ pub(crate) struct Frames {
     /// The index of the file in `file_names`. This column is empty unless several files have names.
     files: Vec<u16>,
     file_names: Vec<String>,
-    /// All types so far.
-    kinds: Vec<Kind>,
+    /// All types so far, in the order of their indices.
+    pub(crate) kinds: Vec<Kind>,
     /// The lines that cannot be decoded again from the bytes of their frames.
     kept: Sorted<usize, String>,
     operations: Operations,
@@ -55,16 +55,9 @@ struct Queue {
 /// A type of frame.
 #[derive(Debug, PartialEq)]
 pub(crate) struct Kind {
-    pub(super) protocol: Protocol,
+    pub(crate) protocol: Protocol,
     /// The name or the number of the type. Empty if it cannot be read.
-    name: String,
-}
-
-impl Kind {
-    /// Returns the names of the protocol and of the type. The second is empty if unknown.
-    pub(crate) fn names(&self) -> [String; 2] {
-        [self.protocol.name().to_owned(), self.name.clone()]
-    }
+    pub(crate) name: String,
 }
 
 impl Frames {
@@ -74,11 +67,6 @@ impl Frames {
 
     pub(crate) fn len(&self) -> usize {
         self.ends.len()
-    }
-
-    /// Returns all types so far, in the order of their indices.
-    pub(crate) fn kinds(&self) -> &[Kind] {
-        &self.kinds
     }
 
     pub(super) fn reserve(&mut self, bytes: usize) -> Result<(), Failure> {
@@ -281,5 +269,5 @@ pub(super) fn is_compressed(line: &Line) -> bool {
 }
 
 fn no_memory(bytes: usize) -> Failure {
-    format!("not enough memory for {bytes} bytes of frames")
+    Failure(format!("not enough memory for {bytes} bytes of frames"))
 }

@@ -3,6 +3,7 @@
 use super::Capture;
 use crate::Failure;
 use serde_json::{Map, Value};
+use wasm_bindgen::prelude::wasm_bindgen;
 use wirescope::filter::MessageFilter;
 use wirescope::messages::{Fate, Ledger, Message};
 use wirescope::time::Time;
@@ -99,13 +100,14 @@ impl Messages {
     }
 }
 
+#[wasm_bindgen]
 impl Capture {
     /// Returns the messages if they are known. Empty results would look like a capture without problems.
     fn messages(&self) -> Result<&Messages, Failure> {
         match &self.messages {
             Some(messages) if messages.is_finished => Ok(messages),
-            Some(_) => Err("messages and clients are not known yet; call finish first".to_owned()),
-            None => Err("messages and clients were not recorded; set the option `messages`".to_owned()),
+            Some(_) => Err("messages and clients are not known yet; call finish first".into()),
+            None => Err("messages and clients were not recorded; set the option `messages`".into()),
         }
     }
 
@@ -114,16 +116,14 @@ impl Capture {
     /// # Errors
     /// Returns an error without the option `messages`, or before [`finish`](Self::finish). So do all other
     /// methods for messages and clients.
+    #[wasm_bindgen(js_name = messageCount)]
     pub fn message_count(&self) -> Result<usize, Failure> {
         Ok(self.messages()?.all.len())
     }
 
-    /// Returns the record of a message.
-    ///
-    /// # Errors
-    /// Returns an error if the message does not exist.
-    pub fn record(&self, index: usize) -> Result<&Message, Failure> {
-        self.messages()?.all.get(index).ok_or_else(|| format!("message {index} does not exist"))
+    /// Returns the record of a message, or an error if it does not exist.
+    pub(crate) fn record(&self, index: usize) -> Result<&Message, Failure> {
+        self.messages()?.all.get(index).ok_or_else(|| Failure(format!("message {index} does not exist")))
     }
 
     /// Returns the row of a message as JSON text.
@@ -138,6 +138,7 @@ impl Capture {
     ///
     /// # Errors
     /// Returns an error if the filter is invalid.
+    #[wasm_bindgen(js_name = matchingMessages)]
     pub fn matching_messages(&self, filter: &str, from: usize, to: usize) -> Result<Vec<u32>, Failure> {
         let filter: MessageFilter = filter.parse()?;
         let Messages { ledger, all, .. } = self.messages()?;

@@ -23,6 +23,7 @@ use pairs::Pairs;
 pub use save::Saver;
 use serde_json::{Map, Value};
 use sorted::Sorted;
+use wasm_bindgen::prelude::wasm_bindgen;
 use wirescope::pairing::Pairing;
 use wirescope::protocol::Protocol;
 use wirescope::{Line, Note, NoteKind, Options, Session, spans};
@@ -43,12 +44,13 @@ pub mod mark {
 }
 
 /// A capture, and the edits of its frames.
+#[wasm_bindgen]
 pub struct Capture {
     session: Session,
     options: Options,
     /// True if bytes of a stream were not captured.
     has_gaps: bool,
-    frames: Frames,
+    pub(crate) frames: Frames,
     pairing: Pairing,
     pairs: Pairs,
     /// Present only with the option `messages`, because they cost time and memory.
@@ -69,11 +71,13 @@ impl std::fmt::Debug for Capture {
     }
 }
 
+#[wasm_bindgen]
 impl Capture {
     /// Creates an empty capture. `options` is the JSON text of the TypeScript type `CaptureOptions`, or empty.
     ///
     /// # Errors
     /// Returns an error if an option is unknown.
+    #[wasm_bindgen(constructor)]
     pub fn new(options: &str) -> Result<Self, Failure> {
         let (options, recording) = options::parse_for_capture(options)?;
         Ok(Self {
@@ -111,6 +115,7 @@ impl Capture {
     }
 
     /// Returns the merged file whose next bytes are needed, or `None` if all have ended.
+    #[wasm_bindgen(js_name = wantedFile)]
     #[must_use]
     pub fn wanted_file(&self) -> Option<usize> {
         self.session.wanted_file()
@@ -162,25 +167,16 @@ impl Capture {
     }
 
     /// Returns the number of frames. Bytes that could not be read as a frame count as one.
+    #[wasm_bindgen(getter = length)]
+    #[expect(clippy::len_without_is_empty, reason = "JavaScript needs only the length")]
     #[must_use]
     pub fn len(&self) -> usize {
         self.frames.len()
     }
 
-    /// Returns true if there are no frames.
-    #[must_use]
-    pub fn is_empty(&self) -> bool {
-        self.frames.len() == 0
-    }
-
-    /// Returns the columns of the list.
-    #[must_use]
-    pub(crate) fn frames(&self) -> &Frames {
-        &self.frames
-    }
-
     /// Returns the length of each frame from `from` on, including edits.
-    pub(crate) fn lengths(&self, from: usize) -> Vec<u32> {
+    #[must_use]
+    pub fn lengths(&self, from: usize) -> Vec<u32> {
         let mut lengths = self.frames.lengths(from);
         for (index, bytes) in self.edits.iter().filter(|(index, _)| *index >= from) {
             lengths[index - from] = u32::try_from(bytes.len()).unwrap_or(u32::MAX);
@@ -194,11 +190,8 @@ impl Capture {
         std::mem::take(&mut self.notes)
     }
 
-    /// Returns the bytes of a frame, including edits and credentials.
-    ///
-    /// # Errors
-    /// Returns an error if the frame does not exist.
-    pub fn bytes(&self, index: usize) -> Result<&[u8], Failure> {
+    /// Returns the bytes of a frame, including edits and credentials, or an error if it does not exist.
+    pub(crate) fn bytes(&self, index: usize) -> Result<&[u8], Failure> {
         self.edits.get(&index).map_or_else(|| self.frames.bytes(index), |bytes| Ok(bytes))
     }
 
@@ -207,6 +200,7 @@ impl Capture {
     ///
     /// # Errors
     /// Returns an error if the frame does not exist.
+    #[wasm_bindgen(js_name = bytes)]
     pub fn shown(&self, index: usize) -> Result<Vec<u8>, Failure> {
         self.cover(self.object(index)?, self.bytes(index)?)
     }
@@ -215,6 +209,7 @@ impl Capture {
     ///
     /// # Errors
     /// Returns an error if the frame does not exist.
+    #[wasm_bindgen(js_name = original)]
     pub fn shown_original(&self, index: usize) -> Result<Vec<u8>, Failure> {
         let json = match self.frames.kept(index) {
             Some(text) => object(text)?,
@@ -249,6 +244,7 @@ impl Capture {
     }
 
     /// Returns true if a frame contains a compressed message. Only an edited frame is decoded for this.
+    #[wasm_bindgen(js_name = isCompressed)]
     #[must_use]
     pub fn is_compressed(&self, index: usize) -> bool {
         match self.edits.get(&index) {
@@ -307,7 +303,7 @@ impl Capture {
     /// Returns the line of a frame as a JSON object.
     fn object(&self, index: usize) -> Result<Map<String, Value>, Failure> {
         match self.kept(index) {
-            Some(text) => object(text),
+            Some(text) => Ok(object(text)?),
             None => Ok(self.made(index)?.json),
         }
     }

@@ -46,12 +46,8 @@ impl Operations {
 
     /// Returns the frames of the operation that ends with this one, in order.
     pub(super) fn of(&self, index: usize) -> Vec<usize> {
-        let mut parts = vec![index];
-        let mut part = index;
-        while let Some(before) = self.before.get(&part) {
-            part = *before;
-            parts.push(part);
-        }
+        let mut parts: Vec<_> =
+            std::iter::successors(Some(index), |part| self.before.get(part).copied()).collect();
         parts.reverse();
         parts
     }

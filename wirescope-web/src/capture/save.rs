@@ -2,12 +2,14 @@
 
 use super::Capture;
 use crate::Failure;
+use wasm_bindgen::prelude::wasm_bindgen;
 use wirescope::{Direction, Format, Session};
 
 /// The length of the length at the start of a frame, by which a reader finds the next one.
 const LENGTH_LEN: usize = 4;
 
 /// Reads the input of a capture a second time, and writes it with the edits.
+#[wasm_bindgen]
 #[derive(Debug)]
 pub struct Saver {
     session: Session,
@@ -15,13 +17,14 @@ pub struct Saver {
     format: Format,
 }
 
+#[wasm_bindgen]
 impl Capture {
     /// Returns a saver with the current edits.
     #[must_use]
     pub fn saver(&self) -> Saver {
         let frames = &self.frames;
         // A packet capture can also hold an input without frames, whose format the index does not know.
-        let format = if self.is_empty() || frames.conns.iter().any(|conn| *conn > 0) {
+        let format = if frames.len() == 0 || frames.conns.iter().any(|conn| *conn > 0) {
             Format::PcapNg
         } else if self.has_gaps {
             Format::HexDump
@@ -50,18 +53,20 @@ impl Capture {
     }
 }
 
+#[wasm_bindgen]
 impl Saver {
     /// Returns the usual extension for the saved file.
     #[must_use]
-    pub fn extension(&self) -> &'static str {
+    pub fn extension(&self) -> String {
         match self.format {
-            Format::Raw => "bin",
-            Format::HexDump => "txt",
-            _ => "pcapng",
+            Format::Raw => "bin".into(),
+            Format::HexDump => "txt".into(),
+            _ => "pcapng".into(),
         }
     }
 
     /// See [`Capture::wanted_file`].
+    #[wasm_bindgen(js_name = wantedFile)]
     #[must_use]
     pub fn wanted_file(&self) -> Option<usize> {
         self.session.wanted_file()
