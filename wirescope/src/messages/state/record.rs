@@ -3,7 +3,7 @@
 use super::ids::{ClientId, ConsumerId, QueueId};
 use super::queues::Queues;
 use crate::messages::judge::doubt::Doubt;
-use crate::model::Protocol;
+use crate::model::{Protocol, named};
 use crate::time::Time;
 use bmq_codec::MessageGuid;
 use std::borrow::Cow;
@@ -17,41 +17,29 @@ pub(crate) const SUCCESS: &str = "SUCCESS";
 /// The maximum number of deliveries or applications that are searched for one of them, which keeps the time linear.
 pub(crate) const NEAR: usize = 256;
 
-/// What became of a message.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
-#[non_exhaustive]
-pub enum Fate {
-    /// The broker refused it, or found no queue for it.
-    Refused,
-    /// The broker accepted it. It was not seen delivered, or not to each application of a fan-out queue.
-    Accepted,
-    /// Each application of its queue has confirmed it.
-    Confirmed,
-    /// An application that got it never settled it.
-    Unconfirmed,
-    /// An application has rejected it, and has not confirmed it.
-    Rejected,
-    /// It was delivered and needs no settlement, as in a broadcast.
-    Delivered,
-    /// The input lacks what would decide it.
-    Unknown,
+named! {
+    /// What became of a message.
+    #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
+    #[non_exhaustive]
+    pub enum Fate {
+        /// The broker refused it, or found no queue for it.
+        Refused = "refused",
+        /// The broker accepted it. It was not seen delivered, or not to each application of a fan-out queue.
+        Accepted = "accepted",
+        /// Each application of its queue has confirmed it.
+        Confirmed = "confirmed",
+        /// An application that got it never settled it.
+        Unconfirmed = "unconfirmed",
+        /// An application has rejected it, and has not confirmed it.
+        Rejected = "rejected",
+        /// It was delivered and needs no settlement, as in a broadcast.
+        Delivered = "delivered",
+        /// The input lacks what would decide it.
+        Unknown = "unknown",
+    }
 }
 
 impl Fate {
-    /// Returns the name in JSON and in filters.
-    #[must_use]
-    pub const fn name(self) -> &'static str {
-        match self {
-            Self::Refused => "refused",
-            Self::Accepted => "accepted",
-            Self::Confirmed => "confirmed",
-            Self::Unconfirmed => "unconfirmed",
-            Self::Rejected => "rejected",
-            Self::Delivered => "delivered",
-            Self::Unknown => "unknown",
-        }
-    }
-
     /// Returns true if later frames are not expected to change it.
     pub(crate) const fn is_final(self) -> bool {
         matches!(self, Self::Refused | Self::Confirmed | Self::Delivered)
