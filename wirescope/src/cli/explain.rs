@@ -8,7 +8,7 @@ use crate::sink::members::{Head, Members};
 use crate::spans::Span;
 use crate::text::plain::Plain;
 use crate::tree::Styles;
-use crate::{Line, Options, hex, tree};
+use crate::{Options, hex, tree};
 use std::io::{self, Write};
 
 /// The maximum number of bytes that are shown of a field.
@@ -26,35 +26,33 @@ struct Explain {
 
 impl Show for Explain {
     fn frame(&mut self, selected: &mut Selected<'_>) -> io::Result<()> {
-        frame(selected.line(), &self.options, &mut self.out)
+        let line = &*selected.line();
+        let Styled { out, styles } = &mut self.out;
+        let Styles { head, faint, error: wrong, .. } = *styles;
+        let member = |name: &str| line.json.get(name);
+        write!(out, "{head}frame at {}, {} bytes{head:#}", line.offset(), line.bytes.len())?;
+        let members = Members::of(line);
+        let line_head = Head::of(members.top());
+        tree::place(&line_head, styles, out)?;
+        writeln!(out)?;
+        let (spans, error) = line.spans(&self.options);
+        for span in &spans {
+            row(span, &line.bytes, styles, out)?;
+        }
+        let told = || member("error")?.get("text")?.as_str().map(str::to_owned);
+        if let Some(error) = error.map(|error| error.to_string()).or_else(told) {
+            writeln!(out, "  {wrong}error{wrong:#} {}", Plain(error))?;
+        }
+        if let (Some(frames), Some(message)) = (member("frames"), line_head.message) {
+            writeln!(out, "  {faint}it completes a message of {frames} frames:{faint:#}")?;
+            tree::message(message, 2, styles, out)?;
+        }
+        Ok(())
     }
 
     fn out(&mut self) -> &mut dyn Write {
         &mut self.out.out
     }
-}
-
-fn frame(line: &Line, options: &Options, Styled { out, styles }: &mut Styled) -> io::Result<()> {
-    let Styles { head, faint, error: wrong, .. } = *styles;
-    let member = |name: &str| line.json.get(name);
-    write!(out, "{head}frame at {}, {} bytes{head:#}", line.offset(), line.bytes.len())?;
-    let members = Members::of(line);
-    let line_head = Head::of(members.top());
-    tree::place(&line_head, styles, out)?;
-    writeln!(out)?;
-    let (spans, error) = line.spans(options);
-    for span in &spans {
-        row(span, &line.bytes, styles, out)?;
-    }
-    let told = || member("error")?.get("text")?.as_str().map(str::to_owned);
-    if let Some(error) = error.map(|error| error.to_string()).or_else(told) {
-        writeln!(out, "  {wrong}error{wrong:#} {}", Plain(error))?;
-    }
-    if let (Some(frames), Some(message)) = (member("frames"), line_head.message) {
-        writeln!(out, "  {faint}it completes a message of {frames} frames:{faint:#}")?;
-        tree::message(message, 2, styles, out)?;
-    }
-    Ok(())
 }
 
 /// Writes offsets and bytes on the left and the field on the right, indented by its depth.

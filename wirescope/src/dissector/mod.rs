@@ -37,11 +37,7 @@ pub fn lua(protocols: &[Protocol]) -> String {
             Protocol::Bmq => {
                 names::write(&mut script);
                 schema::write(&mut script);
-                script.push_str(BER);
-                script.push('\n');
-                script.push_str(CRC);
-                script.push('\n');
-                script.push_str(BMQ);
+                script.push_str(&[BER, CRC, BMQ].join("\n"));
             }
             Protocol::Fila => {
                 records::write(&mut script);

@@ -1,7 +1,7 @@
 //! The distribution of values: minimum, mean, maximum and percentiles.
 
 use hdrhistogram::Histogram;
-use serde_json::{Map, Value};
+use serde_json::Value;
 
 /// The largest value that percentiles distinguish.
 const CEILING: u64 = 1 << 48;
@@ -109,18 +109,15 @@ impl Spread {
 
     /// Returns `min`, `mean`, `p50`, `p90`, `p99` and `max`, each converted by `show`.
     pub(crate) fn json(&self, show: impl Fn(f64) -> Value) -> Value {
-        let mut json = Map::new();
-        for (name, value) in [
+        let members = [
             ("min", self.extent.min as f64),
             ("mean", self.mean()),
             ("p50", self.percentile(50.0) as f64),
             ("p90", self.percentile(90.0) as f64),
             ("p99", self.percentile(99.0) as f64),
             ("max", self.extent.max as f64),
-        ] {
-            json.insert(name.into(), show(value));
-        }
-        Value::Object(json)
+        ];
+        members.into_iter().map(|(name, value)| (name, show(value))).collect()
     }
 }
 

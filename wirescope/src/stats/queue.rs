@@ -34,17 +34,13 @@ pub(super) struct Row {
 impl Row {
     #[inline]
     fn add(&mut self, kind: &str, payload: Option<u64>) {
-        let index = match self.types.iter().position(|(known, ..)| **known == *kind) {
-            Some(index) => index,
-            None => {
-                self.types.push((kind.into(), 0, Extent::default()));
-                self.types.len() - 1
-            }
-        };
-        if let Some((_, messages, payloads)) = self.types.get_mut(index) {
-            *messages += 1;
-            payload.into_iter().for_each(|payload| payloads.add(payload));
-        }
+        let index = self.types.iter().position(|(known, ..)| **known == *kind).unwrap_or_else(|| {
+            self.types.push((kind.into(), 0, Extent::default()));
+            self.types.len() - 1
+        });
+        let (_, messages, payloads) = &mut self.types[index];
+        *messages += 1;
+        payload.into_iter().for_each(|payload| payloads.add(payload));
     }
 }
 

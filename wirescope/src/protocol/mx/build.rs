@@ -71,8 +71,7 @@ fn message(kind: MessageType, fields: Fields<'_>) -> Result<Vec<u8>, FieldError>
 /// Returns a member that does not belong to its message type, as JSON that begins with a comma.
 fn other(value: &Value) -> Result<String, FieldError> {
     let fields = Fields::of(value)?;
-    let name = serde_json::to_string(fields.text("name")?)
-        .map_err(|error| FieldError::new("name", error.to_string()))?;
+    let name = Value::from(fields.text("name")?);
     let value = raw(fields, "value")?.ok_or_else(|| FieldError::new("value", "is missing"))?;
     Ok(format!(",{name}:{}", value.as_raw()))
 }
