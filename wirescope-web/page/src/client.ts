@@ -1,8 +1,11 @@
 /** Sends requests to the worker. */
 
-import type { Answer, Matches, Progress, Request, RequestName, Requests } from "./messages";
+import type { Answer, Matches, Progress, Request } from "./messages";
+import type { Requests } from "./worker";
 // The worker is inlined, so that the page's Content-Security-Policy applies to it too.
 import InlineWorker from "./worker?worker&inline";
+
+type Result<Name extends keyof Requests> = Awaited<ReturnType<Requests[Name]>>;
 
 interface Waiting {
   resolve(result: never): void;
@@ -31,16 +34,16 @@ export class Client {
     return started;
   }
 
-  async ask<Name extends RequestName>(name: Name, ...args: Requests[Name]["args"]): Promise<Requests[Name]["result"]> {
+  async ask<Name extends keyof Requests>(name: Name, ...args: Parameters<Requests[Name]>): Promise<Result<Name>> {
     await this.#started;
     return this.#send(name, ...args);
   }
 
-  #send<Name extends RequestName>(name: Name, ...args: Requests[Name]["args"]): Promise<Requests[Name]["result"]> {
+  #send<Name extends keyof Requests>(name: Name, ...args: Parameters<Requests[Name]>): Promise<Result<Name>> {
     const id = this.#next++;
     return new Promise((resolve, reject) => {
       this.#waiting.set(id, { resolve, reject });
-      this.#worker.postMessage({ id, name, args } as Request);
+      this.#worker.postMessage({ id, name, args } satisfies Request);
     });
   }
 

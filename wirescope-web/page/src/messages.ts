@@ -1,7 +1,6 @@
 /** The messages between the page and its worker. */
 
-import type { CaptureOptions, Change, ClientRow, Columns, Explanation, FrameType, Note, Overview, Path, Range, Related } from "broker-codecs";
-import type { Outcome, PlacedConsumer } from "./deliveries";
+import type { Change, Columns, Explanation, FrameType, Note, Range, Related } from "broker-codecs";
 
 /** A file that the user has chosen. A folder has no bytes. */
 export interface InputFile {
@@ -19,7 +18,7 @@ export interface Detail {
   text: string;
   bytes: Uint8Array;
   /** The bytes before edits, if there are edits. */
-  original?: Uint8Array;
+  original: Uint8Array | undefined;
   /** The ranges that are replaced by `*`, as they may be a credential. */
   hidden: Range[];
   explanation: Explanation;
@@ -107,50 +106,6 @@ export interface Search {
   within: Uint32Array | undefined;
 }
 
-/** The requests of the page, with their arguments and results. */
-export interface Requests {
-  /** Passes the compiled module to the worker. This must be the first request. */
-  start: { args: [module: WebAssembly.Module]; result: void };
-  /** Opens a capture, or several that are merged by time. Ends when it is read completely, or another one is opened. */
-  open: { args: [input: InputFile[], options: CaptureOptions, capture: number]; result: void };
-  /** Stops reading. The frames that were read remain. */
-  cancel: { args: []; result: void };
-  rows: { args: [indices: number[]]; result: RowText[] };
-  detail: { args: [index: number]; result: Detail };
-  /** Returns undefined if the bytes stay the same. */
-  edit: { args: [index: number, path: Path, value: string]; result: Changed | undefined };
-  revert: { args: [index: number]; result: Changed };
-  /** Filters the frames. Ends when all frames are filtered, or another filter is set. */
-  filter: { args: [text: string, filter: number]; result: void };
-  /** Stops filtering. */
-  stopFilter: { args: []; result: void };
-  /**
-   * Finds text or bytes in frames, and continues at the other end. Returns undefined if there is no match, or another search
-   * started.
-   */
-  find: { args: [search: Search]; result: Found | undefined };
-  overview: { args: []; result: { overview: Overview; clients: ClientRow[]; messages: number } };
-  /** Returns the cells of messages. */
-  messageRows: { args: [indices: number[]]; result: string[][] };
-  message: { args: [index: number]; result: MessageDetail };
-  findMessage: { args: [place: MessagePlace]; result: number | undefined };
-  /** Returns a filter for the frames that decide the fate of a message. */
-  messageFrames: { args: [place: MessagePlace]; result: string };
-  payload: { args: [index: number]; result: Blob };
-  /** Returns the messages that match. The result is incomplete if another filter or capture has followed. */
-  filterMessages: { args: [text: string]; result: Uint32Array };
-  /** Returns a filter for exactly the messages whose deliveries a problem counts. */
-  problemFilter: { args: [consumer: PlacedConsumer, outcome: Outcome]; result: string };
-  /** Returns the input with its edits, and the extension for its format. */
-  save: { args: []; result: { blob: Blob; extension: string } };
-}
-
-export type RequestName = keyof Requests;
-
-export type Request = {
-  [Name in RequestName]: { id: number; name: Name; args: Requests[Name]["args"] };
-}[RequestName];
-
 /** The progress of reading. */
 export interface Progress {
   /** The number of the capture from the request. */
@@ -163,7 +118,7 @@ export interface Progress {
   notes: Note[];
   done: boolean;
   /** The reason why reading stopped early. */
-  failure?: string;
+  failure: string | undefined;
 }
 
 /** The progress of filtering. */
@@ -174,6 +129,13 @@ export interface Matches {
   found: Uint32Array;
   searched: number;
   done: boolean;
+}
+
+/** A call of a function in the worker's `requests`. */
+export interface Request {
+  id: number;
+  name: string;
+  args: unknown[];
 }
 
 export type Answer =

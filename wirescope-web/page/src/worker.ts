@@ -4,7 +4,7 @@ import { Capture, load, locate, parse, type CaptureOptions, type Change, type Fi
 import { broadFilter, exactFilter, type Outcome, type PlacedConsumer } from "./deliveries";
 import { cellsOf, detailOf } from "./describe";
 import { Files } from "./files";
-import type { Answer, Changed, Detail, Found, InputFile, MessagePlace, Request, Requests, RowText, Search } from "./messages";
+import type { Answer, Changed, Detail, Found, InputFile, MessagePlace, Request, RowText, Search } from "./messages";
 import { BUSY, FILTERED, pause, scan } from "./pace";
 import { lowerBound } from "./sorted";
 import { nextSpot } from "./spots";
@@ -31,13 +31,40 @@ let start: bigint | undefined;
 
 const scope = self as unknown as { postMessage(answer: Answer, transfer?: Transferable[]): void };
 
-self.onmessage = async ({ data }: MessageEvent<Request>) => {
-  const { id } = data;
+/** The functions that the page can call. */
+const requests = {
+  /** Passes the compiled module to the worker. This must be the first request. */
+  start: (module: WebAssembly.Module) => load(module).then(() => undefined),
+  open,
+  /** Stops reading. The frames that were read remain. */
+  cancel: () => void reading++,
+  rows: (indices: number[]) => indices.map(row),
+  detail,
+  edit,
+  revert,
+  filter,
+  stopFilter,
+  find,
+  overview: () => ({ overview: opened().overview(), clients: opened().clients(), messages: opened().messageCount }),
+  messageRows: (indices: number[]) => indices.map((index) => cellsOf(opened(), index)),
+  message: (index: number) => detailOf(opened(), index),
+  findMessage: (place: MessagePlace) => findMessage(opened(), place),
+  messageFrames,
+  payload: (index: number) => new Blob([opened().payload(index) ?? ""]),
+  filterMessages,
+  problemFilter,
+  save,
+};
+
+export type Requests = typeof requests;
+
+self.onmessage = async ({ data: { id, name, args } }: MessageEvent<Request>) => {
+  const handle = requests[name as keyof Requests] as (...args: unknown[]) => unknown;
   try {
-    scope.postMessage({ id, result: await handle(data) });
+    scope.postMessage({ id, result: await handle(...args) });
   } catch (error) {
     // A new worker would fail to start in the same way.
-    if (isTrap(error) && data.name !== "start") scope.postMessage({ event: "outOfMemory" });
+    if (isTrap(error) && name !== "start") scope.postMessage({ event: "outOfMemory" });
     else scope.postMessage({ id, failure: messageOf(error) });
   }
 };
@@ -47,55 +74,12 @@ function isTrap(error: unknown): boolean {
   return error instanceof WebAssembly.RuntimeError;
 }
 
-function handle(request: Request): unknown {
-  switch (request.name) {
-    case "start":
-      return load(request.args[0]).then(() => undefined);
-    case "open":
-      return open(...request.args);
-    case "cancel":
-      reading++;
-      return;
-    case "rows":
-      return request.args[0].map(row);
-    case "detail":
-      return detail(...request.args);
-    case "edit":
-      return edit(...request.args);
-    case "revert":
-      return revert(...request.args);
-    case "filter":
-      return filter(...request.args);
-    case "stopFilter":
-      return stopFilter();
-    case "overview":
-      return { overview: opened().overview(), clients: opened().clients(), messages: opened().messageCount };
-    case "messageRows":
-      return request.args[0].map((index) => cellsOf(opened(), index));
-    case "message":
-      return detailOf(opened(), ...request.args);
-    case "findMessage":
-      return findMessage(opened(), ...request.args);
-    case "messageFrames":
-      return messageFrames(...request.args);
-    case "payload":
-      return new Blob([opened().payload(request.args[0]) ?? ""]);
-    case "filterMessages":
-      return filterMessages(...request.args);
-    case "problemFilter":
-      return problemFilter(...request.args);
-    case "find":
-      return find(...request.args);
-    case "save":
-      return save();
-  }
-}
-
 function opened(): Capture {
   if (capture === undefined) throw new Error("no capture is open");
   return capture;
 }
 
+/** Opens a capture, or several that are merged by time. Ends when it is read completely, or another one is opened. */
 async function open(input: InputFile[], options: CaptureOptions, number: number): Promise<void> {
   const turn = ++reading;
   stopFilter();
@@ -115,12 +99,8 @@ async function open(input: InputFile[], options: CaptureOptions, number: number)
     const columns = mine.columns(sent);
     sent += columns.marks.length;
     const notes = own.notes(mine.notes());
-    const progress = { capture: number, read: own.readBytes, total: own.totalBytes, columns, types: mine.types, notes, done };
-    const { offsets, lengths, types, marks, conns } = columns;
-    scope.postMessage(
-      { event: "progress", progress: failure === undefined ? progress : { ...progress, failure } },
-      [offsets, lengths, types, marks, conns].map((column) => column.buffer as ArrayBuffer),
-    );
+    const progress = { capture: number, read: own.readBytes, total: own.totalBytes, columns, types: mine.types, notes, done, failure };
+    scope.postMessage({ event: "progress", progress }, Object.values(columns).map((column) => column.buffer));
   };
   try {
     mine.reserve(own.totalBytes);
@@ -175,13 +155,12 @@ function detail(index: number): Detail {
   const capture = opened();
   const text = capture.lineText(index);
   const bytes = capture.bytes(index);
-  const original = capture.original(index);
+  const original = capture.isEdited(index) ? capture.original(index) : undefined;
   const explanation = capture.explain(index);
   const ranges = locate(parse(text), explanation);
-  const isEdited = capture.isEdited(index);
   const related = capture.related(index);
   const hidden = hiddenIn(bytes, capture.saved(index));
-  return { text, bytes, hidden, explanation, ranges, related, ...(isEdited ? { original } : {}) };
+  return { text, bytes, hidden, explanation, ranges, related, original };
 }
 
 /** Returns the ranges of `*` in which at least one byte was replaced. */
@@ -199,6 +178,7 @@ function hiddenIn(shown: Uint8Array, bytes: Uint8Array): Range[] {
   return ranges;
 }
 
+/** Returns undefined if the bytes stay the same. */
 async function edit(index: number, path: Path, value: string): Promise<Changed | undefined> {
   const capture = opened();
   await files.keep();
@@ -226,6 +206,7 @@ function stopFilter(): void {
   active = undefined;
 }
 
+/** Filters the frames. Ends when all frames are filtered, or another filter is set. */
 async function filter(text: string, number: number): Promise<void> {
   stopFilter();
   const turn = filtering;
@@ -246,6 +227,7 @@ async function filter(text: string, number: number): Promise<void> {
   }
 }
 
+/** Returns the messages that match. The result is incomplete if another filter or capture has followed. */
 async function filterMessages(text: string): Promise<Uint32Array> {
   const turn = ++filteringMessages;
   const capture = opened();
@@ -253,6 +235,7 @@ async function filterMessages(text: string): Promise<Uint32Array> {
   return Uint32Array.from(await scan(capture.messageCount, find, { isWanted: () => turn === filteringMessages }));
 }
 
+/** Returns a filter for the frames that decide the fate of a message. */
 async function messageFrames(place: MessagePlace): Promise<string> {
   const capture = opened();
   const index = await findMessage(capture, place);
@@ -260,6 +243,7 @@ async function messageFrames(place: MessagePlace): Promise<string> {
   return framesOf(capture, index);
 }
 
+/** Returns a filter for exactly the messages whose deliveries a problem counts. */
 async function problemFilter(consumer: PlacedConsumer, outcome: Outcome): Promise<string> {
   const capture = opened();
   const found = await filterMessages(broadFilter(consumer, outcome));
@@ -267,6 +251,7 @@ async function problemFilter(consumer: PlacedConsumer, outcome: Outcome): Promis
   return exactFilter(consumer, outcome, Array.from(found, (index) => ({ ...capture.message(index), payload: null })));
 }
 
+/** Finds text or bytes in frames, and continues at the other end. Returns undefined if there is no match, or another search started. */
 async function find(search: Search): Promise<Found | undefined> {
   const { from, step, within } = search;
   const turn = ++searching;
@@ -293,7 +278,8 @@ async function find(search: Search): Promise<Found | undefined> {
   return undefined;
 }
 
-async function save(): Promise<Requests["save"]["result"]> {
+/** Returns the input with its edits, and the extension for its format. */
+async function save(): Promise<{ blob: Blob; extension: string }> {
   const capture = opened();
   const own = files;
   // An edit that was applied by the click on Save may still wait for this.
