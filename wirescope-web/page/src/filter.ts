@@ -1,33 +1,28 @@
-/** The filter box. */
+/** The filter of the frames. */
 
 import { Mark } from "broker-codecs";
+import { FilterBox } from "./box";
 import type { Client } from "./client";
 import { byId } from "./dom";
 import type { Frames } from "./frames";
 import type { Matches } from "./messages";
-import { focusFilterError, showFilterError } from "./mistake";
 import { messageOf, number } from "./text";
-
-/** The time to wait for the next key, in milliseconds. */
-const PAUSE = 200;
 
 export class FilterBar {
   /** Called when another filter takes effect. */
   onStart: () => void = () => {};
   /** Called with the frames that match, or undefined for all, and the number of frames that were searched. */
   onShow: (found: Uint32Array | undefined, searched: number) => void = () => {};
-
   /** Called after `jump`, when the first frame has been found. */
   onJump: () => void = () => {};
   /** Called to find a text that is no filter. */
   onSearch: (text: string) => void = () => {};
 
   readonly #client: Client;
-  readonly #box = byId<HTMLInputElement>("filter");
+  readonly #box = new FilterBox("");
   readonly #errors = byId("only-errors");
   #frames: Frames | undefined;
-  #found: Uint32Array[] = [];
-  #timer = 0;
+  #found = new Uint32Array();
   /** The current filter. */
   #active = "";
   /** The number of the current filter. Results of earlier filters are ignored. */
@@ -39,47 +34,33 @@ export class FilterBar {
   constructor(client: Client) {
     this.#client = client;
     client.onMatches = (matches) => this.#take(matches);
-    this.#box.addEventListener("input", () => {
-      clearTimeout(this.#timer);
-      this.#timer = window.setTimeout(() => void this.#run(), PAUSE);
-    });
-    this.#box.addEventListener("keydown", (event) => {
-      if (event.key === "Escape") {
-        if (this.#box.value === "") byId("list").focus();
-        this.#box.value = "";
-        void this.#run();
-      }
-    });
-    byId("filterbar").addEventListener("submit", (event) => {
-      event.preventDefault();
-      clearTimeout(this.#timer);
-      byId("list").focus();
-      void this.#run();
-    });
+    this.#box.onApply = (text) => this.set(text);
+    this.#box.onLeave = () => this.set("");
+    this.#box.onSearch = (text) => {
+      this.set("");
+      this.onSearch(text);
+    };
     this.#errors.onclick = () => {
-      const pressed = this.#errors.getAttribute("aria-pressed") !== "true";
-      this.#errors.setAttribute("aria-pressed", String(pressed));
+      this.#onlyErrors = !this.#onlyErrors;
       void this.#run();
     };
   }
 
   /** The text in the filter box. */
   get text(): string {
-    return this.#box.value;
+    return this.#box.text;
   }
 
   /** Sets the filter. */
   set(text: string): void {
-    this.#box.value = text;
-    clearTimeout(this.#timer);
+    this.#box.text = text;
     void this.#run();
   }
 
   /** Replaces the filter and the choice of errors, and goes to the first frame that matches. */
   jump(text: string, onlyErrors: boolean): void {
-    this.#errors.setAttribute("aria-pressed", String(onlyErrors));
-    this.#box.value = text;
-    clearTimeout(this.#timer);
+    this.#onlyErrors = onlyErrors;
+    this.#box.text = text;
     void this.#run(true);
   }
 
@@ -88,7 +69,7 @@ export class FilterBar {
     this.clear();
     const mine = this.#number;
     this.#making = make;
-    this.#tell("Searching…");
+    this.#box.showResult("Searching…");
     this.onShow(new Uint32Array(), 0);
     const text = await make().catch(() => "");
     if (mine === this.#number) this.jump(text, false);
@@ -105,26 +86,23 @@ export class FilterBar {
       // An invalid filter would leave the frames of the other one.
       this.clear();
       this.onShow(undefined, 0);
-      this.#errors.setAttribute("aria-pressed", String(onlyErrors));
+      this.#onlyErrors = onlyErrors;
       this.set(text);
     };
   }
 
   /** Shows all frames of another capture. */
   clear(): void {
-    this.#box.value = "";
-    this.#errors.setAttribute("aria-pressed", "false");
+    this.#box.text = "";
+    this.#onlyErrors = false;
     this.suspend();
   }
 
   /** Shows all frames while a capture is read again. The filter stays, and applies to the new frames. */
   suspend(): void {
-    clearTimeout(this.#timer);
-    this.#stop();
-    this.#active = this.#box.value.trim();
-    this.#found = [];
-    this.#fail("");
-    this.#tell("");
+    this.#box.cancel();
+    this.#restart();
+    this.#box.showResult("");
     byId("frame-none").hidden = true;
   }
 
@@ -136,33 +114,34 @@ export class FilterBar {
   /** Called when there are more frames. They are filtered after the capture is read. */
   grown(frames: Frames): void {
     this.#frames = frames;
-    if (this.#active !== "" || this.#onlyErrors) {
-      clearTimeout(this.#timer);
-      this.#timer = window.setTimeout(() => void this.#run(), PAUSE);
-    }
+    if (this.#active !== "" || this.#onlyErrors) this.#box.applyLater();
   }
 
   get #onlyErrors(): boolean {
     return this.#errors.getAttribute("aria-pressed") === "true";
   }
 
-  /** Stops the current search. */
-  #stop(): void {
+  set #onlyErrors(onlyErrors: boolean) {
+    this.#errors.setAttribute("aria-pressed", String(onlyErrors));
+  }
+
+  /** Stops the current search, and takes the text of the box as the next filter. */
+  #restart(): void {
     if (this.#active !== "") void this.#client.ask("stopFilter");
     this.#number++;
     this.#making = undefined;
+    this.#found = new Uint32Array();
+    this.#active = this.text.trim();
+    this.#box.showError("");
   }
 
   async #run(isJump = false): Promise<void> {
     this.#isJump = isJump;
-    this.#stop();
-    this.#found = [];
-    this.#active = this.#box.value.trim();
-    this.#fail("");
+    this.#restart();
     this.onStart();
     if (this.#active === "") {
       const found = this.#onlyErrors ? this.#frames?.erroneous() : undefined;
-      this.#tell(found === undefined ? "" : `${number(found.length)} shown`);
+      this.#box.showResult(found === undefined ? "" : `${number(found.length)} shown`);
       this.#show(found, Number.POSITIVE_INFINITY);
       return;
     }
@@ -170,21 +149,21 @@ export class FilterBar {
     try {
       await this.#client.ask("filter", this.#active, mine);
     } catch (error) {
-      if (mine !== this.#number) return;
-      this.#fail(messageOf(error));
-      if (document.activeElement === byId("list")) focusFilterError("filter");
+      if (mine === this.#number) this.#box.showError(messageOf(error));
     }
   }
 
   #take({ filter, found, searched, done }: Matches): void {
     if (filter !== this.#number) return;
     const isWanted = (frame: number) => !this.#onlyErrors || ((this.#frames?.marks(frame) ?? 0) & Mark.ERROR) !== 0;
-    this.#found.push(found.filter(isWanted));
-    const all = join(this.#found);
-    this.#found = [all];
+    const wanted = found.filter(isWanted);
+    const all = new Uint32Array(this.#found.length + wanted.length);
+    all.set(this.#found);
+    all.set(wanted, this.#found.length);
+    this.#found = all;
     const total = this.#frames?.length ?? searched;
     const percent = Math.floor((100 * searched) / Math.max(1, total));
-    this.#tell(done ? `${number(all.length)} of ${number(total)} shown` : `${number(all.length)} found, ${percent} %`);
+    this.#box.showResult(done ? `${number(all.length)} of ${number(total)} shown` : `${number(all.length)} found, ${percent} %`);
     this.#show(all, done ? Number.POSITIVE_INFINITY : searched);
   }
 
@@ -195,25 +174,4 @@ export class FilterBar {
     this.#isJump = false;
     this.onJump();
   }
-
-  #tell(text: string): void {
-    byId("shown").textContent = text;
-  }
-
-  #fail(text: string): void {
-    showFilterError("filter", text, (wanted) => {
-      this.set("");
-      this.onSearch(wanted);
-    });
-  }
-}
-
-function join(parts: Uint32Array[]): Uint32Array {
-  const all = new Uint32Array(parts.reduce((length, part) => length + part.length, 0));
-  let at = 0;
-  for (const part of parts) {
-    all.set(part, at);
-    at += part.length;
-  }
-  return all;
 }
