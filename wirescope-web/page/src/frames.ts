@@ -40,11 +40,6 @@ export class Frames {
     this.length = length;
   }
 
-  /** True if some frames belong to a connection. */
-  get hasConns(): boolean {
-    return this.highestConn > 0;
-  }
-
   offset(index: number): number {
     return this.#columns.offsets[index] ?? 0;
   }

@@ -27,7 +27,7 @@ export class HexView {
   #cursor = 0;
 
   constructor() {
-    this.#list = new VirtualList(this.element, ROW, { fill: (element, row) => this.#fill(element, row) });
+    this.#list = new VirtualList(this.element, ROW, { name: "bytes", fill: (element, row) => this.#fill(element, row) });
     this.element.addEventListener("mousedown", (event) => {
       const at = (event.target as HTMLElement).dataset["at"];
       if (at !== undefined) this.#pick(Number(at));
