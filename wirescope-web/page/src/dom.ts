@@ -7,21 +7,22 @@ export function byId<E extends HTMLElement = HTMLElement>(id: string): E {
   return element as E;
 }
 
-/** Creates an element with a class and text. */
-export function make(tag: string, className: string, text = ""): HTMLElement {
+/** Creates an element with a class and contents. */
+export function make<Tag extends keyof HTMLElementTagNameMap>(
+  tag: Tag,
+  className = "",
+  ...contents: (Node | string)[]
+): HTMLElementTagNameMap[Tag] {
   const element = document.createElement(tag);
   element.className = className;
-  element.textContent = text;
+  element.append(...contents);
   return element;
 }
 
-/** Returns a function that puts an element into a new one with this tag. */
-export function wrapIn(tag: string): (child: HTMLElement) => HTMLElement {
-  return (child) => {
-    const parent = document.createElement(tag);
-    parent.append(child);
-    return parent;
-  };
+/** Shows an element with a text. Without a text, hides it. */
+export function showText(id: string, text: string | undefined): void {
+  byId(id).textContent = text ?? "";
+  byId(id).hidden = text === undefined;
 }
 
 /** Returns the index to which a key moves in a list, or undefined for other keys. */

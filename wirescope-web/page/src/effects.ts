@@ -78,8 +78,8 @@ export class EditEffects {
 function itemOf({ frame, path, before, after }: Change, isElsewhere: boolean): HTMLElement {
   const name = path.map((step, at) => (typeof step === "number" ? `[${step}]` : at === 0 ? step : `.${step}`)).join("");
   const values = [before, after].map((value) => plain(shorten(textOf(value), VALUE)));
-  const item = make("li", "", ` ${values.join(" → ")}`);
-  item.prepend(make("span", "name", plain(isElsewhere ? `frame ${number(frame + 1)}, ${name}` : name)));
+  const label = make("span", "name", plain(isElsewhere ? `frame ${number(frame + 1)}, ${name}` : name));
+  const item = make("li", "", label, ` ${values.join(" → ")}`);
   item.title = plain(shorten(`${textOf(before)} → ${textOf(after)}`, 10 * ERROR));
   return item;
 }

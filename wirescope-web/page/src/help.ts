@@ -74,10 +74,7 @@ function examples(id: string, filters: typeof FILTERS, use: (filter: string) => 
 }
 
 function row(table: string, head: HTMLElement[], about: string): void {
-  const row = document.createElement("tr");
-  const cell = document.createElement("th");
+  const cell = make("th", "", ...head);
   cell.scope = "row";
-  cell.append(...head);
-  row.append(cell, make("td", "", about));
-  byId(table).append(row);
+  byId(table).append(make("tr", "", cell, make("td", "", about)));
 }

@@ -25,7 +25,7 @@ export class FrameList extends Grid<RowText> {
     super(byId("list"), "frame", (indices) => client.ask("rows", indices));
     this.#frames = frames;
     const head = byId("list-head");
-    COLUMNS.forEach((name, at) => head.append(make("span", name, TITLES[at])));
+    COLUMNS.forEach((name, at) => head.append(make("span", name, TITLES[at] ?? "")));
     const time = make("button", "time-form", "Seconds");
     time.title = "Switch between seconds since the first frame and the time of day";
     time.onclick = () => {

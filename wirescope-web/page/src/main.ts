@@ -2,7 +2,7 @@
 
 import { Client } from "./client";
 import { Details } from "./details";
-import { byId } from "./dom";
+import { byId, showText } from "./dom";
 import { listenForDrops } from "./drop";
 import { Edits } from "./edits";
 import { both, connection, expressionFor } from "./expression";
@@ -15,7 +15,7 @@ import { MessageList } from "./ledger";
 import { FrameList } from "./list";
 import type { InputFile, MessageKey } from "./messages";
 import { Notes } from "./notes";
-import { listenForOptions, showOptionsError } from "./options";
+import { listenForOptions } from "./options";
 import { clearOverview, showOverview } from "./overview";
 import { PasteDialog } from "./paste";
 import type { Actions } from "./problems";
@@ -66,7 +66,7 @@ async function open(files: InputFile[], view = firstView()): Promise<void> {
 async function reopen(): Promise<boolean> {
   if (input === undefined) return true;
   const changed = await changedFile(input);
-  showOptionsError(changed && `${plain(changed)} has changed since it was opened, so the browser cannot read it again. Open a copy of it to use other options.`);
+  showText("options-error", changed && `${plain(changed)} has changed since it was opened, so the browser cannot read it again. Open a copy of it to use other options.`);
   if (changed !== undefined) return false;
   // Saved edits count too, because the next file that is saved would lack them.
   if (!(await edits.mayDiscard())) return false;
@@ -85,7 +85,7 @@ async function changedFile(files: InputFile[]): Promise<string | undefined> {
 
 function read(files: InputFile[]): void {
   input = files;
-  showOptionsError(undefined);
+  showText("options-error", undefined);
   const name = files.map((file) => file.name).join(", ");
   byId("welcome").hidden = true;
   byId("nothing").hidden = true;

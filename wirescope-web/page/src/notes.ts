@@ -2,7 +2,7 @@
 
 import type { Note } from "broker-codecs";
 import { cut } from "./cut";
-import { byId, make, wrapIn } from "./dom";
+import { byId, make } from "./dom";
 import { options } from "./options";
 import { count } from "./text";
 
@@ -72,5 +72,5 @@ function isLoss({ note, text, isDamage }: Note): boolean {
 
 /** Returns the items of a list of notes. */
 export function listItems(texts: readonly string[], className: string, nouns: [string, string] = ["note", "notes"]): HTMLElement[] {
-  return cut(texts, { limit: LISTED, nouns, render: (text) => make("li", className, text), wrap: wrapIn("li") });
+  return cut(texts, { limit: LISTED, nouns, render: (text) => make("li", className, text), wrap: (button) => make("li", "", button) });
 }

@@ -33,12 +33,6 @@ export function listenForOptions(apply: () => Promise<boolean>): void {
   };
 }
 
-/** Says why a change was undone, or nothing. */
-export function showOptionsError(text: string | undefined): void {
-  byId("options-error").hidden = text === undefined;
-  byId("options-error").textContent = text ?? "";
-}
-
 function stateOf(control: Control): string | boolean {
   return control instanceof HTMLInputElement ? control.checked : control.value;
 }

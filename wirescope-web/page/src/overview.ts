@@ -3,7 +3,7 @@
 import type { ClientRow, Fate, Overview } from "broker-codecs";
 import { cut } from "./cut";
 import { deliveredTo } from "./deliveries";
-import { byId, make, wrapIn } from "./dom";
+import { byId, make } from "./dom";
 import { connection } from "./expression";
 import { showGraph } from "./graph";
 import { consumersOf, problemsOf, type Actions, type Consumer, type Place, type Problem, type Summary } from "./problems";
@@ -73,7 +73,7 @@ export function clearOverview(text: string): void {
 
 export function showOverview(summary: Summary, actions: Actions): void {
   showFates(summary.overview, actions);
-  const list = { limit: PROBLEMS, render: itemOf, wrap: wrapIn("li") };
+  const list = { limit: PROBLEMS, render: itemOf, wrap: (button: HTMLElement) => make("li", "", button) };
   const items = problemsOf(summary, actions).flatMap(({ problems, nouns }) => cut(problems, { ...list, nouns }));
   byId("problems").replaceChildren(...(items.length > 0 ? items : [make("li", "none", "None found.")]));
   showGraph(summary.overview.timeline);
@@ -87,10 +87,9 @@ export function showOverview(summary: Summary, actions: Actions): void {
 }
 
 function itemOf({ text, place, show }: Problem): HTMLElement {
-  const button = make("button", "problem");
-  button.append(make("span", "", plain(shorten(text, 2 * LONGEST))), make("small", "", `Show ${place}`));
+  const button = make("button", "problem", make("span", "", plain(shorten(text, 2 * LONGEST))), make("small", "", `Show ${place}`));
   button.onclick = show;
-  return wrapIn("li")(button);
+  return make("li", "", button);
 }
 
 function showFates({ fates, omitted }: Overview, actions: Actions): void {
@@ -117,8 +116,7 @@ function processOf({ process, pid, host, isBroker }: ClientRow): string {
 /** Long names get at most two lines, so that many rows fit the screen. Their title has the whole text. */
 function cellOf(text: string): HTMLElement {
   if (text.length <= SHORT) return make("td", "short", text || "–");
-  const cell = make("td", "");
-  cell.append(make("span", "long", text));
+  const cell = make("td", "", make("span", "long", text));
   cell.title = text;
   return cell;
 }
@@ -136,20 +134,12 @@ function table<Row extends ClientRow | Consumer>(
   const columns = all.filter(([, cell]) => rows.some((row) => (cell(row) ?? "") !== ""));
   const render = (row: Row) => {
     const values = columns.map(([, cell]) => cell(row) ?? "");
+    const cells = values.map((value) => cellOf(typeof value === "number" ? number(value) : plain(shorten(value, LONGEST))));
     const button = make("button", "small", `Show ${place}`);
     button.onclick = () => show(row);
-    const line = document.createElement("tr");
-    line.append(...values.map((value) => cellOf(typeof value === "number" ? number(value) : plain(shorten(value, LONGEST)))));
-    line.insertCell().append(button);
-    return line;
+    return make("tr", "", ...cells, make("td", "", button));
   };
-  const wrap = (button: HTMLElement) => {
-    const line = document.createElement("tr");
-    Object.assign(line.insertCell(), { colSpan: columns.length + 1 }).append(button);
-    return line;
-  };
-  const element = byId<HTMLTableElement>(id);
-  element.replaceChildren();
-  element.createTHead().insertRow().append(...columns.map(([title]) => make("th", "", title)), make("td", ""));
-  element.createTBody().append(...cut(rows, { limit: ROWS, nouns: [noun, id], render, wrap }));
+  const wrap = (button: HTMLElement) => make("tr", "", Object.assign(make("td", "", button), { colSpan: columns.length + 1 }));
+  const head = make("tr", "", ...columns.map(([title]) => make("th", "", title)), make("td"));
+  byId(id).replaceChildren(make("thead", "", head), make("tbody", "", ...cut(rows, { limit: ROWS, nouns: [noun, id], render, wrap })));
 }

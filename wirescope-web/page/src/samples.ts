@@ -1,6 +1,6 @@
 /** The samples that the page contains. */
 
-import { make, wrapIn } from "./dom";
+import { make } from "./dom";
 import { messageOf } from "./text";
 
 interface Sample {
@@ -20,11 +20,10 @@ export async function showSamples(lists: HTMLElement[], open: (blob: Blob, name:
 }
 
 function itemOf({ file, title, about }: Sample, open: (blob: Blob, name: string) => void): HTMLElement {
-  const button = make("button", "sample");
   const failure = make("span", "failure");
   failure.setAttribute("role", "alert");
+  const button = make("button", "sample", make("strong", "", title), make("span", "", about), failure);
   button.dataset["sample"] = file;
-  button.append(make("strong", "", title), make("span", "", about), failure);
   button.onclick = async () => {
     failure.textContent = "";
     try {
@@ -33,7 +32,7 @@ function itemOf({ file, title, about }: Sample, open: (blob: Blob, name: string)
       failure.textContent = `Cannot load this sample: ${messageOf(error)}`;
     }
   };
-  return wrapIn("li")(button);
+  return make("li", "", button);
 }
 
 async function load(file: string): Promise<Blob> {
