@@ -1,15 +1,9 @@
 /** Reads the files of an input in the order in which the decoder needs them. This runs in the worker. */
 
-import type { Note } from "broker-codecs";
+import type { Capture, Note, Saver } from "broker-codecs";
 import { EMPTY, NO_PACKETS, type InputFile } from "./messages";
 import { plain } from "./text";
 import { chunksOf } from "./unpack";
-
-/** The decoder of a capture, or its saver. */
-interface Reader {
-  /** Undefined for a single file, and when all merged files have ended. */
-  readonly wantedFile: number | undefined;
-}
 
 const ignore = () => {};
 
@@ -78,7 +72,7 @@ export class Files {
   }
 
   /** Like `chunks`, but several files are first yielded for their survey, each chunk with the index of its file. */
-  async *passes(reader: Reader): AsyncGenerator<{ chunk: Uint8Array; surveyed?: number }> {
+  async *passes(reader: Capture | Saver): AsyncGenerator<{ chunk: Uint8Array; surveyed?: number }> {
     for (const [surveyed, file] of this.length > 1 ? this.#files.entries() : []) {
       // The second pass reports the progress and the errors.
       for await (const chunk of contentsOf(file, ignore, ignore)) yield { chunk, surveyed };
@@ -88,7 +82,7 @@ export class Files {
   }
 
   /** Yields the chunks that a reader wants. An empty one ends a file. */
-  async *chunks(reader: Reader): AsyncGenerator<Uint8Array> {
+  async *chunks(reader: Capture | Saver): AsyncGenerator<Uint8Array> {
     const isMerged = this.length > 1;
     const open = new Map<number, AsyncGenerator<Uint8Array, undefined>>();
     for (let index = isMerged ? reader.wantedFile : 0; index !== undefined && index < this.length; ) {

@@ -36,11 +36,6 @@ export class HexView {
     new ResizeObserver(() => this.#fit()).observe(this.element);
   }
 
-  /** The byte at the keyboard cursor. */
-  get cursor(): number {
-    return this.#cursor;
-  }
-
   /** The selected bytes, or all bytes if none are selected, and the number of hidden ones. */
   get selection(): { bytes: Uint8Array; hidden: number } {
     const { start, end } = this.#selected ?? { start: 0, end: this.#bytes.length };
