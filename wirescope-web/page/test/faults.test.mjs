@@ -1,44 +1,20 @@
 // Tests that the page loses nothing, hides nothing, and follows the habits of a browser.
 
 import assert from "node:assert/strict";
-import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { mkdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { after, afterEach, before, beforeEach, describe, test } from "node:test";
+import { describe, test } from "node:test";
 import { gzipSync } from "node:zlib";
 import { load, parse, stringify } from "broker-codecs";
-import { linesOf, openPage, pick, read, textOf } from "./harness.mjs";
+import { browser, folder, page, select, shows } from "./fresh.mjs";
+import { linesOf, pick, read, textOf } from "./harness.mjs";
 import { data, drop, encode, PNG, printed, tar } from "./steps.mjs";
 
 const { bmq, fila, mx } = await load();
-const folder = mkdtempSync(join(tmpdir(), "wirescope-page-"));
 const FLOW = data("bmq/broker/flow.pcap");
 const GUID = "40000000000000711162E23AD5B4A14A";
 const MESSAGE = "/message/messages/0";
 
-let browser;
-let page;
-
-before(async () => {
-  browser = await openPage({ path: "" });
-  page = browser.page;
-  // A test may leave edits behind.
-  page.on("dialog", (dialog) => dialog.accept());
-});
-
-beforeEach(async () => {
-  await page.reload();
-  await page.waitForSelector("#sample-list .sample");
-});
-
-afterEach(() => assert.deepEqual([browser.strays.splice(0), browser.faults.splice(0)], [[], []]));
-
-after(async () => {
-  await browser?.close();
-  rmSync(folder, { recursive: true });
-});
-
-const shows = (selector, text) => page.locator(selector, { hasText: text }).first().waitFor();
 const hex = (bytes) => Buffer.from(bytes).toString("hex");
 const row = (pointer) => `#tree .row:not([hidden])[data-pointer="${pointer}"]`;
 const put = (text, more = {}) =>
@@ -70,11 +46,7 @@ async function choose(frame) {
 }
 
 async function startEdit(pointer) {
-  await page.press("#tree", "Home");
-  for (let steps = 0; (await page.locator(`${row(pointer)}.selected`).count()) === 0; steps++) {
-    assert.ok(steps < 100, `${pointer} does not exist`);
-    await page.keyboard.press("ArrowDown");
-  }
+  await select(pointer);
   await page.keyboard.press("e");
 }
 

@@ -2,46 +2,21 @@
 
 import assert from "node:assert/strict";
 import { execFileSync, spawnSync } from "node:child_process";
-import { appendFileSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { appendFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { after, afterEach, before, beforeEach, describe, test } from "node:test";
+import { describe, test } from "node:test";
 import { gzipSync } from "node:zlib";
 import { load } from "broker-codecs";
-import { linesOf, openPage, pick, read } from "./harness.mjs";
+import { browser, drawn, folder, page, select, shows } from "./fresh.mjs";
+import { linesOf, pick, read } from "./harness.mjs";
 import { data, drop, encode, printed } from "./steps.mjs";
 
 const codecs = await load();
 const { bmq, mx } = codecs;
-const folder = mkdtempSync(join(tmpdir(), "wirescope-state-"));
 const FLOW = data("bmq/broker/flow.pcap");
 const THREE = data("pcap/three-protocols.pcap");
 const UUID = "0190a1b2-c3d4-7e5f-8a9b-0c1d2e3f4a5b";
 
-let browser;
-let page;
-
-before(async () => {
-  browser = await openPage({ path: "" });
-  page = browser.page;
-});
-
-beforeEach(async () => {
-  await page.unrouteAll();
-  await page.reload();
-  await page.waitForSelector("#sample-list .sample");
-});
-
-afterEach(() => assert.deepEqual([browser.strays.splice(0), browser.faults.splice(0)], [[], []]));
-
-after(async () => {
-  await browser?.close();
-  rmSync(folder, { recursive: true });
-});
-
-const shows = (selector, text) => page.locator(selector, { hasText: text }).first().waitFor();
-/** Waits for the next picture, in which the lists draw their changed rows. */
-const drawn = () => page.evaluate(() => new Promise((resolve) => requestAnimationFrame(() => resolve())));
 const hex = (text) => Buffer.from(text).toString("hex");
 const go = (move) => page.evaluate((move) => new Promise((resolve) => (addEventListener("popstate", () => resolve(), { once: true }), history[move]())), move);
 const event = (payload) => Buffer.from(mx.encode({ type: "EVENT", message: { version: 1, event: "E", payload } }));
@@ -82,15 +57,6 @@ const refusal = (request) => [
 async function setFilter(box, text) {
   await page.fill(box, text);
   await page.press(box, "Enter");
-}
-
-/** Selects a member with the keyboard, because the tree draws only its visible rows. */
-async function select(pointer) {
-  await page.press("#tree", "Home");
-  for (let steps = 0; (await page.locator(`#tree .row.selected:not([hidden])[data-pointer="${pointer}"]`).count()) === 0; steps++) {
-    assert.ok(steps < 100, `${pointer} does not exist`);
-    await page.keyboard.press("ArrowDown");
-  }
 }
 
 /** Changes an option, and waits until the capture is read again. */
