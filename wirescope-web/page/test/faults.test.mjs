@@ -6,7 +6,7 @@ import { join } from "node:path";
 import { describe, test } from "node:test";
 import { gzipSync } from "node:zlib";
 import { load, parse, stringify } from "broker-codecs";
-import { browser, folder, page, select, shows } from "./fresh.mjs";
+import { browser, drawn, folder, page, select, shows } from "./fresh.mjs";
 import { linesOf, pick, read, textOf } from "./harness.mjs";
 import { data, drop, encode, PNG, printed, tar } from "./steps.mjs";
 
@@ -40,8 +40,11 @@ async function openFrame(name, bytes, frame = 0) {
 
 async function choose(frame) {
   await page.click("#view-frames");
+  // The frame may be shown already. Its click shows it again, which would close an editor during the next steps.
+  await page.evaluate(() => delete document.body.dataset.frame);
   await page.click(`#frame-${frame}`);
   await page.waitForSelector(`body[data-frame="${frame}"]`);
+  await drawn();
   await page.press("#tree", "*");
 }
 
