@@ -68,19 +68,17 @@ pub(crate) fn ensure_llvm_tools(ws: &Workspace) -> Result<PathBuf> {
 
 /// Installs Miri if it is missing.
 pub(crate) fn ensure_miri(ws: &Workspace) -> Result<()> {
-    ensure_nightly_component(ws, "rust-src")?;
-    ensure_nightly_component(ws, "miri")
+    ensure_toolchain(ws, NIGHTLY)?;
+    ensure_component(ws, "rust-src", Some(NIGHTLY))?;
+    ensure_component(ws, "miri", Some(NIGHTLY))
 }
 
-/// Installs the nightly toolchain and one of its components if they are missing.
-pub(crate) fn ensure_nightly_component(ws: &Workspace, name: &str) -> Result<()> {
-    ensure_toolchain(ws, NIGHTLY)?;
-    let installed =
-        ws.cmd("rustup component list --installed --toolchain").arg(NIGHTLY).output().unwrap_or_default();
+/// Installs a component of a toolchain, or else of the current one, if it is missing.
+pub(crate) fn ensure_component(ws: &Workspace, name: &str, toolchain: Option<&str>) -> Result<()> {
+    let rustup = |line| ws.cmd(line).args(toolchain.map(|toolchain| format!("--toolchain={toolchain}")));
+    let installed = rustup("rustup component list --installed").output().unwrap_or_default();
     if installed.lines().any(|line| line.starts_with(name)) {
         return Ok(());
     }
-    ws.cmd("rustup component add")
-        .args([name, "--toolchain", NIGHTLY])
-        .install(&format!("the component {name}"))
+    rustup("rustup component add").arg(name).install(&format!("the component {name}"))
 }
