@@ -1,7 +1,7 @@
 //! Prints AMQP values as text.
 
 use alloc::string::{String, ToString};
-use alloc::{format, vec::Vec};
+use core::fmt::Write;
 
 use super::{AmqpId, AmqpValue};
 
@@ -35,42 +35,69 @@ pub(super) fn id(id: &AmqpId) -> String {
 
 /// Prints a value whose type headers do not have, as `[a b]` or `map[k:v]`.
 pub(super) fn value(value: &AmqpValue) -> String {
-    print(value, MAX_DEPTH)
+    let mut text = String::new();
+    print(value, MAX_DEPTH, &mut text);
+    text
 }
 
-fn print(value: &AmqpValue, depth: u8) -> String {
-    let inner = |value| print(value, depth.saturating_sub(1));
-    match value {
-        AmqpValue::Null => "null".into(),
-        AmqpValue::Boolean(value) => value.to_string(),
-        AmqpValue::Ubyte(number) => number.to_string(),
-        AmqpValue::Ushort(number) => number.to_string(),
-        AmqpValue::Uint(number) => number.to_string(),
-        AmqpValue::Ulong(number) => number.to_string(),
-        AmqpValue::Byte(number) => number.to_string(),
-        AmqpValue::Short(number) => number.to_string(),
-        AmqpValue::Int(number) => number.to_string(),
-        AmqpValue::Long(number) => number.to_string(),
-        AmqpValue::Float(number) => number.to_string(),
-        AmqpValue::Double(number) => number.to_string(),
-        AmqpValue::Char(character) => character.to_string(),
-        AmqpValue::Timestamp(time) => time.to_string(),
-        AmqpValue::Uuid(bytes) => uuid(*bytes),
-        AmqpValue::Binary(bytes) => hex(bytes),
-        AmqpValue::Decimal32(bytes) => hex(bytes),
-        AmqpValue::Decimal64(bytes) => hex(bytes),
-        AmqpValue::Decimal128(bytes) => hex(bytes),
-        AmqpValue::String(text) | AmqpValue::Symbol(text) => text.clone(),
-        _ if depth == 0 => "...".into(),
-        AmqpValue::List(items) => list(items.iter().map(inner)),
-        AmqpValue::Array(array) => list(array.items.iter().map(inner)),
-        AmqpValue::Described(described) => inner(&described.1),
-        AmqpValue::Map(entries) => {
-            format!("map{}", list(entries.iter().map(|(key, value)| [inner(key), inner(value)].join(":"))))
+fn print(value: &AmqpValue, depth: u8, out: &mut String) {
+    // Writing to a string cannot fail.
+    let _ = match value {
+        AmqpValue::Null => out.write_str("null"),
+        AmqpValue::Boolean(value) => write!(out, "{value}"),
+        AmqpValue::Ubyte(number) => write!(out, "{number}"),
+        AmqpValue::Ushort(number) => write!(out, "{number}"),
+        AmqpValue::Uint(number) => write!(out, "{number}"),
+        AmqpValue::Ulong(number) => write!(out, "{number}"),
+        AmqpValue::Byte(number) => write!(out, "{number}"),
+        AmqpValue::Short(number) => write!(out, "{number}"),
+        AmqpValue::Int(number) => write!(out, "{number}"),
+        AmqpValue::Long(number) => write!(out, "{number}"),
+        AmqpValue::Float(number) => write!(out, "{number}"),
+        AmqpValue::Double(number) => write!(out, "{number}"),
+        AmqpValue::Char(character) => out.write_char(*character),
+        AmqpValue::Timestamp(time) => write!(out, "{time}"),
+        AmqpValue::Uuid(bytes) => out.write_str(&uuid(*bytes)),
+        AmqpValue::Binary(bytes) => out.write_str(&hex(bytes)),
+        AmqpValue::Decimal32(bytes) => out.write_str(&hex(bytes)),
+        AmqpValue::Decimal64(bytes) => out.write_str(&hex(bytes)),
+        AmqpValue::Decimal128(bytes) => out.write_str(&hex(bytes)),
+        AmqpValue::String(text) | AmqpValue::Symbol(text) => out.write_str(text),
+        AmqpValue::List(_) | AmqpValue::Map(_) | AmqpValue::Array(_) | AmqpValue::Described(_)
+            if depth == 0 =>
+        {
+            out.write_str("...")
         }
-    }
+        AmqpValue::List(items) => list(items, depth, out),
+        AmqpValue::Array(array) => list(&array.items, depth, out),
+        AmqpValue::Described(described) => {
+            print(&described.1, depth.saturating_sub(1), out);
+            Ok(())
+        }
+        AmqpValue::Map(entries) => {
+            out.push_str("map[");
+            for (index, (key, value)) in entries.iter().enumerate() {
+                separate(index, out);
+                print(key, depth.saturating_sub(1), out);
+                out.push(':');
+                print(value, depth.saturating_sub(1), out);
+            }
+            out.write_char(']')
+        }
+    };
 }
 
-fn list(items: impl Iterator<Item = String>) -> String {
-    format!("[{}]", items.collect::<Vec<_>>().join(" "))
+fn list(items: &[AmqpValue], depth: u8, out: &mut String) -> core::fmt::Result {
+    out.push('[');
+    for (index, item) in items.iter().enumerate() {
+        separate(index, out);
+        print(item, depth.saturating_sub(1), out);
+    }
+    out.write_char(']')
+}
+
+fn separate(index: usize, out: &mut String) {
+    if index > 0 {
+        out.push(' ');
+    }
 }

@@ -48,7 +48,8 @@ impl Output<'_> {
         Ok(items.len())
     }
 
-    /// Writes a value without its constructor.
+    /// Writes a value without its constructor. With `is_narrow` and `code` inlined too, a single value needs no further call.
+    #[inline(always)]
     pub(super) fn item(
         &mut self,
         item: &AmqpValue,
@@ -103,6 +104,7 @@ impl Output<'_> {
 }
 
 /// Returns true if a value fits the narrow form of its type.
+#[inline(always)]
 pub(super) fn is_narrow(value: &AmqpValue) -> bool {
     let short = |len: usize| u8::try_from(len).is_ok();
     match value {
@@ -117,6 +119,7 @@ pub(super) fn is_narrow(value: &AmqpValue) -> bool {
 }
 
 /// Returns the constructor for items like this one.
+#[inline(always)]
 pub(super) const fn code(item: &AmqpValue, narrow: bool) -> u8 {
     match (item, narrow) {
         (AmqpValue::Null | AmqpValue::Described(_), _) => codes::NULL,
