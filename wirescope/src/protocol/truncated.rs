@@ -31,15 +31,19 @@ pub(super) fn inspect(
     let Some(length) = word(start, 0) else { return true };
     let captured = &mut Captured { visitor, start, is_for_line, end: 0, open: 0, beyond: 0 };
     let mut frame = start.to_vec();
-    // The filler causes an error sooner or later. One in the captured bytes is damage.
-    let is_in_filler = |error: DecodeError| error.offset() >= start.len();
+    // The filler causes an error sooner or later, also in a character of which up to three bytes were captured.
+    // Any other error is damage.
+    let is_in_filler = |error: DecodeError| error.offset() + 3 >= start.len();
     let may_continue = match protocol {
         Protocol::Bmq => {
             // An ACK or a CONFIRM must keep a whole number of items.
             let excess = length.saturating_sub(start.len() + FILLER_BYTES) / 24 * 24;
             frame.resize((length - excess).max(start.len()), FILLER);
             shorten_event(&mut frame, start);
-            bmq::explain(&frame, options, captured).is_err_and(is_in_filler)
+            // The lengths of all properties depend on the padding after the last one.
+            let is_in_properties = |error: DecodeError| error.message().starts_with("MessagePropert");
+            bmq::explain(&frame, options, captured)
+                .is_err_and(|error| is_in_filler(error) || is_in_properties(error))
         }
         Protocol::Fila => {
             let len = length.saturating_add(PREFIX);

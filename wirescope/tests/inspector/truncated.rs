@@ -225,6 +225,30 @@ fn a_shortened_frame_hides_the_text_that_the_whole_one_hides() {
 }
 
 #[test]
+fn no_start_of_an_undamaged_frame_has_hidden_bytes() {
+    let text = "значение 日本語 🌍 without-spaces";
+    let put = |value: String| {
+        let properties = json!([{"name": "region", "type": "STRING", "value": value}, {"name": "n", "type": "INT32", "value": 5}]);
+        let message = json!({"queueId": 7, "guid": "40".repeat(16), "schemaId": 1, "properties": properties, "payload": "61".repeat(99)});
+        (
+            Protocol::Bmq,
+            encode(&json!({"protocol": "bmq", "type": "PUT", "message": {"messages": [message]}})),
+        )
+    };
+    let messages = json!([{"queue": text, "headers": [[text, text]], "payload": "61".repeat(99)}]);
+    let enqueue = json!({"protocol": "fila", "layout": "deployed", "opcode": "0x10", "request_id": 7, "message": {"messages": messages}});
+    // The values give each length of padding, and properties that are longer than the filler.
+    let values = ["a", "aa", "aaa", "aaaa", &"a".repeat(1 << 17)].map(|end| format!("{text}{end}"));
+    let options = Options::default();
+    for (protocol, frame) in values.map(put).into_iter().chain([(Protocol::Fila, encode(&enqueue))]) {
+        for len in 48..200 {
+            let shown = shortened(protocol, &frame, len, &options).shown_bytes(&options);
+            assert_eq!(shown, frame[..len], "{len} of {} bytes", frame.len());
+        }
+    }
+}
+
+#[test]
 fn a_shortened_frame_shows_the_start_of_a_payload_of_any_length() {
     let options = Options::default();
     for len in [1000, 1 << 20] {
