@@ -120,6 +120,69 @@ fn headers_are_found_by_number_and_by_names_with_dots() {
 }
 
 #[test]
+fn a_search_in_properties_tests_each_name_and_each_value() {
+    let with_headers = published(&["body"], &[("trace-id", "tr-95"), ("city", "\"Köln\"\n")]);
+    for ((input, _), (without, _)) in with_headers.iter().zip(published(&["body"], &[])) {
+        for (condition, is_found) in [
+            ("contains r-9", true),
+            ("contains ace-i", true),
+            ("starts with tr-", true),
+            ("ends with -id", true),
+            (r#"ends with "ln\"\n""#, true),
+            (r#"matches "^tr-\\d+$""#, true),
+            (r#"matches "(?i)KÖLN""#, true),
+            ("= tr-95", true),
+            ("!= tr-9", true),
+            ("exists", true),
+            ("!= tr-95", false),
+            ("starts with r-95", false),
+            ("contains body", false),
+            // Only the row's JSON has these.
+            (r#"contains ":""#, false),
+            (r#"contains "\\""#, false),
+            (r#"matches "id.*tr""#, false),
+        ] {
+            let filter = format!("properties {condition}");
+            assert_eq!(found("messages", &filter, input).len(), usize::from(is_found), "{filter}");
+            assert!(found("messages", &filter, &without).is_empty(), "{filter}");
+        }
+    }
+}
+
+#[test]
+fn a_search_in_properties_finds_values_of_each_type() {
+    let properties = json!([
+        {"name": "n", "type": "INT32", "value": -70000},
+        {"name": "b", "type": "BINARY", "value": hex::encode(b"\xFFtr-95")},
+    ]);
+    let bmq = bytes_of(&event("PUT", 1, json!({"properties": properties, "payload": "00"})));
+    let message = json!({"queue": "q", "headers": [["a", "tr-95"], ["a", "-70000"]], "payload": "00"});
+    let fila = capture(&[fila("Enqueue", 1, json!({"messages": [message]}))]);
+    let mx = mx_publish(r#""headers":{"half":"\ud83d","n":-70000,"span":{"ids":["tr\u002d95"]}}"#);
+    for input in [bmq, fila, mx] {
+        for (condition, expected) in [("contains tr-95", 1), ("contains 7000", 1), ("contains hex", 0)] {
+            let filter = format!("properties {condition}");
+            assert_eq!(found("messages", &filter, &input).len(), expected, "{filter} in {input:?}");
+        }
+    }
+}
+
+#[test]
+fn a_search_in_properties_finds_no_hidden_credential() {
+    let input = mx_publish(r#""password":"s3cret","headers":{"copy":"s3cret"}"#);
+    for (options, expected) in [(&[][..], 0), (&["--show-secrets"], 1)] {
+        let search = ["messages", "--json", "--where", "properties contains s3c", "-"];
+        assert_eq!(run(&[&search, options].concat(), &input).lines().len(), expected, "{options:?}");
+    }
+}
+
+/// Returns a MessageX PUBLISH whose payload also has these members.
+fn mx_publish(members: &str) -> Vec<u8> {
+    let start = r#""version":1,"type":"COMMAND","command":"PUBLISH","requestId":"1""#;
+    frame(format!(r#"{{{start},"payload":{{"exchangeName":"shop","message":1,{members}}}}}"#).as_bytes())
+}
+
+#[test]
 fn a_search_sees_json_as_it_was_sent_and_as_it_is_shown() {
     check(
         &[r#"{"to": "K\u00f6ln", "n": 1}"#, r#"{"to":"Köln","n":2}"#, "\u{feff}{\"to\":\"a b\"}", r"C:\new"],
