@@ -7,82 +7,98 @@ use bridge_codec::{
     Code, ContentHash, DeliveryMode, Headers, Identity, Lifted, MapError, MqttProtocol, MqttReceiver,
     RejectedRule, RetryHeaders, Route, Rules, Timestamp, TraceContext, Unclassified,
 };
-use serde::de::Error;
-use serde::de::value::MapDeserializer;
-use serde::{Deserialize, Deserializer};
 use serde_json::Value;
-use std::iter;
 
-const UNKNOWN: &str = "unknown option";
+/// Declares the struct of the options. Each field has the [`Form`] of its type, unless `with` names a function that reads it.
+macro_rules! options {
+    ($($visibility:vis $name:ident: $type:ty $(, with $read:expr)?;)+) => {
+        /// The options of `docs/mapping.md`.
+        #[derive(Clone, Debug, Default)]
+        pub(super) struct Options {
+            $($visibility $name: $type,)+
+        }
 
-/// The options of `docs/mapping.md`.
-#[derive(Clone, Debug, Default, Deserialize)]
-#[serde(default, deny_unknown_fields)]
-pub(super) struct Options {
-    #[serde(deserialize_with = "form")]
-    now: Option<Timestamp>,
-    #[serde(deserialize_with = "form")]
-    send_now: Option<Timestamp>,
-    #[serde(deserialize_with = "identities")]
-    id_source: Vec<Identity>,
+        impl Options {
+            /// Sets an option. Null leaves it at its default.
+            fn set(&mut self, name: &str, value: &Value) -> Result<(), FieldError> {
+                match name {
+                    $(stringify!($name) if value.is_null() => {})+
+                    $(stringify!($name) => self.$name = options!(@reader $($read)?)(value)?,)+
+                    _ => return Err(FieldError::new("", "unknown option")),
+                }
+                Ok(())
+            }
+        }
+    };
+    (@reader) => { Form::read };
+    (@reader $read:expr) => { $read };
+}
 
-    pub(super) sns_unwrap: bool,
-    #[serde(with = "ProtocolName")]
-    pub(super) protocol: MqttProtocol,
-    #[serde(deserialize_with = "form")]
-    max_payload_bytes: Option<usize>,
-    message_id: Option<MessageId>,
-    client_id: String,
-    broker_urls: Vec<String>,
-    pub(super) link_address: Option<String>,
-    pub(super) entity: String,
+options! {
+    now: Option<Timestamp>;
+    send_now: Option<Timestamp>;
+    id_source: Vec<Identity>, with identities;
 
-    trust_bridge_headers: bool,
-    source: Option<String>,
-    route_id: String,
-    instance_id: String,
-    route_override: Option<String>,
-    #[serde(deserialize_with = "form")]
-    binding_headers: Headers,
-    #[serde(deserialize_with = "tracing")]
-    tracing: Option<TraceContext>,
-    #[serde(with = "DeliveryModeName")]
+    pub(super) sns_unwrap: bool;
+    pub(super) protocol: MqttProtocol, with either(("5", MqttProtocol::V5), ("3.1.1", MqttProtocol::V311));
+    max_payload_bytes: Option<usize>;
+    message_id: MessageId, with either(("random", MessageId::Random), ("content_hash", MessageId::ContentHash));
+    client_id: String;
+    broker_urls: Vec<String>, with texts;
+    pub(super) link_address: Option<String>;
+    pub(super) entity: String;
+
+    trust_bridge_headers: bool;
+    source: Option<String>;
+    route_id: String;
+    instance_id: String;
+    route_override: Option<String>;
+    binding_headers: Headers;
+    tracing: Option<TraceContext>, with tracing;
     delivery_mode: DeliveryMode,
-    #[serde(with = "RetryHeadersName")]
-    retry_headers: RetryHeaders,
-    #[serde(with = "LiftedName")]
-    lifted: Lifted,
+        with either(("direct_hold", DeliveryMode::DirectHold), ("shared_outbox", DeliveryMode::SharedOutbox));
+    retry_headers: RetryHeaders, with either(("strip", RetryHeaders::Strip), ("keep", RetryHeaders::Keep));
+    lifted: Lifted, with either(("strip", Lifted::Strip), ("keep", Lifted::Keep));
 
-    pub(super) address: Option<String>,
-    pub(super) address_template: Option<String>,
-    pub(super) configured_address: Option<String>,
-    #[serde(deserialize_with = "transport")]
-    pub(super) transport: Option<Side>,
+    pub(super) address: Option<String>;
+    pub(super) address_template: Option<String>;
+    pub(super) configured_address: Option<String>;
+    pub(super) transport: Option<Side>, with transport;
 
-    pub(super) queue_url: Option<String>,
-    pub(super) message_group_id: Option<String>,
-    pub(super) fifo: bool,
-    #[serde(deserialize_with = "form")]
-    pub(super) delay_seconds: Option<u32>,
-    #[serde(deserialize_with = "form")]
-    pub(super) max_message_bytes: Option<usize>,
-    pub(super) widen_numbers: bool,
-    pub(super) default_topic: Option<String>,
-    #[serde(deserialize_with = "form")]
-    pub(super) qos: Option<u8>,
-    pub(super) retain: bool,
-    #[serde(deserialize_with = "form")]
-    pub(super) max_packet_size: Option<usize>,
-    pub(super) durable: Option<bool>,
-    pub(super) amqp_ttl: Option<Ttl>,
-    #[serde(with = "UnclassifiedName")]
-    pub(super) amqp_unclassified: Unclassified,
-    #[serde(with = "RejectedName")]
+    pub(super) queue_url: Option<String>;
+    pub(super) message_group_id: Option<String>;
+    pub(super) fifo: bool;
+    pub(super) delay_seconds: Option<u32>;
+    pub(super) max_message_bytes: Option<usize>;
+    pub(super) widen_numbers: bool;
+    pub(super) default_topic: Option<String>;
+    pub(super) qos: Option<u8>;
+    pub(super) retain: bool;
+    pub(super) max_packet_size: Option<usize>;
+    pub(super) durable: Option<bool>;
+    pub(super) amqp_ttl: Option<Ttl>, with either(("received", Some(Ttl::Received)), ("remaining", Some(Ttl::Remaining)));
+    pub(super) amqp_unclassified: Unclassified, with either(("drop", Unclassified::Drop), ("pass", Unclassified::Pass));
     pub(super) amqp_rejected: RejectedRule,
-    pub(super) exchange: String,
-    pub(super) routing_key: Option<String>,
-    pub(super) session_id: Option<String>,
-    pub(super) default_queue: Option<String>,
+        with either(("by_condition", RejectedRule::ByCondition), ("permanent", RejectedRule::Permanent));
+    pub(super) exchange: String;
+    pub(super) routing_key: Option<String>;
+    pub(super) session_id: Option<String>;
+    pub(super) default_queue: Option<String>;
+}
+
+/// The source of the ids of MQTT 3.1.1.
+#[derive(Clone, Copy, Debug, Default)]
+enum MessageId {
+    #[default]
+    Random,
+    ContentHash,
+}
+
+/// The `ttl` that an AMQP 1.0 sender sets.
+#[derive(Clone, Copy, Debug)]
+pub(super) enum Ttl {
+    Received,
+    Remaining,
 }
 
 /// Settings for receiver, route and sender. `docs/mapping.md` lists them.
@@ -102,21 +118,11 @@ impl Settings {
     /// # Errors
     /// Returns an error for an unknown option or an invalid value.
     pub fn read(options: &Value, now: Timestamp) -> Result<Self, InputError> {
-        let options = expand(options)?;
-        let mut given = Fields::of(&options).map_err(InputError)?.0.clone();
-        // serde's errors do not say where they are, so each option is first read alone.
-        for (name, value) in &given {
-            let alone = Options::deserialize(MapDeserializer::new(iter::once((name.as_str(), value))));
-            // Null selects the default of a known option.
-            if let Some(reason) =
-                alone.err().as_ref().map(reason).filter(|reason| !value.is_null() || reason == UNKNOWN)
-            {
-                return Err(InputError(FieldError::new(name, reason)));
-            }
+        let given = expand(options)?;
+        let mut options = Options::default();
+        for (name, value) in Fields::of(&given).map_err(InputError)?.0 {
+            options.set(name, value).map_err(|error| InputError(FieldError::new(name, error.to_string())))?;
         }
-        given.retain(|_, value| !value.is_null());
-        let options = Options::deserialize(&Value::Object(given))
-            .map_err(|error| InputError(FieldError::new("", reason(&error))))?;
         let now = options.now.unwrap_or(now);
         let send_now = options.send_now.unwrap_or(now);
         Ok(Self { options, rules: Rules::default(), earlier_messages: 0, now, send_now })
@@ -168,11 +174,11 @@ impl Settings {
     pub(super) fn mqtt_in(&self) -> Result<MqttReceiver, MapError> {
         let Options { max_payload_bytes, protocol, ref client_id, ref broker_urls, .. } = self.options;
         let content_hash = match self.options.message_id {
-            None | Some(MessageId::Random) => None,
+            MessageId::Random => None,
             _ if protocol == MqttProtocol::V5 => {
                 return Err(MapError::new(Code::InvalidConfig, "message_id", "is for MQTT 3.1.1"));
             }
-            Some(MessageId::ContentHash) => Some(ContentHash::new(client_id, broker_urls)?),
+            MessageId::ContentHash => Some(ContentHash::new(client_id, broker_urls)?),
         };
         Ok(MqttReceiver { max_payload_bytes, protocol, content_hash })
     }
@@ -194,66 +200,34 @@ impl Ids {
     }
 }
 
-/// Declares the words that options accept. A `remote` enum belongs to bridge-codec, which does not use serde.
-macro_rules! words {
-    ($($(#[$remote:meta])? $name:ident: $($word:literal $variant:ident),+;)+) => {$(
-        #[derive(Clone, Copy, Debug, Deserialize)]
-        $(#[$remote])?
-        pub(super) enum $name {
-            $(#[serde(rename = $word)] $variant),+
-        }
-    )+};
-}
-
-words! {
-    MessageId: "random" Random, "content_hash" ContentHash;
-    Ttl: "received" Received, "remaining" Remaining;
-    #[serde(remote = "MqttProtocol")] ProtocolName: "5" V5, "3.1.1" V311;
-    #[serde(remote = "DeliveryMode")] DeliveryModeName: "direct_hold" DirectHold, "shared_outbox" SharedOutbox;
-    #[serde(remote = "RetryHeaders")] RetryHeadersName: "strip" Strip, "keep" Keep;
-    #[serde(remote = "Lifted")] LiftedName: "strip" Strip, "keep" Keep;
-    #[serde(remote = "Unclassified")] UnclassifiedName: "drop" Drop, "pass" Pass;
-    #[serde(remote = "RejectedRule")] RejectedName: "by_condition" ByCondition, "permanent" Permanent;
-}
-
-/// Says what an option must be. serde's own text repeats the value, which can be a URL with a password.
-fn reason(error: &serde_json::Error) -> String {
-    let text = error.to_string();
-    if text.starts_with("unknown field") {
-        return UNKNOWN.into();
-    }
-    let is_of_serde = text.starts_with("invalid ") || text.starts_with("unknown variant");
-    match text.rsplit_once(", expected ") {
-        Some((_, "a boolean")) => "must be true or false".into(),
-        Some((_, "a sequence")) => "must be a list".into(),
-        Some((_, "a string" | "string or map")) => "must be text".into(),
-        Some((_, expected)) if is_of_serde => format!("must be {expected}"),
-        _ => text,
+/// Returns a function that reads one of two words. Its error does not repeat the value, which can be a URL with a password.
+fn either<T>(first: (&str, T), second: (&str, T)) -> impl FnOnce(&Value) -> Result<T, FieldError> {
+    move |value| match String::read(value)? {
+        word if word == first.0 => Ok(first.1),
+        word if word == second.0 => Ok(second.1),
+        _ => Err(FieldError::new("", format!("must be `{}` or `{}`", first.0, second.0))),
     }
 }
 
-fn form<'de, D: Deserializer<'de>, T: Form>(json: D) -> Result<T, D::Error> {
-    T::read(&Value::deserialize(json)?).map_err(Error::custom)
+fn texts(value: &Value) -> Result<Vec<String>, FieldError> {
+    let items = value.as_array().ok_or_else(|| FieldError::new("", "must be a list"))?;
+    items.iter().map(String::read).collect()
 }
 
-/// A derived struct would also be read from a list.
-fn tracing<'de, D: Deserializer<'de>>(json: D) -> Result<Option<TraceContext>, D::Error> {
-    let value = Value::deserialize(json)?;
-    let fields = Fields::of(&value).map_err(Error::custom)?;
-    let text = |name| {
-        fields.optional(name).map(|_| fields.read(name, String::read).map_err(D::Error::custom)).transpose()
-    };
+fn tracing(value: &Value) -> Result<Option<TraceContext>, FieldError> {
+    let fields = Fields::of(value)?;
+    let text = |name| fields.optional(name).map(|_| fields.read(name, String::read)).transpose();
     Ok(Some(TraceContext { traceparent: text("traceparent")?, tracestate: text("tracestate")? }))
 }
 
-fn identities<'de, D: Deserializer<'de>>(json: D) -> Result<Vec<Identity>, D::Error> {
-    let ids: Option<_> = Vec::<String>::deserialize(json)?.into_iter().map(Identity::new).collect();
-    ids.ok_or_else(|| Error::custom("an ID must not be empty"))
+fn identities(value: &Value) -> Result<Vec<Identity>, FieldError> {
+    let ids: Option<_> = texts(value)?.into_iter().map(Identity::new).collect();
+    ids.ok_or_else(|| FieldError::new("", "an ID must not be empty"))
 }
 
-fn transport<'de, D: Deserializer<'de>>(json: D) -> Result<Option<Side>, D::Error> {
-    match String::deserialize(json)?.as_str() {
+fn transport(value: &Value) -> Result<Option<Side>, FieldError> {
+    match String::read(value)?.as_str() {
         "none" => Ok(None),
-        name => Side::from_name(name).map(Some).ok_or_else(|| Error::custom("unknown transport")),
+        name => Side::from_name(name).map(Some).ok_or_else(|| FieldError::new("", "unknown transport")),
     }
 }
