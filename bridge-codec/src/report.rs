@@ -88,7 +88,8 @@ impl Report {
     /// Where lists and maps keep their type, this also covers their items, keys that are not text, and lists and maps below 16
     /// levels. It does not cover other types that a mapping's table turns into text, such as UUIDs.
     ///
-    /// A receiver names them. A sender to the same transport restores their types, so appending its report removes their names.
+    /// A receiver names them. The sender of Service Bus restores the types that came from there, so appending its report
+    /// removes their names.
     pub fn became_text(&self) -> impl Iterator<Item = &str> {
         self.became_text.iter().filter(|(_, is_text)| **is_text).map(|(name, _)| name.as_str())
     }

@@ -24,6 +24,8 @@ pub mod peers;
 pub mod seeds;
 mod session;
 pub mod simulation;
+#[cfg(feature = "awkward")]
+pub mod specified;
 
 #[cfg(all(doctest, feature = "oracles"))]
 #[doc = include_str!("../../fuzz/README.md")]

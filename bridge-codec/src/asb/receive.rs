@@ -8,6 +8,7 @@ use crate::amqp::{LARGEST_TTL, nested, set_header};
 use crate::amqp091::ROUTING_HEADERS;
 use crate::envelope::Role;
 use crate::names::{ASB_DELIVERY_COUNT, is_reserved};
+use crate::report::EXPIRY;
 use crate::{AmqpValue, Envelope, HeaderValue, Headers, Identity, Mapped, Report, Rules, Timestamp, Why};
 
 /// The property with the identity of a message that gobridge has scheduled again.
@@ -34,7 +35,7 @@ pub struct AsbReceiver {
 /// | body | payload |
 /// | `Subject` | subject, and header `asb.subject`. The queue or topic is never the subject |
 /// | receive time | creation time |
-/// | `ExpiresAt`, else `TimeToLive` after `EnqueuedTime` or the receive time, unless it is 0, the largest `ttl` of AMQP (2^32 - 1), or means "never" | expiry |
+/// | `ExpiresAt`, else `TimeToLive` after `EnqueuedTime` or the receive time, unless it is 0, the largest `ttl` of AMQP (2^32 - 1), or means "never" | expiry. The default rules report such a `TimeToLive` of 0 as `expiry` |
 /// | `MessageId`, `CorrelationId`, `SessionId`, `PartitionKey`, `ContentType`, `To`, `ReplyTo` | headers `asb.message-id`, `.correlation-id`, `.session-id`, `.partition-key`, `.content-type`, `.to`, `.reply-to` |
 /// | `ReplyToSessionId` | header `asb.reply-to-session-id`, except with gobridge's rules |
 /// | `TimeToLive`, `EnqueuedTime`, `SequenceNumber` | headers `asb.ttl` (nanoseconds), `asb.enqueued-time`, `asb.sequence-number` |
@@ -117,6 +118,9 @@ impl Rules {
         }
         let mut envelope = Envelope::received(id, new_id, message.body, headers, now).with_rules(self);
         envelope.set_subject(subject);
+        if message.time_to_live == Some(0) && message.expires_at.is_none() && self == Self::Preserve {
+            report.leave_out(EXPIRY, Why::OutOfRange);
+        }
         envelope.expires_at = message.expires_at.or_else(|| {
             let millis = i64::try_from(message.time_to_live?).ok()?;
             if millis == 0 || millis == i64::from(LARGEST_TTL) || millis >= NEVER_MILLIS {

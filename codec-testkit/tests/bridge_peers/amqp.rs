@@ -148,10 +148,12 @@ fn a_message_from_proton_returns_with_its_types_and_a_report_of_the_rest() {
     };
     assert_eq!(bridge(&originals[1]).1, ["body"]);
     let (copy, lost) = bridge(&originals[0]);
-    assert_eq!(lost, ["x-bridge.tenant-id", "x-opt-hop", "x-opt-a", "user-id"]);
+    assert_eq!(lost, ["x-bridge.tenant-id", "x-opt-hop", "x-opt-a", "user-id", "uuid"]);
     let mut got = through_proton(&[raw(&copy.into())]).remove(0);
     got["properties"].as_object_mut().unwrap().remove("x-bridge.correlation-id");
     originals[0]["properties"].as_object_mut().unwrap().remove("x-bridge.tenant-id");
+    // RabbitMQ could not deliver a UUID to all consumers, so it becomes text.
+    originals[0]["properties"]["uuid"] = json!("00000000-0000-0000-0000-000000000001");
     assert_eq!(got["properties"], originals[0]["properties"]);
 }
 

@@ -174,9 +174,11 @@ fn a_retained_text_reaches_a_second_broker_with_only_the_tenant_of_the_route() {
     let destination = broker();
     let mut raw = RawMqtt::connect(destination.port);
     let route = Route { binding_headers: [("tenant", "acme")].into_iter().collect(), ..Route::default() };
-    for (topic, expected) in [("other", &["tenant", "mqtt.retained"][..]), ("state", &["tenant"])] {
+    for (topic, retain, expected) in
+        [("plain", false, &["tenant", "mqtt.retained"][..]), ("state", true, &["tenant"])]
+    {
         let received = mqtt_to_envelope(publish.clone(), &MqttReceiver::default(), NOW, new_id).unwrap();
-        let sender = MqttSender { address: Some(topic.into()), ..MqttSender::default() };
+        let sender = MqttSender { address: Some(topic.into()), retain, ..MqttSender::default() };
         let (copy, lost) = bridged(received, &route, |made| envelope_to_mqtt(made, &sender, NOW));
         assert_eq!(lost, expected);
         raw.send(&MqttPacket { packet_id: NonZeroU16::new(1), ..copy.into() }.encode().unwrap());
@@ -189,6 +191,52 @@ fn a_retained_text_reaches_a_second_broker_with_only_the_tenant_of_the_route() {
     let got: Value = serde_json::from_str(&line).unwrap();
     assert_eq!(json!([got["topic"], got["retain"], got["payload_format"]]), json!(["state", true, 1]));
     assert_eq!(got["user_properties"], json!([["mqtt.message-id", "fresh"], ["tenant", "acme"]]));
+}
+
+/// Bridges retained publishes to a second broker, and returns the payload that a later subscriber gets there, if any.
+/// The first is published before the bridge subscribes with these `options`.
+fn retained_after_bridge(payloads: &[&str], options: u8, copies_flag: bool) -> Option<String> {
+    let source = broker();
+    let destination = broker();
+    let publish = |payload: &str| {
+        let original =
+            json!({ "topic": "state", "qos": 0, "retain": true, "payload": to_hex(payload.as_bytes()) });
+        run(script("mqtt_peer.py", &["send", &source.port.to_string()]), &[original]);
+    };
+    publish(payloads[0]);
+    let mut input = RawMqtt::connect(source.port);
+    input.subscribe_with("state", options);
+    for payload in &payloads[1..] {
+        publish(payload);
+    }
+    let mut output = RawMqtt::connect(destination.port);
+    for _ in payloads {
+        let publish = MqttPacket::decode(&input.packet()).unwrap().publish;
+        let retain = copies_flag && publish.retain;
+        let sender = MqttSender { address: Some("state".into()), retain, ..MqttSender::default() };
+        let received = mqtt_to_envelope(publish, &MqttReceiver::default(), NOW, new_id).unwrap();
+        let (copy, _) = bridged(received, &Route::default(), |made| envelope_to_mqtt(made, &sender, NOW));
+        output.send(&MqttPacket { packet_id: NonZeroU16::new(1), ..copy.into() }.encode().unwrap());
+        assert_eq!(output.packet()[0], 0x40, "PUBACK");
+    }
+    // A retained message would arrive before this one.
+    output.subscribe("state");
+    output.send(
+        &MqttPacket::from(MqttPublish { topic: "state".into(), ..Default::default() }).encode().unwrap(),
+    );
+    let first = MqttPacket::decode(&output.packet()).unwrap().publish;
+    first.retain.then(|| String::from_utf8(first.payload.to_vec()).unwrap())
+}
+
+#[test]
+#[ignore = "needs Mosquitto and Paho: cargo xtask test --only peers"]
+fn a_bridge_can_copy_the_retain_flag_only_with_retain_as_published() {
+    const RETAIN_AS_PUBLISHED: u8 = 0b1000;
+    assert_eq!(retained_after_bridge(&["old", "new"], RETAIN_AS_PUBLISHED, true).as_deref(), Some("new"));
+    // An empty payload deletes the retained message.
+    assert_eq!(retained_after_bridge(&["old", ""], RETAIN_AS_PUBLISHED, true), None);
+    assert_eq!(retained_after_bridge(&["old", "new"], 0, true).as_deref(), Some("old"));
+    assert_eq!(retained_after_bridge(&["old", "new"], 0, false), None);
 }
 
 /// This is why the sender leaves out such a property, even if it came from MQTT.

@@ -12,6 +12,7 @@ impl RawMqtt {
     pub(crate) fn connect(port: u16) -> Self {
         let stream = TcpStream::connect(("127.0.0.1", port)).unwrap();
         stream.set_read_timeout(Some(Duration::from_secs(20))).unwrap();
+        stream.set_nodelay(true).unwrap();
         let mut raw = Self(stream);
         raw.send(b"\x10\x10\0\x04MQTT\x05\x02\0\x3c\0\0\x03raw");
         let answer = raw.packet();
@@ -21,10 +22,15 @@ impl RawMqtt {
 
     /// Subscribes to one topic at QoS 2, with Subscription Identifier 300.
     pub(crate) fn subscribe(&mut self, topic: &str) {
+        self.subscribe_with(topic, 0);
+    }
+
+    /// Subscribes in the same way, with further bits of the Subscription Options.
+    pub(crate) fn subscribe_with(&mut self, topic: &str, options: u8) {
         let mut inside = b"\0\x01\x03\x0b\xac\x02\0".to_vec();
         inside.push(u8::try_from(topic.len()).unwrap());
         inside.extend_from_slice(topic.as_bytes());
-        inside.push(2);
+        inside.push(2 | options);
         self.send(&[&[0x82, u8::try_from(inside.len()).unwrap()], &inside[..]].concat());
         let answer = self.packet();
         assert_eq!((answer[0], *answer.last().unwrap()), (0x90, 2), "SUBACK: {answer:02x?}");
