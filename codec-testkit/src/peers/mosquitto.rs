@@ -19,7 +19,7 @@ pub fn broker() -> Broker {
     let config = folder.path().join("mosquitto.conf");
     fs::write(
         &config,
-        format!("listener {port} 127.0.0.1\nallow_anonymous true\npersistence false\nuser root\n"),
+        format!("listener {port} 127.0.0.1\nallow_anonymous true\npersistence false\nset_tcp_nodelay true\nuser root\n"),
     )
     .unwrap();
     let mut running =

@@ -1,9 +1,12 @@
 //! Tests `bridge-codec` with third-party software: mosquitto with Paho, RabbitMQ with pika, Qpid Proton, and moto's
 //! SQS server with boto3. The tests start these programs on 127.0.0.1. `cargo xtask test --only peers` runs them.
 //!
-//! `PEERS_PYTHON` is the Python with the necessary packages, by default `python3`. `cargo xtask` sets it.
+//! `PEERS_PYTHON` is the Python with the necessary packages, by default `python3`. `PEERS_RABBITMQ` is the folder with
+//! `rabbitmq-server` and Erlang's programs, by default Debian's. `cargo xtask` sets them.
 
 mod amqp;
+mod delivered;
+mod envelopes;
 mod mqtt;
 mod rabbitmq;
 mod raw_mqtt;

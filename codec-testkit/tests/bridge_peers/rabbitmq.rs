@@ -9,16 +9,20 @@ use bridge_codec::{
 use codec_testkit::fixtures::to_hex;
 use codec_testkit::peers::process::{Running, free_port, program, run, script};
 use serde_json::{Value, json};
-use std::process::{Command, Stdio};
+use std::env;
+use std::process::Stdio;
 
 /// Starts a broker, and runs a test with its port.
-fn with_broker<T>(test: impl FnOnce(&str) -> T) -> T {
+pub(crate) fn with_broker<T>(test: impl FnOnce(&str) -> T) -> T {
     let folder = tempfile::tempdir().unwrap();
     // Before version 4, AMQP 1.0 is a plugin.
     std::fs::write(folder.path().join("ENABLED_PLUGINS_FILE"), "[rabbitmq_amqp1_0].").unwrap();
+    // The server's script looks for Erlang in `PATH`.
+    let bin = env::var("PEERS_RABBITMQ").unwrap_or_else(|_| "/usr/lib/rabbitmq/bin".into());
+    let path = format!("{bin}:{}", env::var("PATH").unwrap());
     // Erlang would start its port mapper as a daemon, which outlives the test.
     let mapper_port = free_port();
-    let mut mapper = Running::start(Command::new("epmd").args([
+    let mut mapper = Running::start(program(&bin, "epmd").args([
         "-address",
         "127.0.0.1",
         "-port",
@@ -26,12 +30,13 @@ fn with_broker<T>(test: impl FnOnce(&str) -> T) -> T {
     ]));
     mapper.wait_for_port(mapper_port);
     let port = free_port();
-    let mut command = program("/usr/lib/rabbitmq/bin", "rabbitmq-server");
+    let mut command = program(&bin, "rabbitmq-server");
     for name in ["CONF_ENV_FILE", "CONFIG_FILE", "ENABLED_PLUGINS_FILE", "MNESIA_BASE", "LOG_BASE"] {
         command.env(format!("RABBITMQ_{name}"), folder.path().join(name));
     }
     command.current_dir(&folder).env("HOME", folder.path()).stdout(Stdio::null()).envs([
         ("ERL_FLAGS", "-noinput -start_epmd false -kernel inet_dist_use_interface {127,0,0,1}"),
+        ("PATH", &path),
         ("ERL_EPMD_PORT", &mapper_port.to_string()),
         ("RABBITMQ_NODENAME", "peer@localhost"),
         ("RABBITMQ_NODE_IP_ADDRESS", "127.0.0.1"),
@@ -45,6 +50,12 @@ fn with_broker<T>(test: impl FnOnce(&str) -> T) -> T {
     test(&port.to_string())
 }
 
+/// Returns the first number of a broker's version.
+pub(crate) fn major_version(port: &str) -> u32 {
+    let version = use_queues(port, &[json!("version")]).remove(0);
+    version.as_str().unwrap().split('.').next().unwrap().parse().unwrap()
+}
+
 /// Starts a broker, publishes the messages, and returns its answer to each.
 fn publish(messages: &[Amqp091Message]) -> Vec<Value> {
     let shown: Vec<_> = messages.iter().map(show).collect();
@@ -53,7 +64,7 @@ fn publish(messages: &[Amqp091Message]) -> Vec<Value> {
     answers
 }
 
-fn show(message: &Amqp091Message) -> Value {
+pub(crate) fn show(message: &Amqp091Message) -> Value {
     let headers: Value = message.headers.iter().map(|(name, value)| (name, typed(value))).collect();
     json!({
         "routing_key": message.routing_key, "body": to_hex(&message.body), "headers": headers,
@@ -77,11 +88,13 @@ fn typed(value: &AmqpValue) -> Value {
         AmqpValue::Ubyte(number) => json!(["raw", "B", to_hex(&number.to_be_bytes())]),
         AmqpValue::Ushort(number) => json!(["raw", "u", to_hex(&number.to_be_bytes())]),
         AmqpValue::Uint(number) => json!(["raw", "i", to_hex(&number.to_be_bytes())]),
+        AmqpValue::Byte(number) => json!(["raw", "b", to_hex(&number.to_be_bytes())]),
+        AmqpValue::Int(number) => json!(["raw", "I", to_hex(&number.to_be_bytes())]),
         AmqpValue::Short(number) => json!(["raw", "s", to_hex(&number.to_be_bytes())]),
         AmqpValue::Float(number) => json!(["raw", "f", to_hex(&number.to_be_bytes())]),
         AmqpValue::Long(number) => json!(["l", to_hex(&number.to_be_bytes())]),
         AmqpValue::Double(number) => json!(["d", to_hex(&number.to_be_bytes())]),
-        AmqpValue::Timestamp(time) => json!(["T", to_hex(&(time.as_millis() / 1000).to_be_bytes())]),
+        AmqpValue::Timestamp(time) => json!(["raw", "T", to_hex(&(time.as_millis() / 1000).to_be_bytes())]),
         AmqpValue::Binary(bytes) => json!(["bytes", to_hex(bytes)]),
         AmqpValue::List(items) => json!(["array", items.iter().map(typed).collect::<Value>()]),
         AmqpValue::Map(entries) => json!(["table", entries.iter().map(entry).collect::<Value>()]),

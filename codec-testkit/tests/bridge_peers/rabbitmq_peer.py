@@ -7,19 +7,16 @@ import json
 import struct
 import sys
 from dataclasses import dataclass
-from datetime import datetime, timezone
 from typing import Any
 
 import pika
 import pika.data
 from pika.adapters.blocking_connection import BlockingChannel
 
-LAST_DATETIME = 253_402_300_799
-
 
 @dataclass
 class Raw:
-    """An encoded value with its type. pika has no classes for the narrow numbers."""
+    """An encoded value with its type. pika has no classes for the narrow numbers, and for times after the year 9999."""
 
     encoded: bytes
 
@@ -49,9 +46,6 @@ def read(value: Any) -> Any:
             return pika.data.LongLong(*struct.unpack(">q", bytes.fromhex(digits)))
         case ["d", digits]:
             return struct.unpack(">d", bytes.fromhex(digits))[0]
-        case ["T", digits]:
-            (seconds,) = struct.unpack(">q", bytes.fromhex(digits))
-            return datetime.fromtimestamp(min(seconds, LAST_DATETIME), timezone.utc)
     return value
 
 

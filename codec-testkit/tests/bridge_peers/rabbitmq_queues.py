@@ -7,6 +7,7 @@
 - {"sleep": seconds}
 - {"take": queue}: declares and empties the queue, and prints the headers of its messages.
 - {"bytes": queue}: empties the queue, and prints the properties of its messages as the broker has encoded them.
+- "version": prints the version of the broker.
 """
 
 import json
@@ -52,6 +53,8 @@ def main(port: int) -> None:
                     while channel.basic_get(queue, auto_ack=True)[0] is not None:
                         pass
                 print(json.dumps([bytes(call.args[1]).hex() for call in spy.call_args_list]))
+            case "version":
+                print(json.dumps(channel.connection._impl.server_properties["version"]))
             case _:
                 raise SystemExit(f"unknown step {step}")
 

@@ -15,14 +15,14 @@ use std::io::{Read, Write};
 use std::net::TcpStream;
 use std::process::Stdio;
 
-struct Server {
+pub(crate) struct Server {
     port: u16,
-    plain: String,
-    fifo: String,
+    pub(crate) plain: String,
+    pub(crate) fifo: String,
     _running: Running,
 }
 
-fn server() -> Server {
+pub(crate) fn server() -> Server {
     let port = free_port();
     let mut command = python();
     command.args(["-m", "moto.server", "-H", "127.0.0.1", "-p", &port.to_string()]);
@@ -35,13 +35,13 @@ fn server() -> Server {
 
 impl Server {
     /// Runs an action with boto3.
-    fn boto3(&self, action: &str, args: &[&str], input: &[Value]) -> Vec<Value> {
+    pub(crate) fn boto3(&self, action: &str, args: &[&str], input: &[Value]) -> Vec<Value> {
         let port = self.port.to_string();
         run(script("sqs_peer.py", &[&[action, &port][..], args].concat()), input)
     }
 
     /// Sends our own request. Returns the body of the response.
-    fn post(&self, action: &str, body: &str) -> Vec<u8> {
+    pub(crate) fn post(&self, action: &str, body: &str) -> Vec<u8> {
         let mut stream = TcpStream::connect(("127.0.0.1", self.port)).unwrap();
         let credential = "AWS4-HMAC-SHA256 Credential=test/20260301/us-east-1/sqs/aws4_request, SignedHeaders=host, Signature=0";
         write!(

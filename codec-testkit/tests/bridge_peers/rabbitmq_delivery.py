@@ -1,0 +1,164 @@
+"""Checks that RabbitMQ delivers messages, with pika and Qpid Proton.
+
+`PORT QUEUE_TYPE PROTOCOLS`: starts a consumer for each protocol, such as `0.9.1,1.0`, on a new queue of its own. Then it publishes each
+object of standard input: with AMQP 1.0 if it has `sections`, and else with AMQP 0.9.1. It prints "delivered" when all consumers have the
+message. Otherwise it prints what went wrong, and ends.
+
+The consumers look only at the body, because a value that a client library cannot represent is no fault of the broker or the bridge.
+"""
+
+import json
+import socket
+import sys
+import uuid
+from collections.abc import Callable
+from typing import Any
+
+import pika
+from pika.adapters.blocking_connection import BlockingChannel
+from proton import Connection, Delivery, Described, Endpoint, Link, Transport, symbol
+from rabbitmq_peer import read
+
+PATIENCE_SECONDS = 60
+
+
+class Undelivered(Exception):
+    """The broker has refused a message, or has not delivered it."""
+
+
+def open_channel(port: int) -> BlockingChannel:
+    return pika.BlockingConnection(pika.ConnectionParameters("127.0.0.1", port, heartbeat=0)).channel()
+
+
+class Peer:
+    """A connection of AMQP 1.0. Proton's blocking classes would decode each message and encode it again."""
+
+    def __init__(self, port: int) -> None:
+        self.socket = socket.create_connection(("127.0.0.1", port), PATIENCE_SECONDS)
+        self.socket.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
+        self.connection = Connection()
+        self.connection.container = "peer"
+        self.connection.user = "guest"
+        self.connection.password = "guest"
+        self.transport = Transport()
+        self.transport.sasl().allow_insecure_mechs = True
+        self.transport.sasl().allowed_mechs("PLAIN")
+        self.transport.bind(self.connection)
+        self.connection.open()
+        self.session = self.connection.session()
+        self.session.open()
+
+    def wait(self, link: Link, is_done: Callable[[], Any]) -> None:
+        while True:
+            for endpoint in (self.connection, self.session, link):
+                if endpoint.state & Endpoint.REMOTE_CLOSED:
+                    raise Undelivered(f"the broker has closed a {type(endpoint).__name__}: {endpoint.remote_condition}")
+            while (size := self.transport.pending()) > 0:
+                self.socket.sendall(self.transport.peek(size))
+                self.transport.pop(size)
+            if is_done():
+                return
+            data = self.socket.recv(max(self.transport.capacity(), 0))
+            if not data:
+                raise Undelivered(f"the connection has ended: {self.transport.condition}")
+            self.transport.push(data)
+
+
+class Publisher10:
+    def __init__(self, port: int, exchange: str) -> None:
+        self.peer = Peer(port)
+        self.link = self.peer.session.sender("out")
+        self.link.target.address = f"/exchanges/{exchange}/k"
+        self.link.open()
+
+    def publish(self, message: dict[str, Any]) -> None:
+        self.peer.wait(self.link, lambda: self.link.credit)
+        delivery = self.link.delivery("tag")
+        self.link.stream(bytes.fromhex(message["sections"]))
+        self.link.advance()
+        self.peer.wait(self.link, lambda: delivery.remote_state)
+        if delivery.remote_state != Delivery.ACCEPTED:
+            raise Undelivered(f"the outcome is {delivery.remote_state}")
+        delivery.settle()
+
+
+class Publisher091:
+    def __init__(self, port: int, exchange: str) -> None:
+        self.exchange = exchange
+        self.channel = open_channel(port)
+        self.channel.confirm_delivery()
+
+    def publish(self, message: dict[str, Any]) -> None:
+        properties = pika.BasicProperties(headers=read(["table", message["headers"]]), **message["properties"])
+        self.channel.basic_publish(self.exchange, message["routing_key"], bytes.fromhex(message["body"]), properties, mandatory=True)
+
+
+class Consumer10:
+    def __init__(self, port: int, queue: str, is_stream: bool) -> None:
+        self.peer = Peer(port)
+        self.link = self.peer.session.receiver("in")
+        self.link.source.address = f"/queues/{queue}"
+        if is_stream:
+            offset = symbol("rabbitmq:stream-offset-spec")
+            self.link.source.filter.put_dict({offset: Described(offset, "first")})
+        self.link.open()
+
+    def has_received(self, body: bytes) -> bool:
+        self.link.flow(1)
+        self.peer.wait(self.link, lambda: self.link.current and not self.link.current.partial)
+        delivery = self.link.current
+        sections = bytes(self.link.recv(delivery.pending))
+        self.link.advance()
+        delivery.update(Delivery.ACCEPTED)
+        delivery.settle()
+        return sections.endswith(body)
+
+
+class Consumer091:
+    def __init__(self, port: int, queue: str, is_stream: bool) -> None:
+        self.channel = open_channel(port)
+        self.channel.basic_qos(prefetch_count=10)
+        arguments = {"x-stream-offset": "first"} if is_stream else None
+        self.deliveries = self.channel.consume(queue, arguments=arguments, inactivity_timeout=PATIENCE_SECONDS)
+
+    def has_received(self, body: bytes) -> bool:
+        method, _, received = next(self.deliveries)
+        if method is None:
+            return False
+        self.channel.basic_ack(method.delivery_tag)
+        return bool(received == body)
+
+
+CONSUMERS = {"0.9.1": Consumer091, "1.0": Consumer10}
+
+
+def check(port: int, queue_type: str, protocols: list[str], messages: list[dict[str, Any]]) -> None:
+    exchange = uuid.uuid4().hex
+    channel = open_channel(port)
+    channel.exchange_declare(exchange, "fanout")
+    consumers = {}
+    for protocol in protocols:
+        queue = f"{exchange}-{protocol}"
+        channel.queue_declare(queue, durable=True, arguments={"x-queue-type": queue_type})
+        channel.queue_bind(queue, exchange)
+        consumers[protocol] = CONSUMERS[protocol](port, queue, queue_type == "stream")
+    publisher = (Publisher10 if "sections" in messages[0] else Publisher091)(port, exchange)
+    for message in messages:
+        step = "the publisher"
+        try:
+            publisher.publish(message)
+            for protocol, consumer in consumers.items():
+                step = f"the consumer of AMQP {protocol}"
+                if not consumer.has_received(bytes.fromhex(message["body"])):
+                    raise Undelivered("the message is missing")
+        except (Undelivered, OSError, pika.exceptions.AMQPError) as error:
+            print(json.dumps(f"{step}: {error!r}"))
+            return
+        print(json.dumps("delivered"))
+
+
+# pika would fail for a time after the year 9999, for example.
+pika.BasicProperties.decode = lambda properties, *_: properties
+
+if __name__ == "__main__":
+    check(int(sys.argv[1]), sys.argv[2], sys.argv[3].split(","), [json.loads(line) for line in sys.stdin])
