@@ -3,7 +3,7 @@
 //! The official broker knows the applications of a domain from its configuration, and keeps each message for all of them. This one
 //! learns them when they open the queue, so it keeps every message until its room is needed.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::{BTreeMap, BTreeSet, HashMap};
 use std::sync::Arc;
 
 use super::{MAX_BYTES, Queue, Queues, Refused, size};
@@ -14,8 +14,10 @@ use crate::routing::{App, Stored};
 #[derive(Default)]
 pub(super) struct History {
     entries: BTreeMap<u64, Entry>,
-    /// The messages that all applications had confirmed, before any later one came. Only these can make room.
+    /// The messages that all applications have confirmed. They make room first, because nobody waits for them.
     confirmed: BTreeSet<u64>,
+    /// The messages that were confirmed until another application came. They make room next, and no others do.
+    inherited: BTreeSet<u64>,
 }
 
 struct Entry {
@@ -42,10 +44,10 @@ impl History {
         self.entries.insert(number, Entry { message, holders });
     }
 
-    /// Returns the bytes that another application adds to the count: for confirmed messages, or for the others.
-    pub(super) fn bytes_to_replay(&self, is_confirmed: bool) -> usize {
+    /// Returns the bytes that another application adds to the count: for inherited messages, or for the others.
+    pub(super) fn bytes_to_replay(&self, is_inherited: bool) -> usize {
         let copied = self.entries.iter().filter(|(_, entry)| entry.holders > 0);
-        let chosen = copied.filter(|(number, _)| self.confirmed.contains(number) == is_confirmed);
+        let chosen = copied.filter(|(number, _)| self.inherited.contains(number) == is_inherited);
         chosen.map(|(_, entry)| size(&entry.message)).sum()
     }
 
@@ -61,9 +63,15 @@ impl History {
 }
 
 impl Queue {
-    /// Deletes the oldest confirmed message, except for applications whose consumers have it. Returns the freed bytes.
+    /// Deletes the oldest confirmed message. Returns the freed bytes.
     pub(super) fn drop_confirmed(&mut self) -> Option<usize> {
         let number = self.history.confirmed.pop_first()?;
+        Some(size(&self.history.entries.remove(&number)?.message))
+    }
+
+    /// Deletes the oldest inherited message, except for applications whose consumers have it. Returns the freed bytes.
+    pub(super) fn drop_inherited(&mut self) -> Option<usize> {
+        let number = self.history.inherited.pop_first()?;
         let entry = self.history.entries.get_mut(&number)?;
         let taken =
             self.apps.values_mut().filter_map(|app| app.take_waiting(&entry.message.id, number)).count();
@@ -87,6 +95,7 @@ impl Queues {
                 if queue.history.confirmed.is_empty() {
                     self.queues_with_confirmed.insert(name.to_owned());
                 }
+                queue.history.inherited.remove(&stored.number);
                 queue.history.confirmed.insert(stored.number);
                 return;
             }
@@ -94,17 +103,41 @@ impl Queues {
         self.bytes -= size(&stored.message);
     }
 
-    /// Counts further bytes. If they do not fit, confirmed messages of any queue make room.
+    /// Records that a new application wants the confirmed messages of a queue.
+    pub(super) fn inherit(&mut self, name: &str) {
+        if let Some(queue) = self.queues.get_mut(name)
+            && !queue.history.confirmed.is_empty()
+        {
+            queue.history.inherited.append(&mut queue.history.confirmed);
+            self.queues_with_inherited.insert(name.to_owned());
+        }
+    }
+
+    /// Counts further bytes. If they do not fit, the confirmed messages of all queues make room, and then the inherited ones.
     pub(super) fn reserve(&mut self, bytes: usize) -> Result<(), Refused> {
         while self.bytes.saturating_add(bytes) > MAX_BYTES {
-            let name = self.queues_with_confirmed.first().ok_or(Refused::Bytes)?;
-            match self.queues.get_mut(name).and_then(Queue::drop_confirmed) {
-                Some(freed) => self.bytes -= freed,
-                None => _ = self.queues_with_confirmed.pop_first(),
-            }
+            self.bytes -= drop_one(&mut self.queues, &mut self.queues_with_confirmed, Queue::drop_confirmed)
+                .or_else(|| {
+                    drop_one(&mut self.queues, &mut self.queues_with_inherited, Queue::drop_inherited)
+                })
+                .ok_or(Refused::Bytes)?;
         }
         self.bytes += bytes;
         Ok(())
+    }
+}
+
+/// Drops a message of the first named queue that has one, and forgets the names before it. Returns the freed bytes.
+fn drop_one(
+    queues: &mut HashMap<String, Queue>,
+    names: &mut BTreeSet<String>,
+    drop_message: fn(&mut Queue) -> Option<usize>,
+) -> Option<usize> {
+    loop {
+        if let Some(freed) = queues.get_mut(names.first()?).and_then(drop_message) {
+            return Some(freed);
+        }
+        names.pop_first();
     }
 }
 
@@ -216,6 +249,52 @@ mod tests {
             assert_eq!(consume(&mut queues, app, |_| true), [4]);
         }
         assert_eq!((queues.reserve(MAX_BYTES), queues.bytes), (Ok(()), MAX_BYTES));
+    }
+
+    /// Gives a new fan-out queue a message of this length that nobody holds.
+    fn add_history(queues: &mut Queues, queue: &str, len: usize) {
+        queues.open(queue, Some("a")).unwrap();
+        post(queues, queue, 0, len).unwrap();
+        queues.delete_message(queue, "a", &[0; 16]);
+    }
+
+    #[test]
+    fn history_that_nobody_holds_makes_room_before_inherited_messages() {
+        let len = MAX_BYTES / 4;
+        // One name sorts before `q`, and one after it.
+        for other in ["other", "rest"] {
+            for (new_len, expected) in [(len, &[1, 2][..]), (2 * len, &[2])] {
+                let mut queues = without_application();
+                (1..=2).for_each(|id| post(&mut queues, "q", id, len).unwrap());
+                consume(&mut queues, "a", |_| true);
+                queues.open("q", Some("b")).unwrap();
+                add_history(&mut queues, other, len);
+                post(&mut queues, other, 3, new_len).unwrap();
+                assert_eq!(consume(&mut queues, "b", |_| true), expected, "{other}");
+            }
+        }
+    }
+
+    #[test]
+    fn history_that_nobody_holds_makes_room_for_a_new_application() {
+        let len = MAX_BYTES / 4;
+        let mut queues = without_application();
+        (1..=2).for_each(|id| post(&mut queues, "q", id, len).unwrap());
+        consume(&mut queues, "a", |id| id == 1);
+        add_history(&mut queues, "rest", len);
+        assert_eq!(consume(&mut queues, "b", |_| true), [1, 2]);
+    }
+
+    #[test]
+    fn a_queue_drops_what_nobody_holds_before_an_older_inherited_message() {
+        for (count, len) in [(3, MAX_BYTES / 4), (MAX_MESSAGES, 0)] {
+            let mut queues = without_application();
+            (0..count).for_each(|id| post(&mut queues, "q", id, len).unwrap());
+            consume(&mut queues, "a", |_| true);
+            consume(&mut queues, "b", |id| id > 0);
+            post(&mut queues, "q", count, len).unwrap();
+            assert_eq!(consume(&mut queues, "b", |_| true), [0, count]);
+        }
     }
 
     #[test]
