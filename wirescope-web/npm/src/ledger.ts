@@ -101,6 +101,8 @@ export interface Overview {
   omitted: number;
   /** The line of `wirescope clients` about consumers that may have hung after the last packet. Healthy busy captures get it too. */
   tooRecent?: string;
+  /** The text of the note on fan-out queues whose `confirmed` messages may still wait for an application that the capture does not show. */
+  unseenApplications?: string;
   /** For each period of `seconds` from `start` on: the new messages, and the most that were unconfirmed at once. */
   timeline?: { start: string; seconds: number; messages: number[]; unconfirmed: number[] };
 }

@@ -173,6 +173,9 @@ impl Capture {
         if let Some(text) = messages.ledger.too_recent() {
             overview.insert("tooRecent".into(), text.into());
         }
+        if let Some(text) = messages.ledger.unseen_applications() {
+            overview.insert("unseenApplications".into(), text.into());
+        }
         if let Some((first, last)) = self.frames.period() {
             overview
                 .insert("timeline".into(), messages.timeline(first, last.since(first) / PERIODS as u64 + 1));
@@ -197,5 +200,17 @@ mod tests {
         assert_eq!(overview["fates"], json!({"confirmed": 8, "unconfirmed": 4}));
         assert_eq!(overview["omitted"], 3);
         assert_eq!(capture.matching_messages("fate = unconfirmed", 0, 12).unwrap(), [6, 7, 8]);
+    }
+
+    #[test]
+    fn the_overview_names_fan_out_queues_whose_open_queue_is_missing() {
+        for (file, expected) in [("late-three-queues.pcap", Some(true)), ("confirm-right.pcap", None)] {
+            let mut capture = Capture::new(r#"{"messages":true}"#).unwrap();
+            capture.feed(&read_testdata(&format!("truth/{file}"))).unwrap();
+            capture.finish().unwrap();
+            let overview: Value = serde_json::from_str(&capture.overview().unwrap()).unwrap();
+            let note = overview["unseenApplications"].as_str();
+            assert_eq!(note.map(|text| text.contains("queues: queue 0.")), expected, "{file}");
+        }
     }
 }

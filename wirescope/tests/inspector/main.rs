@@ -20,6 +20,7 @@ mod fragments;
 mod generate;
 mod hexdump;
 mod inputs;
+mod late_start;
 mod ledger_limits;
 mod library;
 mod links;

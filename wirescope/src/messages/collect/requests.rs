@@ -174,6 +174,7 @@ impl Ledger {
                     let status = if count == Some(0) && !is_refused { "UNROUTED".into() } else { status };
                     message.id = id;
                     message.answer = Some(Answer { status, at });
+                    message.routed_queues = count.unwrap_or(0).try_into().unwrap_or(u16::MAX);
                 }
                 if let Some(route) = &mut message.content.route {
                     route.copies =

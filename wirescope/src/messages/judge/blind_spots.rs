@@ -3,10 +3,12 @@
 use super::doubt::Doubt;
 use crate::messages::Ledger;
 use crate::messages::show::row::ClientRow;
-use crate::messages::state::record::{Fate, Message};
+use crate::messages::state::consumer::{Consumer, PATIENCE};
+use crate::messages::state::record::{Fate, Message, NEAR};
 use crate::model::{Origin, Protocol};
 use crate::text::plain::count;
 use crate::{Note, NoteKind};
+use std::sync::Arc;
 
 /// The maximum number of consumers that get a note, and of the queues or connections in one note.
 const NAMED: usize = 5;
@@ -16,12 +18,36 @@ const NAMED: usize = 5;
 pub(crate) struct Traffic {
     accepted: u64,
     has_deliveries: bool,
+    source: Source,
+}
+
+/// MessageX: the exchanges of the messages that a queue has delivered, as far as the input has their PUBLISH.
+#[derive(Default)]
+enum Source {
+    #[default]
+    Unknown,
+    One(Arc<str>),
+    Several,
 }
 
 impl Traffic {
     fn add(&mut self, message: &Message) {
         self.accepted += u64::from(message.fate() == Fate::Accepted);
         self.has_deliveries |= !message.deliveries.is_empty() || !message.copies.is_empty();
+        if !message.deliveries.is_empty()
+            && let Some(exchange) = message.exchange()
+        {
+            match &self.source {
+                Source::Unknown => self.source = Source::One(exchange.clone()),
+                Source::One(known) if known != exchange => self.source = Source::Several,
+                Source::One(_) | Source::Several => {}
+            }
+        }
+    }
+
+    /// Returns true if it is known to deliver only the messages of another exchange than that of this message.
+    fn serves_other_exchange(&self, message: &Message) -> bool {
+        matches!((&self.source, message.exchange()), (Source::One(own), Some(other)) if own != other)
     }
 
     const fn is_stalled(&self) -> bool {
@@ -36,11 +62,9 @@ impl Ledger {
             self.doubts.add(doubt);
         }
         if let Some(queue) = message.queue {
-            self.clients.queues[queue].traffic.add(message);
-        }
-        // Any MessageX delivery may be from the queue of a PUBLISH whose bindings are unknown.
-        if message.protocol == Protocol::Mx && (message.queue.is_none() || !message.deliveries.is_empty()) {
-            self.unrouted.add(message);
+            let queue = &mut self.clients.queues[queue];
+            queue.traffic.add(message);
+            queue.has_confirmed_fan_out |= message.is_fan_out && message.fate() == Fate::Confirmed;
         }
         for delivery in &message.deliveries {
             self.clients.all[delivery.at.client].consumes = true;
@@ -99,6 +123,39 @@ impl Ledger {
         notes
     }
 
+    /// Returns the text of the note [`NoteKind::UnseenApplications`], if the input has got it.
+    #[doc(hidden)]
+    pub fn unseen_applications(&self) -> Option<String> {
+        let mut names = Vec::new();
+        for consumer in &self.clients.consumers {
+            let queue = &self.clients.queues[consumer.queue];
+            if queue.has_confirmed_fan_out
+                && self.lacks_open_queue(consumer)
+                && names.len() <= NAMED
+                && let Some(name) = queue
+                    .name
+                    .as_deref()
+                    .map(str::to_owned)
+                    .or_else(|| self.clients.queue_label(consumer.queue))
+                && !names.contains(&name)
+            {
+                names.push(name);
+            }
+        }
+        Some(format!(
+            "further applications may wait for the confirmed messages of these fan-out queues: {}. The input lacks the \
+             openQueue of a consumer, so it would not show an application that gets nothing, as with a full window \
+             (start the capture before the clients)",
+            list(names)?
+        ))
+    }
+
+    fn lacks_open_queue(&self, consumer: &Consumer) -> bool {
+        // The connection may have opened the queue again in view, for a producer or for another application.
+        let lacks_app = consumer.app.is_none() && self.clients.all[consumer.client].lacks_openings();
+        lacks_app || self.clients.queues.unmerged(consumer.queue).name.is_none()
+    }
+
     /// Returns the line of `wirescope clients` about unconfirmed messages that are too recent to count as stuck.
     #[doc(hidden)]
     pub fn too_recent(&self) -> Option<String> {
@@ -131,8 +188,8 @@ impl Ledger {
             let name = queue.short_name().map(str::to_owned).or_else(|| self.clients.queue_label(id));
             queues.push(format!("{} in {}", queue.traffic.accepted, name.unwrap_or_default()));
         }
-        if self.unrouted.is_stalled() {
-            queues.push(format!("{} in unknown queues", self.unrouted.accepted));
+        if let Some(accepted) = self.stalled_in_unknown_queues() {
+            queues.push(format!("{accepted} in unknown queues"));
         }
         let queues = list(queues)?;
         let mut silent = Vec::new();
@@ -147,6 +204,36 @@ impl Ledger {
             "messages were accepted, but none of them was delivered: {queues}. Their consumer may be absent, slow, \
              outside the capture, or stuck with a full window.{silent}"
         ))
+    }
+
+    /// Counts the accepted MessageX messages whose bindings are unknown, and that wait in a queue without a delivery. That is
+    /// certain if a message went to more queues than deliver for its exchange.
+    fn stalled_in_unknown_queues(&self) -> Option<u64> {
+        let mut delivering = Vec::new();
+        for (_, queue) in self.clients.queues.roots() {
+            if queue.protocol == Some(Protocol::Mx) && queue.traffic.has_deliveries {
+                delivering.push(&queue.traffic);
+            }
+        }
+        // If captures end at different times, the first to end may be that of the consumers.
+        let end = self.clients.common_period().map(|period| period.until).or(self.last_time);
+        let [patience, _] = PATIENCE;
+        let mut accepted = 0;
+        let mut is_overdue = false;
+        for message in self.done.iter().map(|done| &done.message) {
+            if message.protocol != Protocol::Mx || message.queue.is_some() || message.fate() != Fate::Accepted
+            {
+                continue;
+            }
+            let unrelated = delivering.iter().take(NEAR).filter(|one| one.serves_other_exchange(message));
+            if usize::from(message.routed_queues.max(1)) > delivering.len() - unrelated.count() {
+                accepted += 1;
+                let answered = message.answer.as_ref().and_then(|answer| answer.at.time);
+                is_overdue |= end.zip(answered).is_some_and(|(end, answered)| end.since(answered) > patience);
+            }
+        }
+        // A capture can end between the copies of a message, and so before the first delivery of a healthy queue.
+        (is_overdue || accepted > 0 && delivering.is_empty()).then_some(accepted)
     }
 }
 

@@ -13,7 +13,7 @@ use crate::model::Protocol;
 /// A complete message. A MessageX PUBLISH becomes a row for each queue without a delivery. All these copies at once would
 /// take many times the limit on memory, so only their differences are stored.
 pub(crate) struct Done {
-    message: Message,
+    pub(super) message: Message,
     /// The queues and fates of the copies that precede it.
     copies: Vec<(QueueId, Result<Fate, Doubt>)>,
 }

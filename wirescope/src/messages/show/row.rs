@@ -85,7 +85,7 @@ impl Ledger {
     pub(crate) fn label(&self, message: &Message) -> Option<String> {
         match message.queue {
             Some(queue) => self.clients.queue_label(queue),
-            None => Some(format!("exchange {}", message.content.route.as_ref()?.exchange.as_ref()?)),
+            None => Some(format!("exchange {}", message.exchange()?)),
         }
     }
 

@@ -1,13 +1,7 @@
 //! Measures a consumer: its unconfirmed messages over time, and how long its window was full.
 //!
 //! A message is *overdue* if it has waited much longer than the slowest confirmation of its consumer took, or else of its
-//! queue. So a busy worker with a large window is not stuck.
-//!
-//! | slowest confirmation | overdue after |
-//! |---|---|
-//! | up to 0.1 s | ten times as long, and at least 0.1 s |
-//! | up to 0.5 s, or none | 1 s |
-//! | longer | twice as long |
+//! queue. So a busy worker with a large window is not stuck. `docs/messages.md` has the times.
 //!
 //! `clients` lists the consumers in this order:
 //!
@@ -28,7 +22,7 @@ const WINDOWS: usize = 16;
 const DOUBTFUL: usize = 1024;
 
 /// The nanoseconds after which a message is stuck at the earliest, and at the latest if others are confirmed fast.
-const PATIENCE: [u64; 2] = [100_000_000, 1_000_000_000];
+pub(crate) const PATIENCE: [u64; 2] = [100_000_000, 1_000_000_000];
 
 /// The limits on the unconfirmed messages of a consumer.
 #[derive(Clone, Copy, PartialEq, Eq)]

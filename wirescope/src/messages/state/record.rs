@@ -26,7 +26,7 @@ named! {
         Refused = "refused",
         /// The broker accepted it. It was not seen delivered, or not to each application of a fan-out queue.
         Accepted = "accepted",
-        /// Each application of its queue has confirmed it.
+        /// All applications of its queue that the input shows have confirmed it.
         Confirmed = "confirmed",
         /// An application that got it never settled it.
         Unconfirmed = "unconfirmed",
@@ -68,6 +68,8 @@ pub struct Message {
     pub(crate) is_deleted: bool,
     /// MessageX: true if a delivered message with the same contents may be this one.
     pub(crate) may_be_delivered: bool,
+    /// MessageX: the number of queues that got a PUBLISH, or 0 if it is unknown. `clients` needs it too, but keeps no [`Route`].
+    pub(crate) routed_queues: u16,
     pub(crate) fate: Result<Fate, Doubt>,
 }
 
@@ -243,6 +245,7 @@ impl Message {
             is_fan_out: false,
             is_deleted: false,
             may_be_delivered: false,
+            routed_queues: 0,
             fate: Err(Doubt::NoAnswer),
         }
     }
@@ -282,6 +285,11 @@ impl Message {
     /// Returns the time of its PUT. A delivery can precede the answer to the producer.
     pub(crate) fn published(&self) -> Option<Time> {
         self.producer?.time
+    }
+
+    /// Returns the exchange of a MessageX message, if the input has its PUBLISH.
+    pub(crate) fn exchange(&self) -> Option<&Arc<str>> {
+        self.content.route.as_ref()?.exchange.as_ref()
     }
 
     /// Keeps the first content that has a payload.
