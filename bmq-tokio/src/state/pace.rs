@@ -4,7 +4,8 @@
 //! then posts and confirmations can gather without waking it. If a consumer falls behind, the driver also stops reading, until
 //! that turn or until the bell rings.
 //!
-//! All this only saves time. The promised turn ends every wait.
+//! All this only saves time. The promised turn ends every wait, so it also hides a missing wake-up. The laws in
+//! `tests/client/simulation/wakeups.rs` say who may wait for it.
 
 use std::mem;
 use std::time::Duration;

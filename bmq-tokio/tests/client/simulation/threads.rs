@@ -1,14 +1,21 @@
 //! Random programs with the client's own thread, a running clock and a real broker.
 //!
-//! Each program is a process that exits right after its ending. It prints what the client has told it, and the test compares
+//! Each program is a process that exits right after its ending. It prints what the client has told it, and `judge` compares
 //! that with the queue. A seed fixes the steps of each thread, but not their order.
 
-use std::collections::{BTreeMap, BTreeSet};
+mod judge;
+mod link;
+
+use std::collections::BTreeSet;
+use std::ops::Range;
+use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::sync::{Arc, Mutex};
 use std::time::{Duration, Instant};
 use std::{io, process, thread};
 
-use bmq_tokio::{Client, Consumer, Error, Options, Producer, PutError, Receipt, Subscription};
+use bmq_tokio::{
+    Client, Consumer, Counters, Error, Message, Options, Producer, PutError, Receipt, Subscription,
+};
 use fastrand::Rng;
 use tokio::io::{AsyncRead, AsyncReadExt, AsyncWrite, AsyncWriteExt};
 use tokio::net::{TcpListener, TcpStream};
@@ -19,7 +26,9 @@ use super::plan::{MILLI, pick};
 use crate::process::{arguments, run_again};
 use crate::scripted::SECOND;
 use crate::threads::{block_until, runtime, without_tokio};
-use crate::{Broker, PRIORITY, soon, uri};
+use crate::{Broker, PRIORITY, uri};
+use judge::judge;
+use link::{Link, SLOW_MESSAGE_BYTES, Switch};
 
 /// The time without progress for which the last drop waits.
 const PATIENCE: Duration = Duration::from_secs(2);
@@ -31,6 +40,38 @@ enum Ending {
     Drop,
 }
 
+/// The calls right before the ending.
+#[derive(Clone, Copy, Debug, PartialEq)]
+enum LastWork {
+    Posts,
+    /// All sends have their results, so only deliveries give the ending something to do.
+    Confirmations,
+}
+
+/// The last work, the link that it meets, and true if the `close_timeout` is short.
+const SCENES: [(LastWork, Link, bool); 11] = [
+    (LastWork::Posts, Link::Working, false),
+    (LastWork::Posts, Link::Working, false),
+    (LastWork::Posts, Link::Working, false),
+    (LastWork::Posts, Link::Working, false),
+    (LastWork::Posts, Link::Slow, false),
+    (LastWork::Posts, Link::Silent, false),
+    (LastWork::Posts, Link::Down, false),
+    (LastWork::Confirmations, Link::Silent, false),
+    (LastWork::Confirmations, Link::Down, false),
+    (LastWork::Confirmations, Link::Silent, true),
+    (LastWork::Confirmations, Link::Working, false),
+];
+
+/// The number of seeds after which each scene has met each ending.
+pub const KINDS: u64 = 3 * SCENES.len() as u64;
+
+/// The number of the last confirmations. Each limit has room for them.
+const LAST_JOBS: usize = 3;
+
+/// The number of programs that run at the same time. Many spend their time waiting.
+const AT_ONCE: usize = 4;
+
 #[derive(Clone, Copy, Debug)]
 struct Program {
     seed: u64,
@@ -38,8 +79,10 @@ struct Program {
     senders: usize,
     workers: usize,
     has_cuts: bool,
-    /// True if the broker is gone for good before the last messages.
-    ends_in_outage: bool,
+    last_work: LastWork,
+    /// The link from the last work on.
+    link: Link,
+    close_timeout: Duration,
     /// True if the ending waits until the workers have seen each acknowledged message.
     awaits_jobs: bool,
     /// The percentage of reads that the network delays.
@@ -52,31 +95,42 @@ struct Program {
 impl Program {
     fn draw(seed: u64) -> Self {
         let random = &mut Rng::with_seed(seed);
+        let ending = [Ending::Close, Ending::Drain, Ending::Drop][(seed % 3) as usize];
+        let (last_work, link, is_impatient) = SCENES[(seed % KINDS / 3) as usize];
+        let waits_in_vain = matches!(
+            (link, ending),
+            (Link::Down, Ending::Drain) | (Link::Silent, Ending::Close | Ending::Drain)
+        );
+        // A cut or a timeout would excuse the losses that these scenes look for.
+        let is_calm = matches!(link, Link::Slow | Link::Silent) || last_work == LastWork::Confirmations;
         Self {
             seed,
-            ending: [Ending::Close, Ending::Drain, Ending::Drop][(seed % 3) as usize],
+            ending,
             senders: random.usize(1..4),
             workers: random.usize(..4),
-            has_cuts: random.bool(),
-            ends_in_outage: random.u32(..5) == 0,
+            has_cuts: random.bool() && !is_calm,
+            last_work,
+            link,
+            close_timeout: if is_impatient || waits_in_vain { SECOND / 10 } else { SECOND * 100 },
             awaits_jobs: random.bool(),
             delays: pick(random, [0, 5, 50]),
-            send_timeout: MILLI * pick(random, [0, 0, 0, 20]),
+            send_timeout: MILLI * pick(random, [0, 0, 0, 20]) * u32::from(!is_calm),
             max_unacknowledged_bytes: pick(random, [2000, 64 << 20, 64 << 20]),
             max_unconfirmed_messages: pick(random, [3, 1000]),
         }
     }
 
     fn options(&self) -> Options {
-        let close_timeout = match (self.ends_in_outage, self.ending) {
-            (true, Ending::Drain) => SECOND / 10,
-            _ => SECOND * 100,
-        };
         Options::new()
             .backoff(MILLI, MILLI * 20)
-            .close_timeout(close_timeout)
+            .close_timeout(self.close_timeout)
             .send_timeout(self.send_timeout)
             .max_unacknowledged_bytes(self.max_unacknowledged_bytes)
+    }
+
+    /// Returns true if the last work cannot reach the broker.
+    fn loses_last_work(&self) -> bool {
+        matches!(self.link, Link::Silent | Link::Down)
     }
 }
 
@@ -155,7 +209,7 @@ impl Sender {
                 9 => self.send(3, 600_000).await,
                 10..14 => self.post_and_forget(),
                 14..17 => thread::sleep(MILLI / 4 * self.random.u32(..12)),
-                17 => tell("flushed", self.client.flush().await, &self.client),
+                17 => tell("flushed", self.client.flush().await),
                 _ if program.has_cuts => {
                     network.send_replace(Instant::now() + MILLI * self.random.u32(..30));
                 }
@@ -196,8 +250,42 @@ impl Sender {
     fn post_and_forget(&mut self) {
         for _ in 0..self.random.u32(1..20) {
             let (name, payload) = self.payload(100);
-            let fact = if self.producer.try_post(&[], payload).is_ok() { "forgotten" } else { "unsent" };
-            println!("fact {fact} {name}");
+            self.forget(&name, payload);
+        }
+    }
+
+    fn forget(&self, name: &str, payload: String) {
+        let fact = if self.producer.try_post(&[], payload).is_ok() { "forgotten" } else { "rejected" };
+        println!("fact {fact} {name}");
+    }
+
+    /// Returns the last jobs. No worker may run any more.
+    async fn take_jobs(&mut self, consumer: &mut Consumer) -> Vec<Message> {
+        self.send(LAST_JOBS, 100).await;
+        let mut jobs = Vec::new();
+        for _ in 0..LAST_JOBS {
+            let job = consumer.receive().await.unwrap();
+            println!("fact received {} {}", name_of(job.payload()), job.guid());
+            jobs.push(job);
+        }
+        jobs
+    }
+
+    /// Confirms the last jobs, and prints those that the ending must report.
+    async fn confirm_last(&self, jobs: Vec<Message>, link: Link) {
+        if link == Link::Down {
+            block_until(|| !self.client.is_ready());
+        }
+        for (index, job) in jobs.into_iter().enumerate() {
+            let name = name_of(job.payload());
+            job.try_confirm().unwrap();
+            println!("fact confirmed {name}");
+            if link == Link::Silent && index == 0 {
+                // Any byte settles the earlier confirmations. After this write, the client has seen the last one.
+                self.client.flush().await.unwrap();
+            } else if matches!(link, Link::Silent | Link::Down) {
+                println!("fact doomed {name}");
+            }
         }
     }
 }
@@ -222,13 +310,41 @@ async fn work(mut consumer: Consumer, mut random: Rng, progress: Arc<Mutex<Progr
     }
 }
 
-/// Prints the number of failed sends that a call has reported.
-fn tell(call: &str, result: Result<(), Error>, client: &Client) {
+/// Prints the numbers of failed sends and confirmations that a call has reported.
+fn tell(call: &str, result: Result<(), Error>) {
     match result {
         Ok(()) => {}
-        Err(Error::Unfinished { sends, .. }) => println!("fact {call} {sends}"),
+        Err(Error::Unfinished { sends, confirmations, .. }) => {
+            println!("fact {call} {sends} {confirmations}")
+        }
         // After a lost connection, `close` does not say how many sends have failed.
-        Err(_) => println!("fact {call} {}", client.counters().unknown + client.counters().never_sent),
+        Err(_) => println!("fact broken {call}"),
+    }
+}
+
+fn tell_counters(counters: Counters) {
+    let Counters {
+        sent, acknowledged, unknown, never_sent, delivered, confirmed, lost_confirmations, ..
+    } = counters;
+    println!(
+        "fact counters {sent} {acknowledged} {unknown} {never_sent} {delivered} {confirmed} {lost_confirmations}"
+    );
+}
+
+/// Drops the last handles, and prints how long that has taken.
+fn drop_last<T>(handles: T, switch: &Switch) {
+    // Many short sleeps suffer more from a busy machine than the drop does, so this cannot be early.
+    let twice_the_patience = thread::spawn(|| (0..38).for_each(|_| thread::sleep(PATIENCE / 20)));
+    let start = Instant::now();
+    drop(handles);
+    if start.elapsed() >= PATIENCE {
+        println!("fact waited long");
+    }
+    if twice_the_patience.is_finished() {
+        println!("fact overstayed long");
+    }
+    if switch.longest_gap() >= PATIENCE / 2 {
+        println!("fact stalled long");
     }
 }
 
@@ -247,10 +363,17 @@ fn play(program: Program, broker: String, uri: &str) -> ! {
     let random = &mut Rng::with_seed(!program.seed);
     let background = Runtime::new().unwrap();
     let (network, address) = relay(&background, broker, program);
-    let client = without_tokio(program.options().connect(address)).unwrap();
+    let switch = Switch::new();
+    let client = if matches!(program.link, Link::Slow | Link::Silent) {
+        let switch = switch.clone();
+        without_tokio(program.options().connect_with(move || switch.clone().open(address.clone())))
+    } else {
+        without_tokio(program.options().connect(address))
+    };
+    let client = client.unwrap();
     let Program { max_unconfirmed_messages, .. } = program;
     let subscriptions = [Subscription { max_unconfirmed_messages, ..Subscription::default() }];
-    let (producer, consumer) = without_tokio(client.open_with(uri, &subscriptions)).unwrap();
+    let (producer, mut consumer) = without_tokio(client.open_with(uri, &subscriptions)).unwrap();
     let progress = Arc::<Mutex<Progress>>::default();
 
     let stop = watch::Sender::new(());
@@ -261,7 +384,7 @@ fn play(program: Program, broker: String, uri: &str) -> ! {
             tokio::select! { () = working => {}, _ = stop.changed() => {} }
         })
     };
-    let workers: Vec<_> = (0..program.workers).map(start_worker).collect();
+    let mut workers: Vec<_> = (0..program.workers).map(start_worker).collect();
     let sender = |name, random: &mut Rng| Sender {
         name,
         sent: 0,
@@ -283,7 +406,21 @@ fn play(program: Program, broker: String, uri: &str) -> ! {
         });
     }
 
-    if program.ends_in_outage {
+    let mut last = sender(program.senders, random);
+    if program.ending == Ending::Drop || program.last_work == LastWork::Confirmations {
+        stop.send_replace(());
+        workers.drain(..).for_each(|worker| worker.join().unwrap());
+    }
+    let mut jobs = Vec::new();
+    if program.last_work == LastWork::Confirmations {
+        jobs = without_tokio(last.take_jobs(&mut consumer));
+    }
+    if program.last_work == LastWork::Confirmations || matches!(program.link, Link::Slow | Link::Silent) {
+        without_tokio(client.flush()).unwrap();
+    }
+
+    switch.set(program.link);
+    if program.link == Link::Down {
         network.send_replace(Instant::now() + SECOND * 3600);
     } else if program.has_cuts {
         let (network, delay) = (network.clone(), MILLI / 4 * random.u32(..12));
@@ -292,116 +429,49 @@ fn play(program: Program, broker: String, uri: &str) -> ! {
             network.send_replace(Instant::now() + delay);
         });
     }
-    let mut last = sender(program.senders, random);
-    match program.ending {
-        Ending::Drop => {
-            drop(stop);
-            workers.into_iter().for_each(|worker| worker.join().unwrap());
-            last.post_and_forget();
-            let start = Instant::now();
-            drop((last, client, producer, consumer));
-            if start.elapsed() >= PATIENCE {
-                println!("fact waited long");
-            }
-        }
-        ending => {
-            last.post_and_forget();
-            let result = match ending {
-                Ending::Close => without_tokio(client.close()),
-                _ => without_tokio(client.drain()),
-            };
-            tell("ended", result, &client);
-            workers.into_iter().for_each(|worker| worker.join().unwrap());
-        }
+    if program.link == Link::Slow {
+        last.forget("long", format!("long {}", "x".repeat(SLOW_MESSAGE_BYTES)));
+    }
+    match program.last_work {
+        LastWork::Posts => last.post_and_forget(),
+        LastWork::Confirmations => without_tokio(last.confirm_last(jobs, program.link)),
+    }
+    if program.ending == Ending::Drop {
+        drop_last((last, client, producer, consumer), &switch);
+    } else {
+        let result = match program.ending {
+            Ending::Close => without_tokio(client.close()),
+            _ => without_tokio(client.drain()),
+        };
+        tell("ended", result);
+        workers.into_iter().for_each(|worker| worker.join().unwrap());
+        tell_counters(client.counters());
     }
     process::exit(0)
 }
 
-/// The words that a program has printed after `fact`.
-struct Facts<'o>(Vec<Vec<&'o str>>);
-
-impl<'o> Facts<'o> {
-    fn of(&self, kind: &'o str) -> impl Iterator<Item = &[&'o str]> {
-        self.0.iter().filter(move |words| words[0] == kind).map(|words| &words[1..])
-    }
-
-    fn names(&self, kind: &'o str) -> BTreeSet<&'o str> {
-        self.of(kind).map(|words| words[0]).collect()
-    }
-
-    fn sum(&self, kind: &'o str) -> usize {
-        self.of(kind).map(|words| words[0].parse::<usize>().unwrap()).sum()
-    }
-}
-
-async fn judge(program: Program, broker: &Broker, uri: &str, output: process::Output) {
-    let stdout = String::from_utf8(output.stdout).unwrap();
-    let stderr = String::from_utf8(output.stderr).unwrap();
-    let lines = stdout.lines().filter_map(|line| line.split_once("fact "));
-    let facts = Facts(lines.map(|(_, fact)| fact.split(' ').collect()).collect());
-    assert!(stderr.lines().count() <= usize::from(program.ending == Ending::Drop), "{stderr}");
-    let report = stderr.split_once("unfinished work: ").and_then(|(_, counts)| counts.split_once(" sends"));
-    let reported = match program.ending {
-        Ending::Drop => facts.sum("flushed") + report.map_or(0, |(sends, _)| sends.parse::<usize>().unwrap()),
-        _ => facts.sum("ended"),
-    };
-    let has_troubles = program.has_cuts || program.ends_in_outage;
-    let may_give_up = match program.ending {
-        Ending::Close => has_troubles,
-        Ending::Drain => program.ends_in_outage,
-        Ending::Drop => facts.of("waited").count() > 0,
-    };
-    let has_failures = reported > 0 || facts.of("unknown").count() > 0;
-    assert!(!has_failures || may_give_up || !program.send_timeout.is_zero(), "gave up early: {stderr}");
-
-    let mut stored = BTreeMap::new();
-    for words in facts.of("received") {
-        let first = stored.insert(words[0].to_owned(), words[1].to_owned());
-        assert!(first.is_none_or(|guid| guid == words[1] && program.has_cuts), "{words:?} came twice");
-    }
-    let client = broker.client().await;
-    let (producer, mut consumer) = client.open(uri).await.unwrap();
-    let forgotten = facts.names("forgotten");
-    let acknowledged = facts.names("acknowledged");
-    let mut left = BTreeSet::new();
-    let mut has_sent_end = false;
-    while !left.contains("end") {
-        // The broker may notice the exit late, so its redeliveries could follow an early marker.
-        let missing =
-            |names: &BTreeSet<&str>| names.iter().filter(|name| !stored.contains_key(**name)).count();
-        if !has_sent_end && missing(&acknowledged) == 0 && missing(&forgotten) <= reported {
-            producer.send("end").await.unwrap();
-            has_sent_end = true;
-        }
-        let message = tokio::time::timeout(SECOND * 120, consumer.receive()).await;
-        let message = message.expect("a message is neither stored nor reported").unwrap();
-        let name = name_of(message.payload());
-        let guid = message.guid().to_string();
-        let first = stored.insert(name.clone(), guid.clone());
-        assert!(first.is_none_or(|first| first == guid) && left.insert(name), "{guid} is stored twice");
-        message.confirm();
-    }
-    soon(client.close()).await.unwrap();
-
-    assert!(facts.of("acknowledged").all(|words| stored[words[0]] == words[1]), "a receipt has a wrong GUID");
-    assert!(facts.names("unsent").iter().all(|name| !stored.contains_key(*name)), "an unsent one is stored");
-    if !has_troubles && stderr.is_empty() && facts.of("ended").count() == 0 {
-        assert!(facts.names("confirmed").iter().all(|name| !left.contains(*name)), "a confirmation is lost");
-    }
-    println!("{} stored, {reported} reported", stored.len() - 1);
-}
-
 /// Checks that each message is stored once, or reported.
-pub fn check(seeds: impl Iterator<Item = u64>) {
+pub fn check(seeds: Range<u64>) {
     if let Some((address, uri)) = arguments() {
         play(Program::draw(uri.rsplit_once('-').unwrap().1.parse().unwrap()), address, &uri);
     }
     let runtime = Runtime::new().unwrap();
-    for seed in seeds {
-        let program = Program::draw(seed);
-        println!("{program:?}");
-        let broker = Broker::new();
-        let uri = format!("{}-{seed}", uri(PRIORITY));
-        runtime.block_on(judge(program, &broker, &uri, run_again(&broker.address, &uri)));
-    }
+    let broker = Broker::new();
+    let seeds = Mutex::new(seeds);
+    let next_seed = || seeds.lock().unwrap().next();
+    let run_programs = || {
+        while let Some(seed) = next_seed() {
+            let program = Program::draw(seed);
+            let uri = format!("{}-{seed}", uri(PRIORITY));
+            let run = || runtime.block_on(judge(program, &broker, &uri, run_again(&broker.address, &uri)));
+            assert!(catch_unwind(AssertUnwindSafe(run)).is_ok(), "{program:?}");
+        }
+    };
+    thread::scope(|scope| {
+        for _ in 0..AT_ONCE {
+            // `run_again` takes the name of the test from its thread.
+            let name = thread::current().name().unwrap().to_owned();
+            thread::Builder::new().name(name).spawn_scoped(scope, run_programs).unwrap();
+        }
+    });
 }
