@@ -30,7 +30,8 @@ const NEEDS: &[Need] = &[
     Need { package: "mosquitto", probe: "PATH=$PATH:/usr/sbin command -v mosquitto", steps: &["peers"] },
     Need {
         package: "rabbitmq-server",
-        probe: "PATH=$PATH:/usr/sbin command -v rabbitmq-server",
+        // With micromamba, the step installs a newer RabbitMQ itself.
+        probe: "micromamba --version || PATH=$PATH:/usr/sbin command -v rabbitmq-server",
         steps: &["peers"],
     },
     Need { package: "python3", probe: "python3 --version", steps: &["programs"] },
