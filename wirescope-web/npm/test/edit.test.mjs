@@ -217,3 +217,41 @@ test("an edit does not make a Fila frame malformed by a wrong guess of its layou
     assert.equal(capture.line(58).message.results[0].error_code, code);
   }
 });
+
+test("after an edit of a Fila header, all lines are those of the saved file", () => {
+  const continued = readFileSync(new URL("fila/stream.jsonl", testdata), "utf8").trim().split("\n").map((text) => JSON.parse(text))
+    .filter(({ kind, limits }) => !limits && /continuation|interleaved/.test(kind))
+    .map(({ bytes }) => Buffer.from(bytes, "hex"));
+  const fromFila = streams().filter(({ protocol, bytes }) => protocol === "fila" && bytes.length < 20_000).map(({ bytes }) => bytes);
+  const inputs = [Buffer.concat(continued), data("fila/own-client.pcapng"), data("nat/broker.pcap"), ...continued, ...fromFila];
+  // Pairs stay those of the input, and an edit of a length moves the later frames.
+  const linesOf = (capture) => Array.from(capture, (line) => ({ ...line, requests: null, answers: null, offset: null, error: line.error?.reason ?? null }));
+  const results = { applied: 0, joined: 0 };
+  for (const [at, input] of inputs.entries()) {
+    const random = randomOf(`input ${at}`);
+    const options = { protocol: "fila", showSecrets: true };
+    const capture = open(input, options);
+    for (let tries = 0; tries < Math.min(150, 3 * capture.length); tries++) {
+      const index = random(capture.length);
+      const other = capture.line(random(capture.length));
+      const edits = [["flags", random(4)], ["request_id", other.request_id ?? 0], ["request_id", 25_000], ["opcode", other.opcode ?? "0x10"], ["layout", "specified"]];
+      const [member, value] = edits[random(edits.length)];
+      try {
+        capture.edit(index, [member], value);
+      } catch (error) {
+        assert.ok(!capture.isEdited(index));
+        results.joined += Number(/are joined/.test(error.message));
+        continue;
+      }
+      if (!capture.isEdited(index)) continue;
+      results.applied++;
+      const saver = capture.saver();
+      const saved = open(Buffer.concat([saver.feed(input), saver.finish()]), options);
+      assert.deepEqual(linesOf(capture), linesOf(saved), `input ${at}, frame ${index}, ${member} ${value}`);
+      for (const object of [saver, saved]) object.free();
+      capture.revert(index);
+    }
+    capture.free();
+  }
+  assert.ok(results.applied > 100 && results.joined > 100, JSON.stringify(results));
+});

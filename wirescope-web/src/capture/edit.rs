@@ -13,8 +13,8 @@ impl Capture {
     /// and `value` is JSON text.
     ///
     /// # Errors
-    /// Returns an error if the frame or member does not exist, the line cannot be encoded, or the edit has no effect.
-    /// The frame then stays as it was.
+    /// Returns an error if the frame or member does not exist, the line cannot be encoded, the edit has no effect, or it
+    /// would change how other frames are read. The frame then stays as it was.
     pub fn edit(&mut self, index: usize, path: &str, value: &str) -> Result<(), Failure> {
         let path = match serde_json::from_str(path) {
             Ok(Value::Array(steps)) => steps,
@@ -28,6 +28,7 @@ impl Capture {
             return Ok(());
         }
         let bytes = self.encode(index, &line)?;
+        self.check_joins(index, &bytes)?;
         let names: Vec<_> = path.iter().filter_map(Value::as_str).collect();
         let refusal = format!("{} is ignored: ", names.join("."));
         // Other members may be ignored too, because this edit outdates them.
@@ -39,6 +40,10 @@ impl Capture {
         let before = self.bytes(index)?.to_vec();
         let is_only_rebuilt = self.rebuilt(index, self.object(index)?) == self.rebuilt(index, line.clone());
         self.replace(index, &bytes);
+        if let Err(refusal) = self.check_layout(index) {
+            self.replace(index, &before);
+            return Err(refusal);
+        }
         let now = self.object(index).map(|mut line| member(&mut line, &path).ok().cloned());
         if let Ok(now) = now.as_ref().map(Option::as_ref)
             && (now == Some(&new) || (now != Some(&old) && !is_only_rebuilt))

@@ -5,6 +5,7 @@ mod copies;
 mod edit;
 mod filter;
 mod frames;
+mod joins;
 mod messages;
 mod operations;
 mod pairs;
@@ -279,11 +280,12 @@ impl Capture {
         let parts = self.frames.operation(index);
         let parts: Result<Vec<_>, _> = parts.into_iter().map(|part| self.bytes(part)).collect();
         let (parts, mut options) = (parts?, self.options.clone());
-        // An edit can change the layout. But one frame can mislead the guess, so an error is checked with the old layout.
-        let guessed = self.is_edited(index).then(|| self.frames.make(index, &parts, &options)).transpose()?;
+        // One frame can mislead the guess, so an error is checked with the old layout.
+        let guessed =
+            self.may_change_layout(index).then(|| self.frames.make(index, &parts, &options)).transpose()?;
         options.layout = Some(self.frames.layout(index));
         let mut line = match guessed {
-            Some(line) if !line.is_error => line,
+            Some(line) if !line.is_error || joins::has_reserved_flags(self.bytes(index)?) => line,
             _ => self.frames.make(index, &parts, &options)?,
         };
         self.pairs.write(index, &mut line);
