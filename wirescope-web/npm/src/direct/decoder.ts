@@ -27,6 +27,11 @@ export abstract class StreamDecoder<Frame> implements Decoder<Frame | Malformed>
     this.#module = module;
   }
 
+  /** Keeps Vue from wrapping the object in a proxy, which cannot reach private fields. */
+  get [Symbol.toStringTag](): string {
+    return "Decoder";
+  }
+
   /** Calls the instance's `decode`. */
   protected abstract call(instance: Instance, length: number, isLast: number): number;
 
