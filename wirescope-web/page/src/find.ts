@@ -58,7 +58,8 @@ export class FindBox {
     const frame = this.#list.selected ?? 0;
     const from = { frame, rank: this.#found?.frame === frame ? this.#found.rank : undefined };
     try {
-      const text = fromEditable(typed);
+      // Copied text often has a space at one end. `\u{20}` still finds one there.
+      const text = fromEditable(typed.trim() || typed);
       const isBytes = /^0x(\s*[0-9a-f]\s*[0-9a-f])+\s*$/i.test(text);
       const find = (bytes: Uint8Array) => this.#client.ask("find", { text, bytes, from, step, within: this.#list.shown });
       say("Searching…");

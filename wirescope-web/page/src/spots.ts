@@ -1,8 +1,10 @@
 /** Finds text or bytes in one frame: in its bytes, and in its fields as the tree shows them. This runs in the worker. */
 
-import { locate, parse, pointer, stringify, toHex, type Capture, type Json, type JsonObject } from "broker-codecs";
+import { locate, parse, pointer, stringify, toHex, type Capture, type Json, type JsonObject, type Path } from "broker-codecs";
 import type { Search, Spot } from "./messages";
+import { maySpell, spells } from "./spelling";
 import { BYTES } from "./text";
+import { hasBytes, textIn } from "./typed";
 
 /** Returns the next place that matches in the direction of the search, after the one with the rank `previous`. */
 export function nextSpot(capture: Capture, frame: number, search: Search, previous: number | undefined): (Spot & { rank: number }) | undefined {
@@ -48,24 +50,31 @@ function spotsInFields(capture: Capture, frame: number, { text, bytes }: Search)
   const lineText = capture.lineText(frame);
   const id = idOf(text);
   const mayHaveId = id !== undefined && lineText.toLowerCase().replaceAll("-", "").includes(id);
-  if (!mayHaveId && !lineText.includes(stringify(text).slice(1, -1)) && !lineText.includes(digits)) return [];
-  const line = parse(lineText);
+  const mayBeSpelled = maySpell(lineText, text);
+  if (!mayHaveId && !mayBeSpelled && !lineText.includes(stringify(text).slice(1, -1)) && !lineText.includes(digits)) return [];
+  const line = parse(lineText) as JsonObject;
   const found: { at: string; isCompressed: boolean }[] = [];
-  const walk = (owner: Json[] | JsonObject, path: string) => {
+  const walk = (owner: Json[] | JsonObject, parent: Path) => {
     for (const [name, value] of Object.entries(owner)) {
-      const at = path + pointer([name]);
+      const path = [...parent, name];
       const isLeaf = value === null || typeof value !== "object";
       const shown = [Array.isArray(owner) ? "" : name, isLeaf ? String(value) : ""];
       // A compressed payload, or one in several frames, has bytes that this frame lacks.
-      const hasBytes = BYTES.has(name) && typeof value === "string" && containsBytes(value, digits);
+      const isInBytes = BYTES.has(name) && typeof value === "string" && containsBytes(value, digits);
+      const isSpelled = mayBeSpelled && typeof value === "string" && spells(hasBytes(line, path) ? (textIn(value) ?? "") : value, text);
       const hasId = mayHaveId && typeof value === "string" && idOf(value)?.includes(id);
-      if (hasBytes || hasId || shown.some((one) => one.includes(text))) {
-        found.push({ at, isCompressed: hasBytes && (owner as JsonObject)["compression"] === "ZLIB" });
+      if (isInBytes || isSpelled || hasId || shown.some((one) => one.includes(text))) {
+        found.push({ at: pointer(path), isCompressed: (isInBytes || isSpelled) && (owner as JsonObject)["compression"] === "ZLIB" });
       }
-      if (!isLeaf) walk(value, at);
+      if (!isLeaf) walk(value, path);
     }
   };
-  walk(line as JsonObject, "");
+  walk(line, []);
+  // The line has a MessageX payload as values, and a text can span several of them.
+  const payload = (line["message"] as JsonObject | undefined)?.["payload"];
+  if (found.length === 0 && mayBeSpelled && payload !== undefined && spells(stringify(payload), text)) {
+    found.push({ at: "/message/payload", isCompressed: false });
+  }
   if (found.length === 0) return [];
   const ranges = locate(line, capture.explain(frame));
   return found.map(({ at, isCompressed }) => ({ pointer: at, range: ranges.get(at), isCompressed }));

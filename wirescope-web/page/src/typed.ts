@@ -12,10 +12,19 @@ export function hasBytes(line: JsonObject, path: Path): boolean {
   return owner["type"] === "BINARY" || owner["type"] === "CHAR";
 }
 
+/** Returns the text of hexadecimal bytes, or undefined if they are not text. Of a longer one, returns more than `longest` characters. */
+export function textIn(hex: string, longest = Infinity): string | undefined {
+  // A character has up to four bytes, or eight digits.
+  const start = hex.slice(0, 8 * (longest + 1));
+  if (start.length % 2 !== 0 || /[^0-9a-f]/.test(start)) return undefined;
+  const text = new TextDecoder("utf-8", { ignoreBOM: true }).decode(fromHex(start), { stream: start.length < hex.length });
+  return /[^\P{Cc}\t\n\r]|\uFFFD/u.test(text) ? undefined : text;
+}
+
 /** Returns bytes as text in quotes, or as their digits if they are not text. */
 export function toTyped(hex: string): string {
-  const text = new TextDecoder("utf-8", { ignoreBOM: true }).decode(fromHex(hex));
-  return /[^\P{Cc}\t\n\r]|\uFFFD/u.test(text) ? hex : `"${text}"`;
+  const text = textIn(hex);
+  return text === undefined ? hex : `"${text}"`;
 }
 
 /** Returns the digits of what was typed. An odd number of digits stays, so that it is refused and not taken as text. */
