@@ -1,7 +1,7 @@
 /** The box for the filter of the frames or of the messages, with its result and its error. */
 
 import { byId } from "./dom";
-import { shorten } from "./text";
+import { number, shorten } from "./text";
 
 /** The time to wait for the next key, in milliseconds. */
 const PAUSE = 200;
@@ -62,11 +62,18 @@ export class FilterBox {
     this.#part("shown").textContent = text;
   }
 
+  /** Shows how many rows are listed. Under an invalid filter, they are those without it. */
+  showCount(shown: number, total: number, error = ""): void {
+    this.showResult(`${error && "Not filtered: "}${number(shown)} of ${number(total)} shown`);
+    this.showError(error);
+  }
+
   /** Shows an error with a button that searches for the text, or no error. */
   showError(error: string): void {
     const text = this.text.trim().replace(/^"([^"]+)"$/, "$1");
     const button = this.#part("filter-search");
     this.#input.setAttribute("aria-invalid", String(error !== ""));
+    this.#part("list").classList.toggle("unfiltered", error !== "");
     this.#part("filter-failure").hidden = error === "";
     this.#part("filter-error").textContent = error;
     button.hidden = error === "";

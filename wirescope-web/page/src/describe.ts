@@ -13,6 +13,10 @@ const FACT = 2000;
 const READABLE = 200_000;
 const DUMPED = 1 << 15;
 
+/** The outcomes that a row names first, and the maximum number of deliveries that it names. */
+const TROUBLES = ["unconfirmed", "rejected"];
+const NAMED = 3;
+
 const EXTENSIONS = { json: "json", text: "txt", binary: "bin" };
 
 /** Returns the cells of a message in the list. */
@@ -20,16 +24,24 @@ export function cellsOf(capture: Capture, index: number): string[] {
   const row = capture.message(index);
   const start = new TextDecoder().decode(capture.payload(index)?.subarray(0, 4 * CELL));
   const payload = row.payloadFormat === "binary" ? count(row.size ?? 0, "byte", "bytes") : start.replace(/\s*\n\s*/g, " ");
-  const cells = [row.time?.slice(11, 26), queueName(row), row.id, row.status, row.fate, deliveriesOf(row), payload];
+  const cells = [row.time?.slice(11, 26), row.queue === null ? queueOf(row) : queueName(row), row.id, row.status, row.fate, deliveriesOf(row), payload];
   return cells.map((cell) => plain(shorten(cell ?? "–", CELL)));
 }
 
-/** Describes the last delivery that explains the fate, and counts the others. They may be those of other apps. */
+/** Describes the deliveries that a problem may count, or else the one that explains the fate, and counts the others. */
 function deliveriesOf({ deliveries, fate }: MessageRow): string | undefined {
-  const one = deliveries.findLast((delivery) => delivery.outcome === fate) ?? deliveries.at(-1);
-  if (one === undefined) return undefined;
-  const others = deliveries.length > 1 ? `, and ${deliveries.length - 1} more` : "";
-  return `${one.conn === undefined ? "" : `conn ${one.conn} `}${outcome(one)}${others}`;
+  const troubled = TROUBLES.flatMap((trouble) => deliveries.filter(({ outcome }) => outcome === trouble).reverse());
+  const decisive = deliveries.findLast(({ outcome }) => outcome === fate) ?? deliveries.at(-1);
+  if (decisive === undefined) return undefined;
+  const named = troubled.length > 0 ? troubled.slice(0, NAMED) : [decisive];
+  const texts = named.map((one) => `${one.conn === undefined ? "" : `conn ${one.conn} `}${outcome(one)}`);
+  if (deliveries.length > named.length) texts.push(`and ${deliveries.length - named.length} more`);
+  return texts.join(", ");
+}
+
+/** Returns the name of the queue in the program's tables. A MessageX message without a known queue has its exchange. */
+function queueOf(row: MessageRow & { queueLabel?: string }): string | undefined {
+  return row.queue ?? row.queueLabel ?? (row.exchange === undefined ? undefined : `exchange ${row.exchange}`);
 }
 
 export function detailOf(capture: Capture, index: number): MessageDetail {
@@ -37,7 +49,7 @@ export function detailOf(capture: Capture, index: number): MessageDetail {
   const answered = row.producer?.latency === undefined ? "" : ` after ${duration(row.producer.latency)}`;
   const facts = factsOf([
     ["Fate", row.fate],
-    ["Queue", row.queue],
+    ["Queue", queueOf(row)],
     ["Exchange", row.exchange],
     ["Routing key", row.routingKey],
     ["ID", row.id],

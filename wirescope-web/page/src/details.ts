@@ -52,14 +52,16 @@ export class Details {
   /** Shows a frame. With `key`, it selects that message. */
   show(frame: number, detail: Detail, key?: MessageKey): void {
     const { tree } = this;
+    const isSameFrame = frame === this.frame;
     this.#shown = { frame, detail };
-    tree.show(parse(detail.text) as JsonObject, detail.ranges);
+    // This takes its room from the bytes, so it comes before they are scrolled.
+    this.effects.show(frame);
+    tree.show(parse(detail.text) as JsonObject, detail.ranges, isSameFrame);
     const chosen = key && pointerOf(key, tree.line);
     if (chosen !== undefined) tree.reveal(chosen);
     this.hex.show(detail.bytes, detail.original, detail.hidden);
     this.#select(tree.range);
     this.related.show(detail.related);
-    this.effects.show(frame);
     byId("follow").hidden = !("conn" in tree.line);
     for (const id of ["edited", "revert"]) byId(id).hidden = detail.original === undefined;
     byId("tree-title").textContent = `Frame ${number(frame + 1)}`;

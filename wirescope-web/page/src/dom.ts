@@ -19,6 +19,23 @@ export function make<Tag extends keyof HTMLElementTagNameMap>(
   return element;
 }
 
+/** Like `replaceChildren`, but keeps the children that are the same. A new one would lose the focus, or a click that has begun. */
+export function update(parent: HTMLElement, children: readonly HTMLElement[]): void {
+  children.forEach((child, at) => {
+    const old = parent.children[at];
+    // Equal inputs can have different values.
+    const isSame = child instanceof HTMLInputElement ? child === old : child.isEqualNode(old ?? null);
+    if (old === undefined) parent.append(child);
+    else if (!isSame) old.replaceWith(child);
+  });
+  while (parent.children.length > children.length) parent.lastElementChild?.remove();
+}
+
+/** Returns true if an element takes typed and pasted text. */
+export function isField(target: EventTarget | null): boolean {
+  return target instanceof Element && target.matches("input:not([type=checkbox]), textarea, select");
+}
+
 /** Shows an element with a text. Without a text, hides it. */
 export function showText(id: string, text: string | undefined): void {
   byId(id).textContent = text ?? "";

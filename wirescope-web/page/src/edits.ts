@@ -5,7 +5,7 @@ import type { Client } from "./client";
 import type { Details } from "./details";
 import { byId, download } from "./dom";
 import type { Changed } from "./messages";
-import { say } from "./status";
+import { say, unsay } from "./status";
 import { count, messageOf } from "./text";
 
 /** The extensions of an input, which that of the saved file replaces. */
@@ -13,6 +13,8 @@ const EXTENSIONS = /(\.(pcap|pcapng|cap|txt|hex|bin))?(\.(gz|zst))?$/i;
 
 /** The encoder's advice for a frame with a hidden credential, which is for the command line. */
 const SHOW_SECRETS = /decode with --show-secrets.*/;
+
+const SAVED = "Saved. The file has the credentials of these frames, also the hidden ones.";
 
 export class Edits {
   /** Called when the bytes of a frame have changed. */
@@ -26,11 +28,13 @@ export class Edits {
   /** The number of changes so far, and at the last save. */
   #changes = 0;
   #savedChanges = 0;
+  /** The last edit, which may still be on its way. */
+  #applying: Promise<unknown> = Promise.resolve();
 
   constructor(client: Client, details: Details) {
     this.#client = client;
     this.#details = details;
-    details.tree.onEdit = (path, value) => this.#edit(path, value);
+    details.tree.onEdit = (path, value) => (this.#applying = this.#edit(path, value));
     details.tree.onCancel = () => details.effects.dismiss();
     byId("revert").onclick = () => void this.#revert();
     byId("save").onclick = () => void this.#save();
@@ -94,6 +98,7 @@ export class Edits {
 
   #take(frame: number, changed: Changed): void {
     this.#changes++;
+    unsay(SAVED);
     this.#frames.clear();
     changed.columns.marks.forEach((marks, index) => {
       if (marks & Mark.EDITED) this.#frames.add(index);
@@ -101,16 +106,19 @@ export class Edits {
     this.#details.effects.keep(this.#frames);
     this.#showState();
     this.onChange(frame, changed);
-    this.#details.tree.revealSelected();
   }
 
-  /** Offers to save, and says which parts of the page do not follow the edits. */
+  /** Offers to save, and says whether that is needed, and which parts of the page do not follow the edits. */
   #showState(): void {
     byId("saving").hidden = this.#frames.size === 0;
+    byId("saving").classList.toggle("unsaved", this.areUnsaved);
+    byId("save-state").textContent = this.areUnsaved ? "Unsaved edits" : "All edits are saved";
     this.#details.related.areOfInput = this.#frames.size > 0;
   }
 
   async #save(): Promise<void> {
+    // The click on Save may have applied an edit, which the file will have.
+    await this.#applying;
     const changes = this.#changes;
     const stem = `edited-${this.#name.replace(EXTENSIONS, "")}`;
     say("Saving…");
@@ -118,7 +126,8 @@ export class Edits {
       const { blob, extension } = await this.#client.ask("save");
       download(blob, `${stem}.${extension}`);
       this.#savedChanges = changes;
-      say("Saved. The file has the credentials of these frames, also the hidden ones.");
+      this.#showState();
+      say(this.areUnsaved ? "The file lacks the edits that were made while it was saved." : SAVED);
     } catch (error) {
       say(`Cannot save: ${messageOf(error)}`);
     }

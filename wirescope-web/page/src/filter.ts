@@ -11,6 +11,8 @@ import { messageOf, number } from "./text";
 export class FilterBar {
   /** Called when another filter takes effect. */
   onStart: () => void = () => {};
+  /** Called when the frames that are shown are outdated, and the next ones are not known yet. */
+  onWait: () => void = () => {};
   /** Called with the frames that match, or undefined for all, and the number of frames that were searched. */
   onShow: (found: Uint32Array | undefined, searched: number) => void = () => {};
   /** Called after `jump`, when the first frame has been found. */
@@ -42,6 +44,7 @@ export class FilterBar {
     };
     this.#errors.onclick = () => {
       this.#onlyErrors = !this.#onlyErrors;
+      this.#wait();
       void this.#run();
     };
   }
@@ -61,6 +64,7 @@ export class FilterBar {
   jump(text: string, onlyErrors: boolean): void {
     this.#onlyErrors = onlyErrors;
     this.#box.text = text;
+    this.#wait();
     void this.#run(true);
   }
 
@@ -69,8 +73,7 @@ export class FilterBar {
     this.clear();
     const mine = this.#number;
     this.#making = make;
-    this.#box.showResult("Searching…");
-    this.onShow(new Uint32Array(), 0);
+    this.#wait();
     const text = await make().catch(() => "");
     if (mine === this.#number) this.jump(text, false);
   }
@@ -83,9 +86,6 @@ export class FilterBar {
     return () => {
       if (making !== undefined) return void this.jumpWhenKnown(making);
       if (this.#making === undefined && text === this.text && onlyErrors === this.#onlyErrors) return;
-      // An invalid filter would leave the frames of the other one.
-      this.clear();
-      this.onShow(undefined, 0);
       this.#onlyErrors = onlyErrors;
       this.set(text);
     };
@@ -102,7 +102,7 @@ export class FilterBar {
   suspend(): void {
     this.#box.cancel();
     this.#restart();
-    this.#box.showResult("");
+    this.#box.showResult(this.#active === "" ? "" : "Not filtered yet");
     byId("frame-none").hidden = true;
   }
 
@@ -136,21 +136,38 @@ export class FilterBar {
   }
 
   async #run(isJump = false): Promise<void> {
+    const isNew = this.#active !== this.text.trim();
     this.#isJump = isJump;
     this.#restart();
     this.onStart();
     if (this.#active === "") {
-      const found = this.#onlyErrors ? this.#frames?.erroneous() : undefined;
+      const found = this.#unfiltered();
       this.#box.showResult(found === undefined ? "" : `${number(found.length)} shown`);
       this.#show(found, Number.POSITIVE_INFINITY);
       return;
     }
+    if (isNew) this.#wait();
     const mine = this.#number;
     try {
       await this.#client.ask("filter", this.#active, mine);
     } catch (error) {
-      if (mine === this.#number) this.#box.showError(messageOf(error));
+      if (mine !== this.#number) return;
+      const found = this.#unfiltered();
+      const total = this.#frames?.length ?? 0;
+      this.#box.showCount(found?.length ?? total, total, messageOf(error));
+      this.onShow(found, Number.POSITIVE_INFINITY);
     }
+  }
+
+  /** Returns the frames that are shown without a filter, or undefined for all. */
+  #unfiltered(): Uint32Array | undefined {
+    return this.#onlyErrors ? this.#frames?.erroneous() : undefined;
+  }
+
+  #wait(): void {
+    this.#box.showResult("Searching…");
+    byId("frame-none").hidden = true;
+    this.onWait();
   }
 
   #take({ filter, found, searched, done }: Matches): void {
@@ -163,7 +180,8 @@ export class FilterBar {
     this.#found = all;
     const total = this.#frames?.length ?? searched;
     const percent = Math.floor((100 * searched) / Math.max(1, total));
-    this.#box.showResult(done ? `${number(all.length)} of ${number(total)} shown` : `${number(all.length)} found, ${percent} %`);
+    if (done) this.#box.showCount(all.length, total);
+    else this.#box.showResult(`${number(all.length)} found, ${percent} %`);
     this.#show(all, done ? Number.POSITIVE_INFINITY : searched);
   }
 

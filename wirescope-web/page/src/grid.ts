@@ -44,8 +44,25 @@ export abstract class Grid<Texts> {
   /** Draws the rows again, after `shown`, `selected` or the number of all items has changed. */
   protected layOut(total: number): void {
     this.rows.reset(this.shown?.length ?? total);
-    this.rows.element.setAttribute("aria-rowcount", String(this.rows.count));
-    this.rows.activate(this.rowOf(this.selected));
+    this.#announce();
+  }
+
+  /** Shows no rows until those of a new filter are known. The old ones would pass for its result. */
+  wait(): void {
+    this.rows.isBlank = true;
+    this.#announce();
+  }
+
+  /** Sets the visible items, and ends the wait for them. */
+  protected setShown(shown: Uint32Array | undefined): void {
+    this.shown = shown;
+    this.rows.isBlank = false;
+  }
+
+  #announce(): void {
+    const { count, isBlank } = this.rows;
+    this.rows.element.setAttribute("aria-rowcount", String(isBlank ? 0 : count));
+    this.rows.activate(isBlank ? -1 : this.rowOf(this.selected));
   }
 
   protected forgetTexts(): void {
@@ -83,7 +100,7 @@ export abstract class Grid<Texts> {
   }
 
   #key(event: KeyboardEvent): void {
-    if (isModified(event)) return;
+    if (isModified(event) || this.rows.isBlank) return;
     const { count, page } = this.rows;
     const to = moved(event.key, this.startOf(/Down$/.test(event.key) ? 1 : -1), count, page);
     if (event.key === "Enter") this.onEnter();

@@ -1,6 +1,6 @@
 /** The keys that work outside of text fields. */
 
-import { isModified } from "./dom";
+import { isField, isModified } from "./dom";
 import { currentView, cyclePanes } from "./views";
 
 /** Actions by the name of their key. */
@@ -20,8 +20,7 @@ export function listenForKeys(keys: Keys, frameKeys: Keys): void {
       return;
     }
     const target = event.target as Element;
-    const isText = target.matches("input:not([type=checkbox]), textarea, select");
-    if (event.defaultPrevented || isModified(event) || isText || target.closest("dialog") !== null) return;
+    if (event.defaultPrevented || isModified(event) || isField(target) || target.closest("dialog") !== null) return;
     const action = keys[event.key] ?? (currentView() === "frames" ? frameKeys[event.key] : undefined);
     if (action === undefined) return;
     event.preventDefault();

@@ -39,7 +39,7 @@ export class FrameList extends Grid<RowText> {
   /** Shows the frames of another capture. */
   open(frames: Frames): void {
     this.#frames = frames;
-    this.shown = undefined;
+    this.setShown(undefined);
     this.selected = undefined;
     this.forgetTexts();
     this.rows.rewind();
@@ -55,7 +55,9 @@ export class FrameList extends Grid<RowText> {
 
   /** Shows the given frames, or all. No more frames will be added before the index `searched`. */
   show(frames: Uint32Array | undefined, searched: number): void {
-    this.shown = frames;
+    // All frames stay where they are while an incomplete filter is being typed.
+    if (frames === undefined && this.shown === undefined) this.#isPlaced = true;
+    this.setShown(frames);
     this.update();
     const selected = this.selected ?? 0;
     if (this.#isPlaced || searched <= selected) return;

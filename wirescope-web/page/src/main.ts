@@ -17,7 +17,7 @@ import type { InputFile, MessageKey } from "./messages";
 import { Notes } from "./notes";
 import { listenForOptions } from "./options";
 import { clearOverview, showOverview } from "./overview";
-import { PasteDialog } from "./paste";
+import { Paste } from "./paste";
 import type { Actions } from "./problems";
 import { Reader } from "./reader";
 import { showSamples } from "./samples";
@@ -25,7 +25,7 @@ import { listenForSplitters } from "./split";
 import { say } from "./status";
 import { messageOf, plain } from "./text";
 import { toggleTheme } from "./theme";
-import { cycleViews, enterView, firstView, focusFilter, focusPane, listenForViews, showView, startWithView, viewInHistory, type View } from "./views";
+import { cycleViews, enterView, firstView, focusFilter, focusPane, listenForViews, showEmpty, startWithView, type View } from "./views";
 
 const client = new Client();
 const notes = new Notes();
@@ -37,7 +37,7 @@ const filter = new FilterBar(client);
 const find = new FindBox(client, list, details);
 const messages = new MessageList(client);
 const picker = byId<HTMLInputElement>("picker");
-const paste = new PasteDialog((blob) => void open([{ name: "pasted hex", blob }], "frames"));
+const paste = new Paste(client, (blob) => void open([{ name: "pasted hex", blob }], "frames"));
 const samples = byId<HTMLDialogElement>("samples-dialog");
 
 /** The current input, which is read again when an option changes. */
@@ -72,7 +72,6 @@ async function reopen(): Promise<boolean> {
   if (!(await edits.mayDiscard())) return false;
   filter.suspend();
   find.reset(find.element.value);
-  showView(viewInHistory());
   read(input);
   return true;
 }
@@ -87,8 +86,7 @@ function read(files: InputFile[]): void {
   input = files;
   showText("options-error", undefined);
   const name = files.map((file) => file.name).join(", ");
-  byId("welcome").hidden = true;
-  byId("nothing").hidden = true;
+  showEmpty(false);
   byId("file").textContent = byId("file").title = plain(name);
   document.title = `${plain(name)} · wirescope`;
   clearOverview("Reading… The frames are listed as they are read.");
@@ -143,13 +141,13 @@ function follow(): void {
 const actions: Actions = {
   messages(text) {
     enterView("messages");
-    void messages.filter(text);
+    void messages.jump(text);
   },
   frames(text, onlyErrors = false) {
     enterView("frames");
     filter.jump(text, onlyErrors);
   },
-  notes: () => notes.show(),
+  notes: (wanted) => notes.show(wanted),
   deliveries(consumer, outcome) {
     enterView("messages");
     void messages.filterWhenKnown(() => client.ask("problemFilter", consumer, outcome));
@@ -196,6 +194,7 @@ messages.onFrames = ({ place, key }) => {
   });
 };
 filter.onStart = () => list.refilter();
+filter.onWait = () => list.wait();
 filter.onJump = () => list.selectFirst();
 filter.onShow = (found, searched) => list.show(found, searched);
 filter.onSearch = (text) => find.start(text);

@@ -5,7 +5,7 @@ import { byId } from "./dom";
 import { EMPTY, NO_PACKETS } from "./messages";
 import { listItems } from "./notes";
 import { options } from "./options";
-import { showView } from "./views";
+import { showEmpty } from "./views";
 
 export const TOO_LARGE = "The program wirescope reads larger captures: run “wirescope clients FILE” or “wirescope messages FILE”.";
 
@@ -35,8 +35,7 @@ export function showOutOfMemory(): void {
 }
 
 function show(title: string, texts: string[]): void {
-  showView(undefined);
-  byId("nothing").hidden = false;
+  showEmpty(true);
   byId("nothing-title").textContent = title;
   byId("nothing-notes").replaceChildren(...listItems(texts, ""));
 }

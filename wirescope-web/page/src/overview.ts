@@ -1,6 +1,6 @@
 /** The overview of a capture: its problems, its messages over time, and its clients. */
 
-import type { ClientRow, Fate, Overview } from "broker-codecs";
+import type { ClientRow, Fate } from "broker-codecs";
 import { cut } from "./cut";
 import { deliveredTo } from "./deliveries";
 import { byId, make } from "./dom";
@@ -26,7 +26,7 @@ const FATES: Record<Fate, string> = {
   unconfirmed: "An application that got them had not settled them when the capture ended",
   rejected: "An application rejected them",
   refused: "The broker answered the producer with an error",
-  unknown: "A fate is unknown if the capture lacks what would prove it. The notes say what is missing.",
+  unknown: "A fate is unknown if the capture lacks what would prove it.",
 };
 
 const PROTOCOLS = { bmq: "BlazingMQ", fila: "Fila", mx: "MessageX" };
@@ -72,7 +72,7 @@ export function clearOverview(text: string): void {
 }
 
 export function showOverview(summary: Summary, actions: Actions): void {
-  showFates(summary.overview, actions);
+  showFates(summary, actions);
   const list = { limit: PROBLEMS, render: itemOf, wrap: (button: HTMLElement) => make("li", "", button) };
   const items = problemsOf(summary, actions).flatMap(({ problems, nouns }) => cut(problems, { ...list, nouns }));
   byId("problems").replaceChildren(...(items.length > 0 ? items : [make("li", "none", "None found.")]));
@@ -92,7 +92,7 @@ function itemOf({ text, place, show }: Problem): HTMLElement {
   return make("li", "", button);
 }
 
-function showFates({ fates, omitted }: Overview, actions: Actions): void {
+function showFates({ overview: { fates, omitted }, doubts }: Summary, actions: Actions): void {
   const total = Object.values(fates).reduce((sum, messages) => sum + messages, 0);
   const heading = byId("overview-summary");
   heading.textContent = total === 0 ? "No messages in this capture" : `${count(total, "message", "messages")}:`;
@@ -104,7 +104,11 @@ function showFates({ fates, omitted }: Overview, actions: Actions): void {
     button.onclick = () => actions.messages(`fate = ${fate}`);
     heading.append(" ", button);
   }
-  if (fates.unknown) heading.append(" ", make("small", "", FATES.unknown));
+  if (fates.unknown) {
+    const link = make("button", "link", "The notes say what is missing.");
+    link.onclick = () => actions.notes(doubts);
+    heading.append(" ", make("small", "", FATES.unknown, " ", link));
+  }
   const rest = `The list and the graph lack ${number(omitted)} of them, because of the limit on memory; “wirescope messages” lists all.`;
   if (omitted > 0) heading.append(" ", make("small", "", rest));
 }

@@ -24,13 +24,15 @@ export interface Summary {
   losses: Note[];
   /** The notes about ignored settlements, and about what the capture cannot show. */
   warnings: Note[];
+  /** The note with the reasons for unknown fates. */
+  doubts: Note | undefined;
 }
 
 /** The places that the overview leads to. */
 export interface Actions {
   messages(filter: string): void;
   frames(filter: string, onlyErrors?: boolean): void;
-  notes(): void;
+  notes(wanted?: Note): void;
   /** Shows the messages whose deliveries a problem of a consumer counts. */
   deliveries(consumer: PlacedConsumer, outcome: Outcome): void;
 }
@@ -100,7 +102,7 @@ function refusalsOf(clients: ClientRow[]): string {
 /** Returns the problems, the most important ones first. */
 export function problemsOf({ overview: { fates, tooRecent }, clients, malformed, losses, warnings }: Summary, actions: Actions): Group[] {
   const problem = (text: string, place: Place, filter = "", onlyErrors = false): Problem => {
-    return { text, place, show: () => actions[place](filter, onlyErrors) };
+    return { text, place, show: () => (place === "notes" ? actions.notes() : actions[place](filter, onlyErrors)) };
   };
   const group = (problems: Problem[], one = "problem", many = "problems"): Group => ({ problems, nouns: [one, many] });
   const withFate = (fate: keyof typeof fates, text: string) => {

@@ -1,4 +1,4 @@
-/** Switches between the overview, the messages and the frames. */
+/** Switches between the start screen, the overview, the messages and the frames, and keeps them in the browser's history. */
 
 import { byId } from "./dom";
 
@@ -13,72 +13,115 @@ export type View = keyof typeof VIEWS;
 
 const NAMES = Object.keys(VIEWS) as View[];
 
-/** An entry in the browser's history. Its places refer to a capture, which a reload loses, so the entry has only their key. */
+/** An entry in the browser's history. */
 interface Entry {
-  view: View;
-  key: number;
+  /** Its position, which tells Back from Forward. */
+  index: number;
+  /** The key of its capture, and its view. The entry of the start screen has neither. */
+  capture?: number;
+  view?: View;
 }
 
 /** Returns a function that puts the filter and the selection of a view back as they are now. */
 type Remember = (view: View) => () => void;
 
-let current: View | undefined;
-let entry: Entry | undefined;
+/** The key of the open capture. It is random, because the history outlasts a reload. */
+let capture: number | undefined;
+/** True if the capture has nothing to show but the reason for that. */
+let isEmpty = false;
+let entry: Entry = { index: 0 };
 let remember: Remember = () => () => {};
-/** The places of the current capture's entries, as the user has left them. */
+/** The places of the open capture's entries by their index, as the user has left them. */
 const places = new Map<number, () => void>();
 
+/** Returns the view of an entry, if that belongs to the open capture. */
+const viewOf = (one: Entry): View | undefined => (one.capture === capture ? one.view : undefined);
+
 /** Returns the visible view, or undefined if there is nothing to show. */
-export const currentView = (): View | undefined => current;
+export const currentView = (): View | undefined => (isEmpty ? undefined : viewOf(entry));
 
 /** Returns the view that a capture opens with. An address such as `index.html#frames` chooses it. */
 export const firstView = (): View => NAMES.find((name) => location.hash === `#${name}`) ?? "overview";
 
-/** Returns the view of the browser's current entry. It is known also while there is nothing to show. */
-export const viewInHistory = (): View => NAMES.find((name) => name === (history.state as Entry | null)?.view) ?? firstView();
-
-/** Shows a view, or none. */
-export function showView(view: View | undefined): void {
-  current = view;
+function show(): void {
+  const view = currentView();
   for (const name of NAMES) {
     byId(VIEWS[name].container).hidden = name !== view;
     byId(`view-${name}`).setAttribute("aria-pressed", String(name === view));
   }
-  byId("views").hidden = view === undefined;
+  const isStart = viewOf(entry) === undefined;
+  byId("welcome").hidden = !isStart;
+  byId("nothing").hidden = isStart || !isEmpty;
+  // The capture stays open behind the start screen, with its edits.
+  byId("views").hidden = capture === undefined || isEmpty;
   byId("filterbar").hidden = view !== "frames";
   byId("message-filterbar").hidden = view !== "messages";
 }
 
-/** Shows the first view of a capture. It replaces the entry in the history, which belongs to the previous capture. */
+/** Shows the reason why the capture has no frames instead of its views, or the views again. */
+export function showEmpty(hasNothing: boolean): void {
+  isEmpty = hasNothing;
+  show();
+}
+
+/** Shows the first view of another capture. The browser's Back returns to the start screen. */
 export function startWithView(view: View): void {
+  capture = Math.random();
   places.clear();
-  entry = { view, key: Math.random() };
-  history.replaceState(entry, "");
-  showView(view);
+  push(view);
 }
 
 function leaveEntry(next: Entry): void {
-  if (entry !== undefined) places.set(entry.key, remember(entry.view));
+  const view = viewOf(entry);
+  if (view !== undefined) places.set(entry.index, remember(view));
   entry = next;
+  show();
+}
+
+function push(view: View): void {
+  if (capture === undefined) return;
+  leaveEntry({ index: entry.index + 1, capture, view });
+  // The address stays, because it chooses the first view of the next capture.
+  history.pushState(entry, "");
 }
 
 /** Shows a view, and moves the focus into it. The browser's Back returns to the previous one. */
 export function enterView(view: View): void {
-  if (view !== current) {
-    leaveEntry({ view, key: Math.random() });
-    // The address stays, because it chooses the first view of the next capture.
-    history.pushState(entry, "");
-  }
-  showView(view);
+  if (view !== currentView()) push(view);
   focusPane(0);
+}
+
+/** Returns the browser's current entry. One that the user has made, by loading or changing the address, gets its state now. */
+function entryInHistory(): Entry {
+  const own = viewOf(entry) === undefined ? {} : { capture, view: firstView() };
+  if (history.state === null) history.replaceState({ index: entry.index + 1, ...own }, "");
+  return history.state as Entry;
+}
+
+function followHistory(): void {
+  const isNew = history.state === null;
+  const next = entryInHistory();
+  const step = next.index < entry.index ? -1 : 1;
+  leaveEntry(next);
+  if (viewOf(next) !== undefined) {
+    if (!isNew) places.get(next.index)?.();
+    focusPane(0);
+  } else if (next.capture !== undefined) {
+    // A page cannot delete the entries of an earlier capture, so it passes over them.
+    history.go(step);
+  }
 }
 
 /** Enters the next or previous view. */
 export function cycleViews(step: 1 | -1): void {
+  const current = currentView();
   if (current !== undefined) enterView(NAMES.at((NAMES.indexOf(current) + step) % NAMES.length) ?? current);
 }
 
-const panes = (): HTMLElement[] => (current === undefined ? [] : VIEWS[current].panes.map((id) => byId(id)));
+function panes(): HTMLElement[] {
+  const current = currentView();
+  return current === undefined ? [] : VIEWS[current].panes.map((id) => byId(id));
+}
 
 export function focusPane(index: number): void {
   panes()[index]?.focus();
@@ -93,7 +136,8 @@ export function cyclePanes(step: 1 | -1): void {
 
 /** Moves the focus to the filter. The overview has none, so it changes to the messages. */
 export function focusFilter(): void {
-  if (current === "overview") enterView("messages");
+  if (currentView() === "overview") enterView("messages");
+  const current = currentView();
   const id = current && VIEWS[current].filter;
   if (id !== undefined) byId(id).focus();
 }
@@ -101,13 +145,6 @@ export function focusFilter(): void {
 export function listenForViews(rememberPlace: Remember): void {
   remember = rememberPlace;
   for (const name of NAMES) byId(`view-${name}`).onclick = () => enterView(name);
-  window.addEventListener("popstate", () => {
-    const next = { view: viewInHistory(), key: (history.state as Entry | null)?.key ?? Math.random() };
-    leaveEntry(next);
-    places.get(next.key)?.();
-    // The history outlasts a capture, as after a reload.
-    if (current === undefined) return;
-    showView(next.view);
-    focusPane(0);
-  });
+  entry = entryInHistory();
+  window.addEventListener("popstate", followHistory);
 }

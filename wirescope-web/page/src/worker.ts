@@ -36,6 +36,7 @@ const requests = {
   /** Passes the compiled module to the worker. This must be the first request. */
   start: (module: WebAssembly.Module) => load(module).then(() => undefined),
   open,
+  checkDump,
   /** Stops reading. The frames that were read remain. */
   cancel: () => void reading++,
   rows: (indices: number[]) => indices.map(row),
@@ -127,6 +128,19 @@ async function open(input: InputFile[], options: CaptureOptions, number: number)
   } catch (error) {
     if (isTrap(error)) throw error;
     if (capture === mine) tell(true, messageOf(error));
+  }
+}
+
+/** Throws an error with the reason if a text is no dump of frames. The open capture stays. */
+async function checkDump(text: Blob, options: CaptureOptions): Promise<void> {
+  const bytes = await text.arrayBuffer();
+  const trial = new Capture({ ...options, format: "hexdump" });
+  try {
+    trial.feed(bytes);
+    trial.finish();
+    if (trial.length === 0) throw new Error(trial.notes().findLast(({ note }) => note !== "format")?.shown ?? "it is no hex dump");
+  } finally {
+    trial.free();
   }
 }
 
