@@ -1,25 +1,19 @@
 // Tests that the page loses nothing, hides nothing, and follows the habits of a browser.
 
 import assert from "node:assert/strict";
-import { mkdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { mkdirSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { describe, test } from "node:test";
 import { gzipSync } from "node:zlib";
 import { load, parse, stringify } from "broker-codecs";
-import { browser, drawn, folder, page, select, shows } from "./fresh.mjs";
+import { browser, folder, page, shows } from "./fresh.mjs";
 import { linesOf, pick, read, textOf } from "./harness.mjs";
 import { data, drop, encode, PNG, printed, tar } from "./steps.mjs";
+import { choose, edit, event, GUID, hex, MESSAGE, openFrame, put, row, save, setFilter, startEdit } from "./user.mjs";
 
 const { bmq, fila, mx } = await load();
 const FLOW = data("bmq/broker/flow.pcap");
-const GUID = "40000000000000711162E23AD5B4A14A";
-const MESSAGE = "/message/messages/0";
 
-const hex = (bytes) => Buffer.from(bytes).toString("hex");
-const row = (pointer) => `#tree .row:not([hidden])[data-pointer="${pointer}"]`;
-const put = (text, more = {}) =>
-  Buffer.from(bmq.encode({ type: "PUT", message: { messages: [{ queueId: 1, guid: GUID, payload: hex(text), ...more }] } }));
-const event = (name, payload = {}) => Buffer.from(mx.encode({ type: "EVENT", message: { version: 1, event: name, payload } }));
 const heartbeat = (conn) => ({ protocol: "bmq", type: "HEARTBEAT_REQ", message: {}, conn, dir: "c2s", time: "2001-01-01T00:00:00Z" });
 const heartbeats = (number) => encode(Array.from({ length: number }, (_, conn) => heartbeat(conn)));
 
@@ -30,44 +24,6 @@ async function shots(name) {
     await page.waitForSelector(`html[data-theme="${colorScheme}"]`);
     await browser.shot(`${name}-${colorScheme}`);
   }
-}
-
-/** Opens a file, and selects a frame. */
-async function openFrame(name, bytes, frame = 0) {
-  await pick(page, name, bytes);
-  await choose(frame);
-}
-
-async function choose(frame) {
-  await page.click("#view-frames");
-  // The frame may be shown already. Its click shows it again, which would close an editor during the next steps.
-  await page.evaluate(() => delete document.body.dataset.frame);
-  await page.click(`#frame-${frame}`);
-  await page.waitForSelector(`body[data-frame="${frame}"]`);
-  await drawn();
-  await page.press("#tree", "*");
-}
-
-async function startEdit(pointer) {
-  await select(pointer);
-  await page.keyboard.press("e");
-}
-
-async function edit(pointer, text) {
-  await startEdit(pointer);
-  await page.fill("#tree input", text);
-  await page.keyboard.press("Enter");
-}
-
-async function save() {
-  const [download] = await Promise.all([page.waitForEvent("download"), page.click("#save")]);
-  await shows("#status", "Saved.");
-  return { name: download.suggestedFilename(), bytes: readFileSync(await download.path()) };
-}
-
-async function setFilter(box, text) {
-  await page.fill(box, text);
-  await page.press(box, "Enter");
 }
 
 describe("saving", () => {
@@ -264,7 +220,7 @@ describe("an edit", () => {
   });
 
   test("makes the page say that pairs and counts are those of the input", async () => {
-    const label = () => page.$eval("#related", (related) => getComputedStyle(related, "::before").content);
+    const label = () => page.$eval("#related", (related) => getComputedStyle(related, "::after").content);
     for (const [input, type, pointer, text] of [[FLOW, "PUT", `${MESSAGE}/guid`, "41".repeat(16)], [data("nat/broker.pcap"), "Handshake", "/request_id", "99"]]) {
       await openFrame("pairs.pcap", input, linesOf(input).findIndex((line) => line.type === type));
       await edit(pointer, text);

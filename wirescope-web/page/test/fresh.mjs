@@ -14,7 +14,7 @@ export let browser;
 export let page;
 
 before(async () => {
-  browser = await openPage({ path: "" });
+  browser = await openPage({ path: "", viewport: { width: 1280, height: 720 } });
   page = browser.page;
   // A test may leave edits behind.
   page.on("dialog", (dialog) => dialog.accept());
@@ -33,8 +33,8 @@ after(async () => {
   rmSync(folder, { recursive: true });
 });
 
-/** Waits until an element contains a text. */
-export const shows = (selector, text) => page.locator(selector, { hasText: text }).first().waitFor();
+/** Waits until a visible element contains a text. The lists keep hidden rows with old texts. */
+export const shows = (selector, text) => page.locator(selector, { hasText: text }).filter({ visible: true }).first().waitFor();
 
 /** Waits for the next picture, in which the lists draw their changed rows. */
 export const drawn = () => page.evaluate(() => new Promise((resolve) => requestAnimationFrame(() => resolve())));

@@ -46,7 +46,7 @@ export async function openPage({
   const origin = `http://127.0.0.1:${server.address().port}`;
   const executablePath = execFileSync("which", [process.env.BROWSER ?? "chromium"], { encoding: "utf8" }).trim();
   // Without a graphics card, Chromium would emulate one, which is slower.
-  const browser = await chromium.launch({ executablePath, args: ["--no-sandbox", "--disable-gpu", ...args] });
+  const browser = await chromium.launch({ executablePath, args: ["--no-sandbox", "--disable-gpu", ...args], ignoreDefaultArgs: ["--hide-scrollbars"] });
   const context = await browser.newContext({ colorScheme, viewport, permissions: ["clipboard-read", "clipboard-write"] });
   const page = await context.newPage();
   /** Requests to other servers, and errors. This must stay empty. */

@@ -105,7 +105,7 @@ async function treeRows() {
   const rows = await page.$$eval("#tree .row:not([hidden])", (rows) =>
     rows
       .sort((a, b) => Number(a.dataset.row) - Number(b.dataset.row))
-      .map((row) => [row.dataset.pointer, row.querySelector(".value").firstChild?.textContent ?? ""]),
+      .map((row) => [row.dataset.pointer, (row.querySelector(".aside") ?? row.querySelector(".value")).textContent ?? ""]),
   );
   await page.setViewportSize({ width: 1360, height: 860 });
   return rows;
@@ -676,7 +676,7 @@ test("a double click edits a value, and other clicks do not", async () => {
   await page.keyboard.press("Escape");
 });
 
-test("an edit is applied when the field loses the focus", async () => {
+test("an edit is applied by a click on another place", async () => {
   await open("blazingmq-properties.bin");
   await choose(2);
   await page.click('#tree .row:not([hidden])[data-pointer="/message/messages/0/queueId"]');

@@ -231,9 +231,7 @@ describe("a view", () => {
       await shows("#tree-title", new RegExp(`^Frame ${number}$`));
     }
     await pick(page, "flow.pcap", FLOW);
-    await go("back");
-    await go("back");
-    await page.waitForSelector("#panes");
+    await page.click("#view-frames");
     assert.equal(await page.inputValue("#filter"), "");
   });
 

@@ -1,0 +1,178 @@
+// Tests that only a decision applies an edit, and that the page then shows what the program would.
+
+import assert from "node:assert/strict";
+import { describe, test } from "node:test";
+import { browser, drawn, page, select, shows } from "./fresh.mjs";
+import { linesOf, read } from "./harness.mjs";
+import { data } from "./steps.mjs";
+import { edit, enqueue, event, holdWorker, MESSAGE, openFrame, put, row, save, startEdit } from "./user.mjs";
+
+const LIST = Array.from({ length: 40 }, (_, at) => `v${at}`);
+
+/** Frames with more fields than the view has rows, and a text field of each. */
+const TALL = [
+  [data("operators/clean.pcap"), 6, `${MESSAGE}/payload`],
+  [event("E", { list: LIST, text: "old" }), 0, "/message/payload/text"],
+];
+
+async function typeHalf([input, frame, pointer]) {
+  await openFrame("input", input, frame);
+  await startEdit(pointer);
+  await page.fill("#tree input", "half");
+}
+
+/** Checks that the editor has kept its text and nothing was applied, and then completes the edit. */
+async function finish([, , pointer]) {
+  await drawn();
+  assert.equal(await page.locator("#tree input").count(), 1);
+  assert.equal(await page.inputValue("#tree input"), "half");
+  assert.ok(await page.isHidden("#edited"));
+  await page.keyboard.type(" and whole");
+  await page.keyboard.press("Enter");
+  await page.waitForSelector("#edited");
+  await select(pointer);
+  await shows(row(pointer), "half and whole");
+  await save();
+}
+
+describe("typed text stays", () => {
+  test("when the window loses the focus", async () => {
+    for (const place of TALL) {
+      await typeHalf(place);
+      await page.keyboard.press("Control+Tab");
+      // A browser without windows never loses the focus, so these are the events that another one sends.
+      await page.evaluate(() => [document.activeElement, window].forEach((target) => target.dispatchEvent(new FocusEvent("blur"))));
+      await finish(place);
+    }
+  });
+
+  test("when the wheel scrolls its row out of view", async () => {
+    for (const place of TALL) {
+      await typeHalf(place);
+      await page.hover("#tree");
+      await page.mouse.wheel(0, -2000);
+      await page.waitForSelector(row("/offset"));
+      await finish(place);
+    }
+  });
+
+  test("when a scroll bar is dragged", async () => {
+    for (const [place, list] of [[TALL[0], "#list"], [TALL[1], "#tree"]]) {
+      await typeHalf(place);
+      const { x, y, width, height } = await page.locator(list).boundingBox();
+      const top = await page.locator(list).evaluate(({ scrollTop }) => scrollTop);
+      await page.mouse.move(x + width - 6, top === 0 ? y + 30 : y + height - 30);
+      await page.mouse.down();
+      await page.mouse.move(x + width - 6, top === 0 ? y + height : y, { steps: 3 });
+      await page.mouse.up();
+      await page.waitForFunction(([list, top]) => document.querySelector(list).scrollTop !== top, [list, top]);
+      await finish(place);
+    }
+  });
+
+  test("when Back leaves the view", async () => {
+    await typeHalf(TALL[0]);
+    await page.evaluate(() => history.back());
+    await page.waitForSelector("#overview");
+    await page.click("#view-frames");
+    await page.click("#tree input");
+    await finish(TALL[0]);
+  });
+});
+
+test("Tab applies an edit, and so does a click on Save", async () => {
+  for (const place of TALL) {
+    await typeHalf(place);
+    await page.keyboard.press("Tab");
+    await page.waitForSelector("#edited");
+    assert.ok(await page.locator("#split-columns").evaluate((next) => next === document.activeElement));
+    await startEdit(place[2]);
+    await page.fill("#tree input", "second");
+    assert.ok((await save()).bytes.includes("second"));
+    await shows("#save-state", "All edits are saved");
+  }
+});
+
+test("a double click opens its own field, although its first click applies an edit", async () => {
+  const value = (at) => `${MESSAGE}/properties/${at}/value`;
+  const cases = [
+    [data("bmq/broker/python.pcap"), 4, value(3), value(4), "1099511627776"],
+    [event("E", { list: LIST }), 0, "/message/payload/list/20", "/message/payload/list/21", "v21"],
+    // The list is at its end, and the editor of bytes has a hint.
+    [put("a"), 0, `${MESSAGE}/payload`, `${MESSAGE}/schemaId`, "0", `${MESSAGE}/dialect`],
+  ];
+  for (const [input, frame, first, second, text, lowest = second] of cases) {
+    // The result of the edit arrives between the clicks, or after both.
+    for (const isLate of [false, true]) {
+      await openFrame("input", input, frame);
+      await select(lowest);
+      await page.click(`${row(first)} .name`);
+      await page.keyboard.press("e");
+      await page.fill("#tree input", "12345678");
+      const boxes = () => Promise.all([row(second), "#tree", "#copy-line"].map((one) => page.locator(one).boundingBox()));
+      const before = await boxes();
+      const release = await holdWorker();
+      const applied = () => release().then(() => page.waitForSelector("#changes")).then(drawn);
+      await page.hover(`${row(second)} .value`);
+      for (const clickCount of [1, 2]) {
+        await page.mouse.down({ clickCount });
+        await page.mouse.up({ clickCount });
+        if (clickCount === (isLate ? 2 : 1)) await applied();
+      }
+      assert.deepEqual(await boxes(), before);
+      assert.equal(await page.inputValue(`${row(second)} input:focus`), text);
+      if (isLate) await browser.shot(`double-click-${frame}-${text}`);
+      await save();
+    }
+  }
+});
+
+test("the footer says whether there are unsaved edits", async () => {
+  for (const [input, pointer] of [[put("a"), `${MESSAGE}/payload`], [enqueue("a"), `${MESSAGE}/queue`]]) {
+    await openFrame("input", input);
+    const { height } = await page.locator("footer").boundingBox();
+    for (const text of ["one", "two"]) {
+      await edit(pointer, text);
+      await shows(row(pointer), text);
+      assert.doesNotMatch(await page.textContent("footer"), /Saved|are saved/);
+      await shows("footer", "Unsaved edits");
+      await browser.shot("unsaved");
+      await save();
+      await shows("footer", "All edits are saved");
+      assert.equal((await page.locator("footer").boundingBox()).height, height);
+      await browser.shot("saved");
+    }
+    await page.click("#revert");
+    await page.waitForSelector("#saving", { state: "hidden" });
+    assert.doesNotMatch(await page.textContent("#status"), /Saved/);
+  }
+});
+
+describe("an edit of a Fila header", () => {
+  const OWN = data("fila/own-client.pcapng");
+
+  test("is refused if it changes how frames are joined", async () => {
+    await openFrame("own.pcapng", OWN, 9);
+    await edit("/flags", "1");
+    await shows("#edit-error", "how Fila frames are joined");
+    await browser.shot("joined");
+    await page.click("#samples");
+    await read(page, () => page.click('#sample-menu [data-sample="fila-continued.bin"]'));
+    await page.waitForSelector('body[data-frame="0"]');
+    for (let frame = 0; frame < 58; frame++) await page.press("#list", "ArrowDown");
+    await shows("#tree-title", "Frame 59");
+    await edit("/request_id", "25000");
+    await shows("#edit-error", "how Fila frames are joined");
+    assert.ok((await page.isHidden("#changes")) && (await page.isHidden("#save")));
+  });
+
+  test("is applied if it concerns no other frame", async () => {
+    await openFrame("own.pcapng", OWN, 9);
+    await edit("/request_id", "25000");
+    const told = ({ type, layout, request_id, message }) => ({ type, layout, request_id, message });
+    const expected = linesOf(OWN).map(told);
+    expected[9].request_id = 25000;
+    assert.deepEqual(linesOf((await save()).bytes).map(told), expected);
+    assert.ok(await page.isHidden("#changes"));
+  });
+});

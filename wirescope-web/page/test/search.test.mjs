@@ -1,0 +1,116 @@
+// Tests that a search finds any text that its view shows, and no hidden credential.
+
+import assert from "node:assert/strict";
+import { execFileSync } from "node:child_process";
+import { test } from "node:test";
+import { gunzipSync } from "node:zlib";
+import { load } from "broker-codecs";
+import { browser, page, shows } from "./fresh.mjs";
+import { linesOf, read } from "./harness.mjs";
+import { data } from "./steps.mjs";
+import { enqueue, event, GUID, openFrame, openMessages, put, setFilter } from "./user.mjs";
+
+const { mx } = await load();
+const STALLED = gunzipSync(data("truth/stalled-mx.pcap.gz"));
+const FLOW = data("bmq/broker/flow.pcap");
+
+const command = (command, contents) => Buffer.from(mx.encode({ type: "COMMAND", message: { version: 1, command, requestId: "r", ...contents } }));
+
+function rowsOf(input) {
+  const text = execFileSync(process.env.WIRESCOPE, ["messages", "--json", "-q", "-"], { input, encoding: "utf8", maxBuffer: 1 << 30 });
+  return text.trim().split("\n").map((row) => JSON.parse(row));
+}
+
+/** Searches the messages, and returns the number of results. */
+async function search(text) {
+  await setFilter("#message-filter", text);
+  await page.click("#message-filter-search");
+  await shows("#message-shown", /^\d+ of/);
+  return Number.parseInt(await page.textContent("#message-shown"));
+}
+
+/** Returns what Find says about a text. */
+async function find(text) {
+  await page.locator("#status").evaluate((status) => (status.textContent = ""));
+  await setFilter("#find", text);
+  await shows("#status", /found/i);
+  return page.textContent("#status");
+}
+
+test("Messages finds the names and values of properties and headers", async () => {
+  const inputs = [
+    [put("a"), put("b", { guid: "41".repeat(16), properties: [{ name: "x-trace", type: "STRING", value: "tr-95" }] })],
+    [enqueue("a"), enqueue("b", [["x-trace", "tr-95"]])],
+    [{}, { "x-trace": "tr-95" }].map((headers) => command("PUBLISH", { payload: { exchange: "e", routingKey: "k", message: "m", headers } })),
+  ];
+  for (const frames of inputs) {
+    await openMessages("two.bin", Buffer.concat(frames));
+    for (const text of ["tr-95", "x-trace", "properties.x-trace"]) {
+      assert.equal(await search(text), 1, text);
+      await shows("#message-facts", text);
+    }
+    assert.equal(await search("tr-96"), 0);
+  }
+});
+
+test("Messages finds the other texts of the rows and the details", async () => {
+  const cases = [
+    [STALLED, [["order.paid", (row) => row.routingKey === "order.paid"], ["sales", (row) => row.exchange === "sales"], ["exchange sales", (row) => row.queue === null]]],
+    [STALLED, [["accepted", (row) => row.fate === "accepted"], [":38792", (row) => row.deliveries.length > 0]]],
+    [data("truth/late-three-queues.pcap"), [["queue 1", (row) => row.queueId === 1]]],
+    [data("truth/late-three-queues.pcap"), [["conn 1", (row) => [row.producer, ...row.deliveries].some((one) => one?.conn === 1)]]],
+    [data("bmq/broker/full.pcap"), [["LIMIT_MESSAGES", (row) => row.status === "LIMIT_MESSAGES"]]],
+    [data("bmq/broker/two-apps.pcap"), [["foo", (row) => row.deliveries.some(({ app }) => app === "foo")]]],
+    [FLOW, [["unconf", (row) => row.fate === "unconfirmed"], [rowsOf(FLOW)[0].time.slice(11, 26), () => true]]],
+    [Buffer.concat([put("00ff"), put([0, 0xca, 0xfe], { guid: "41".repeat(16) })]), [["ca fe", (row) => row.payloadFormat === "binary"]]],
+  ];
+  for (const [input, searches] of cases) {
+    await openMessages("input", input);
+    for (const [text, isWanted] of searches) {
+      const wanted = rowsOf(input).filter(isWanted).length;
+      assert.ok(wanted > 0, text);
+      assert.equal(await search(text), wanted, text);
+      if (text === "order.paid") await browser.shot("search-routing-key");
+    }
+  }
+});
+
+test("Find sees JSON as the filters do", async () => {
+  const json = String.raw`{"city": "K\u00f6ln", "path":"a\/b", "n" : 1}`;
+  const frameOfText = (text) => command("PUBLISH", { payloadText: text });
+  const zlib = (text) => put(text + " ".repeat(2000), { compression: "ZLIB" });
+  for (const frame of [put, zlib, enqueue, frameOfText]) {
+    const input = Buffer.concat([frame('{"city":"Bonn"}'), frame(json), frame(String.raw`{"two escapes":"M\\u00fcnchen"}`)]);
+    await openFrame("escaped.bin", input);
+    for (const text of ["Köln", "a/b", '"city":"Köln"', '"n": 1']) {
+      assert.equal(linesOf(input, "--where", `payload contains ${JSON.stringify(text)}`).length, 1, text);
+      assert.match(await find(text), /^Found in frame 2/, text);
+    }
+    await page.waitForSelector('#tree .row.selected:not([hidden])[data-pointer*="/payload"]');
+    for (const text of ["München", '"city":"Kiel"']) assert.match(await find(text), /was not found/);
+  }
+});
+
+test("Find ignores the spaces around a copied text", async () => {
+  const tour = data("mx/live/tour.pcap");
+  const { id } = rowsOf(tour).find((row) => row.id !== null);
+  for (const [input, text] of [[put("a"), ` ${GUID}`], [put("a"), `${GUID.toLowerCase()}\t`], [tour, ` ${id} `], [event("E"), " 0x2245 "]]) {
+    await openFrame("ids", input);
+    assert.match(await find(text), /^Found in frame/, text);
+  }
+  await openFrame("words.bin", Buffer.concat([put("sorted"), put("this or that")]));
+  assert.match(await find("\\u{20}or"), /^Found in frame 2/);
+});
+
+test("neither search finds a hidden credential", async () => {
+  const login = command("AUTH", { payloadText: String.raw`{"username":"u", "password":"h\u00fcnter2"}` });
+  await openFrame("login.bin", Buffer.concat([login, command("PUBLISH", { payload: { message: "m" } })]));
+  for (const text of ["hünter2", "nter2", '"password":"hü']) assert.match(await find(text), /was not found/);
+  await page.click("#view-messages");
+  assert.equal(await search("nter2"), 0);
+  await page.click("#view-frames");
+  await page.click("#options-button");
+  await read(page, () => page.check("#secrets"));
+  await page.keyboard.press("Escape");
+  assert.match(await find("hünter2"), /^Found in frame 1/);
+});
