@@ -61,6 +61,9 @@ test("Messages finds the other texts of the rows and the details", async () => {
     [data("truth/late-three-queues.pcap"), [["conn 1", (row) => [row.producer, ...row.deliveries].some((one) => one?.conn === 1)]]],
     [data("bmq/broker/full.pcap"), [["LIMIT_MESSAGES", (row) => row.status === "LIMIT_MESSAGES"]]],
     [data("bmq/broker/two-apps.pcap"), [["foo", (row) => row.deliveries.some(({ app }) => app === "foo")]]],
+    [data("truth/confirm-sub-queue.pcap"), [["foo unconfirmed", (row) => row.fate === "unconfirmed"]]],
+    [FLOW, [["conn 0 confirmed", (row) => row.fate === "confirmed"]]],
+    [put("a", { properties: [{ name: "key", type: "BINARY", value: "00cafe" }] }), [["00cafe", () => true]]],
     [FLOW, [["unconf", (row) => row.fate === "unconfirmed"], [rowsOf(FLOW)[0].time.slice(11, 26), () => true]]],
     [Buffer.concat([put("00ff"), put([0, 0xca, 0xfe], { guid: "41".repeat(16) })]), [["ca fe", (row) => row.payloadFormat === "binary"]]],
   ];
