@@ -147,7 +147,7 @@ const actions: Actions = {
     enterView("frames");
     filter.jump(text, onlyErrors);
   },
-  notes: (wanted) => notes.show(wanted),
+  notes: (kind) => notes.show(kind),
   deliveries(consumer, outcome) {
     enterView("messages");
     void messages.filterWhenKnown(() => client.ask("problemFilter", consumer, outcome));

@@ -22,17 +22,17 @@ export class Notes {
   /** The notes about ignored settlements, and about what the capture cannot show. */
   warnings: Note[] = [];
   #routine: Note[] = [];
-  /** The note that the user has asked for. */
-  #wanted: Note | undefined;
+  /** The kind of note that the user has asked for. */
+  #wanted: string | undefined;
   readonly #dialog = byId<HTMLDialogElement>("notes-dialog");
 
   constructor() {
     byId("notes").onclick = () => this.show();
   }
 
-  /** Opens the list. With `wanted`, that note comes first and is marked. */
-  show(wanted?: Note): void {
-    this.#wanted = wanted;
+  /** Opens the list. The notes of `kind` come first, and are marked. */
+  show(kind?: string): void {
+    this.#wanted = kind;
     this.#list();
     this.#dialog.showModal();
     // The dialog gives the focus to its first button, which may be at the end of the list.
@@ -41,10 +41,10 @@ export class Notes {
 
   /** Lists the notes, the important ones first. */
   #list(): void {
-    const wanted = this.#wanted;
-    const texts = (notes: Note[]) => notes.filter((note) => note !== wanted).map(({ shown }) => shown);
+    const wanted = this.all.filter(({ note }) => note === this.#wanted);
+    const texts = (notes: Note[]) => notes.filter(({ note }) => note !== this.#wanted).map(({ shown }) => shown);
     byId("note-list").replaceChildren(
-      ...(wanted ? listItems([wanted.shown], "wanted") : []),
+      ...listItems(wanted.map(({ shown }) => shown), "wanted"),
       ...listItems(texts(this.losses), "loss", ["note on missing data", "notes on missing data"]),
       ...listItems(texts(this.warnings), "loss"),
       ...listItems(texts(this.#routine), ""),

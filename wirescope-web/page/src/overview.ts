@@ -1,6 +1,6 @@
 /** The overview of a capture: its problems, its messages over time, and its clients. */
 
-import type { ClientRow, Fate } from "broker-codecs";
+import type { ClientRow, Fate, Overview } from "broker-codecs";
 import { cut } from "./cut";
 import { deliveredTo } from "./deliveries";
 import { byId, make } from "./dom";
@@ -20,7 +20,7 @@ const LONGEST = 240;
 const SHORT = 16;
 
 const FATES: Record<Fate, string> = {
-  confirmed: "Each application that got them has confirmed them",
+  confirmed: "All applications that the capture shows have confirmed them",
   delivered: "They need no confirmation, as in a broadcast",
   accepted: "The broker accepted them, and no delivery was seen. A consumer outside the capture may have got them.",
   unconfirmed: "An application that got them had not settled them when the capture ended",
@@ -72,7 +72,7 @@ export function clearOverview(text: string): void {
 }
 
 export function showOverview(summary: Summary, actions: Actions): void {
-  showFates(summary, actions);
+  showFates(summary.overview, actions);
   const list = { limit: PROBLEMS, render: itemOf, wrap: (button: HTMLElement) => make("li", "", button) };
   const items = problemsOf(summary, actions).flatMap(({ problems, nouns }) => cut(problems, { ...list, nouns }));
   byId("problems").replaceChildren(...(items.length > 0 ? items : [make("li", "none", "None found.")]));
@@ -92,7 +92,7 @@ function itemOf({ text, place, show }: Problem): HTMLElement {
   return make("li", "", button);
 }
 
-function showFates({ overview: { fates, omitted }, doubts }: Summary, actions: Actions): void {
+function showFates({ fates, omitted, unseenApplications }: Overview, actions: Actions): void {
   const total = Object.values(fates).reduce((sum, messages) => sum + messages, 0);
   const heading = byId("overview-summary");
   heading.textContent = total === 0 ? "No messages in this capture" : `${count(total, "message", "messages")}:`;
@@ -103,10 +103,17 @@ function showFates({ overview: { fates, omitted }, doubts }: Summary, actions: A
     button.title = FATES[fate];
     button.onclick = () => actions.messages(`fate = ${fate}`);
     heading.append(" ", button);
+    // This is no problem, because few such captures hide an application.
+    if (fate === "confirmed" && unseenApplications !== undefined) {
+      const link = make("button", "link", "Further applications may wait for some.");
+      link.title = plain(shorten(unseenApplications, 4 * LONGEST));
+      link.onclick = () => actions.notes("unseen_applications");
+      heading.append(" ", make("small", "", link));
+    }
   }
   if (fates.unknown) {
     const link = make("button", "link", "The notes say what is missing.");
-    link.onclick = () => actions.notes(doubts);
+    link.onclick = () => actions.notes("unknown_fates");
     heading.append(" ", make("small", "", FATES.unknown, " ", link));
   }
   const rest = `The list and the graph lack ${number(omitted)} of them, because of the limit on memory; “wirescope messages” lists all.`;

@@ -24,15 +24,14 @@ export interface Summary {
   losses: Note[];
   /** The notes about ignored settlements, and about what the capture cannot show. */
   warnings: Note[];
-  /** The note with the reasons for unknown fates. */
-  doubts: Note | undefined;
 }
 
 /** The places that the overview leads to. */
 export interface Actions {
   messages(filter: string): void;
   frames(filter: string, onlyErrors?: boolean): void;
-  notes(wanted?: Note): void;
+  /** Shows the notes, first those of this kind. */
+  notes(kind?: string): void;
   /** Shows the messages whose deliveries a problem of a consumer counts. */
   deliveries(consumer: PlacedConsumer, outcome: Outcome): void;
 }

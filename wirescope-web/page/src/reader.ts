@@ -122,9 +122,8 @@ export class Reader {
       const text = "The capture was not read to its end, so only its frames can be shown.";
       this.onPartial(lacksMemory ? `The page ran out of memory. ${text} ${TOO_LARGE}` : text);
     } else {
-      const { all, losses, warnings } = this.#notes;
-      const doubts = all.find(({ note }) => note === "unknown_fates");
-      this.onSummary({ ...result, malformed: this.#frames.errors, losses, warnings, doubts }, result.messages);
+      const { losses, warnings } = this.#notes;
+      this.onSummary({ ...result, malformed: this.#frames.errors, losses, warnings }, result.messages);
     }
     this.#end();
   }

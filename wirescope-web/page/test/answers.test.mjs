@@ -4,8 +4,8 @@ import assert from "node:assert/strict";
 import { describe, test } from "node:test";
 import { browser, drawn, page, select, shows } from "./fresh.mjs";
 import { pick, read } from "./harness.mjs";
-import { data, printed } from "./steps.mjs";
-import { edit, enqueue, event, hex, MESSAGE, openFrame, openMessages, put, row, setFilter } from "./user.mjs";
+import { data, encode, printed } from "./steps.mjs";
+import { edit, enqueue, event, GUID, hex, MESSAGE, openFrame, openMessages, put, row, setFilter } from "./user.mjs";
 
 const ROLLING = data("truth/runs/rolling.pcap.gz");
 const STALLED = data("truth/stalled-mx.pcap.gz");
@@ -20,6 +20,33 @@ test("the reason for unknown fates is one click from the overview", async () => 
     await browser.shot(`unknown-notes-${name}`);
     await page.keyboard.press("Escape");
   }
+});
+
+test("the note on fan-out queues is next to the count of confirmed messages, and is no problem", async () => {
+  const line = (type, dir, more) => {
+    return { protocol: "bmq", type, conn: 0, dir, time: "2001-01-01T00:00:00Z", message: { messages: [{ queueId: 7, guid: GUID, ...more }] } };
+  };
+  const confirm = (subQueueId) => encode([line("PUSH", "s2c", { payload: "61" }), line("CONFIRM", "c2s", { subQueueId })]);
+  for (const input of [confirm(1), data("truth/late-three-queues.pcap")]) {
+    await pick(page, "late", input);
+    await shows("#overview-summary .confirmed + small", "Further applications may wait");
+    assert.doesNotMatch(await page.textContent("#problems"), /further applications/i);
+    await browser.shot("fan-out");
+    await page.click("#overview-summary .confirmed + small button");
+    await shows("#note-list li:first-child", /^further applications may wait .* fan-out queues: queue \d/);
+    await page.keyboard.press("Escape");
+  }
+  for (const input of [confirm(0), data("bmq/broker/two-apps.pcap"), STALLED]) {
+    await pick(page, "other", input);
+    await shows("#overview-summary", "confirmed");
+    assert.doesNotMatch(await page.textContent("#overview-summary"), /applications/);
+  }
+});
+
+test("a queue of an exchange that delivers nothing is a problem", async () => {
+  await pick(page, "stalled-mx.pcap.gz", STALLED);
+  await shows("#problems .problem", "56 in unknown queues");
+  await browser.shot("stalled");
 });
 
 test("each row of a problem names the delivery that it counts", async () => {
