@@ -5,17 +5,31 @@ import { toHex } from "broker-codecs";
 /** The characters next to which JSON can have white space. */
 const PUNCTUATION = /["{}[\],: ]/;
 
-/** The start of one of JSON's escapes, in hexadecimal digits. */
-const HEX_ESCAPE = /5c(22|2f|5c|62|66|6e|72|74|75)/;
-
 const STRING = /"[^"\\]*(?:\\.[^"\\]*)*"/g;
 const STRING_OR_SPACE = new RegExp(`${STRING.source}|\\s+`, "g");
 const STRING_OR_COLON = new RegExp(`${STRING.source}|:`, "g");
 
+/** A search asks about the same text for each frame. */
+let last: { wanted: string; escapes: RegExp } | undefined;
+
+const hexOf = (text: string): string => toHex(new TextEncoder().encode(text));
+
+/** Returns a pattern for the escapes of a text's characters. A line has JSON as text, or as hexadecimal digits. */
+function escapesOf(wanted: string): RegExp {
+  const patterns = [...new Set(wanted.split(""))].flatMap((char) => {
+    const code = char.charCodeAt(0).toString(16).padStart(4, "0");
+    const inDigits = code.replace(/./g, (digit) => `(${hexOf(digit)}|${hexOf(digit.toUpperCase())})`);
+    const short = char === "/" ? char : /^"\\(.)"$/.exec(JSON.stringify(char))?.[1];
+    return [`\\\\u${code}`, `5c75${inDigits}`, ...(short ? [`\\\\\\x${hexOf(short)}`, `5c${hexOf(short)}`] : [])];
+  });
+  return new RegExp(patterns.join("|"), "i");
+}
+
 /** Returns false if no JSON in the text of a line can spell `wanted`. This is much faster than parsing the line. */
 export function maySpell(line: string, wanted: string): boolean {
-  if (line.includes("\\") || HEX_ESCAPE.test(line)) return true;
-  const has = (word: string) => line.includes(word) || line.includes(toHex(new TextEncoder().encode(word)));
+  if (last?.wanted !== wanted) last = { wanted, escapes: escapesOf(wanted) };
+  if (wanted.includes("\\") || last.escapes.test(line)) return true;
+  const has = (word: string) => line.includes(word) || line.includes(hexOf(word));
   return PUNCTUATION.test(wanted) && wanted.split(PUNCTUATION).every(has);
 }
 
