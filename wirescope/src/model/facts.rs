@@ -19,6 +19,8 @@ pub(crate) struct Facts {
     pub(crate) is_unframed: bool,
     /// Fila: the layout of the stream of such bytes, if it is known.
     pub(crate) layout: Option<&'static crate::Layout>,
+    /// Fila: true if such bytes begin a frame that continues an operation.
+    pub(crate) is_continuation: bool,
     /// The name of the type, or its number. Empty if it cannot be read.
     pub(crate) kind: Cow<'static, str>,
     /// False if the message is malformed or continues in another frame.

@@ -3,9 +3,10 @@
 use super::secrets::{Secrets, redacted};
 use super::spans::Structure;
 use super::{Buffers, FrameReader, Protocol, truncated};
-use crate::model::{Facts, Origin};
+use crate::model::{Facts, Fault, Origin};
 use crate::sink::{Sink, Values};
 use crate::{Layout, Line, Options};
+use fila_codec::shape::Style;
 use serde_json::{Map, Value};
 
 /// The codec's view of a frame.
@@ -31,6 +32,15 @@ pub(crate) trait Decoded {
     }
 }
 
+/// How much of a truncated frame is written.
+#[derive(Clone, Copy, PartialEq)]
+pub(crate) enum Detail {
+    /// Only its type, which is all that a summary shows. Finding its other members is slow.
+    #[cfg(feature = "cli")]
+    Summary,
+    Full,
+}
+
 /// A frame that was read, or bytes outside of frames. Its line is written only on demand.
 pub(crate) struct ReadFrame<'f> {
     pub(crate) protocol: Protocol,
@@ -51,6 +61,10 @@ impl ReadFrame<'_> {
 
     /// Writes the members of the line that people see.
     pub(crate) fn write(&self, sink: &mut dyn Sink) {
+        self.write_with(Detail::Full, sink);
+    }
+
+    pub(crate) fn write_with(&self, detail: Detail, sink: &mut dyn Sink) {
         let Facts { origin: Origin { conn, dir, time }, findings, error, .. } = self.facts;
         sink.number("offset", self.facts.offset);
         if !self.facts.is_unframed {
@@ -62,13 +76,19 @@ impl ReadFrame<'_> {
         sink.text("protocol", self.protocol.name());
         self.decoded.iter().for_each(|decoded| decoded.write(sink));
         if let Some(error) = error.as_ref().filter(|error| error.is_truncation()) {
-            let layout = self.facts.layout.unwrap_or(Layout::DEPLOYED);
+            let layout = self.layout();
             if self.protocol == Protocol::Fila && layout != Layout::SPECIFIED {
                 sink.text("layout", layout.name());
             }
-            let shown = self.secrets().shown_start(Structure::start(layout, &error.reason));
-            if let Some(partial) = truncated::partial(self.protocol, self.bytes, shown, self.options) {
-                sink.value("partial", partial);
+            let shown = self.shown_start(error);
+            if let Some(kind) = truncated::kind(self, shown) {
+                sink.object("partial");
+                sink.text("type", &kind);
+                if detail == Detail::Full {
+                    let style = Style { secrets: !self.secrets().are_hidden(), names: self.options.names };
+                    truncated::write(self, &kind, shown, style, sink);
+                }
+                sink.end();
             }
         }
         if !findings.is_empty() {
@@ -77,6 +97,23 @@ impl ReadFrame<'_> {
             sink.end();
         }
         error.iter().for_each(|error| sink.value("error", error.json()));
+    }
+
+    /// Returns the facts of a truncated frame with the type that its line has, without making that line.
+    #[cfg(feature = "cli")]
+    pub(crate) fn facts_with_type(&self, error: &Fault) -> Facts {
+        let mut facts = self.facts.clone();
+        facts.kind = truncated::kind(self, self.shown_start(error)).unwrap_or_default();
+        facts
+    }
+
+    /// Returns the layout in which a truncated Fila frame is read.
+    fn layout(&self) -> &'static Layout {
+        self.facts.layout.unwrap_or(Layout::DEPLOYED)
+    }
+
+    fn shown_start(&self, error: &Fault) -> Option<&'static Layout> {
+        self.secrets().shown_start(Structure::start(self.layout(), &error.reason))
     }
 
     /// Writes the original bytes if the line cannot be encoded without them. Pass the `members` if you have them.

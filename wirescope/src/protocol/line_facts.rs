@@ -50,6 +50,25 @@ impl Line {
         }
         facts
     }
+
+    /// Returns the facts that filters test. Unlike counts and pairs, they include the captured part of a truncated frame.
+    pub(crate) fn tested_facts(&self) -> Facts {
+        let mut facts = self.facts();
+        let Some(partial) = self.json.get("partial") else { return facts };
+        facts.kind = partial["type"].as_str().unwrap_or_default().to_owned().into();
+        let truncated = partial.get("truncated");
+        match (facts.protocol, truncated) {
+            (Some(Protocol::Bmq), _) => {
+                for message in list(&partial["messages"]).iter().chain(truncated) {
+                    item(message, &mut facts);
+                }
+            }
+            (Some(Protocol::Fila), Some(message)) => binary(message, &mut facts),
+            (Some(Protocol::Mx), Some(message)) => envelope(message, &self.bytes, &mut facts),
+            _ => {}
+        }
+        facts
+    }
 }
 
 /// Reads a message of BlazingMQ or Fila. Their members have different names or the same meaning.
@@ -109,7 +128,8 @@ fn queues(member: &str, value: &Value, facts: &mut Facts) {
 /// Reads a message of MessageX.
 fn envelope(message: &Value, frame: &[u8], facts: &mut Facts) {
     let names = [&message["command"], &message["event"], &message["error"]["code"]];
-    facts.name = Some(facts.label(names.into_iter().find_map(Value::as_str).unwrap_or(mx::SUCCESS)));
+    let success = (facts.kind == "RESPONSE").then_some(mx::SUCCESS);
+    facts.name = names.into_iter().find_map(Value::as_str).or(success).map(|name| facts.label(name));
     facts.request = message["requestId"].as_str().map(|id| RequestId::Text(facts.label(id)));
     let as_text = |text: &Value| text.as_str().map_or_else(|| text.to_string(), str::to_owned);
     let text = message.get("payload").map(Value::to_string).or(message.get("payloadText").map(as_text));

@@ -1,15 +1,18 @@
 //! Finds the fields in the start of a frame, which a log has shortened or a capture has cut.
 //!
-//! The codecs read only whole frames. So they get a stand-in, which continues the start with filler, and [`Captured`] drops
-//! all that comes of the filler.
+//! The codecs read only whole frames. So they get a stand-in, which continues the start with filler, and all that comes of
+//! the filler is dropped.
 
-use super::{Protocol, bmq, fila};
-use crate::sink::Values;
+use super::{Protocol, ReadFrame, bmq, fila, mx};
+use crate::sink::{Sink, Values};
 use crate::{Layout, Options};
 use codec_common::frame::PREFIX;
 use codec_common::inspect::{Value, Visitor};
-use codec_common::{DecodeError, Field, FieldRef, Reason};
-use serde_json::{Deserializer, Value as Json, json};
+use codec_common::{DecodeError, FieldRef, Reason};
+use fila_codec::Opcode;
+use fila_codec::shape::Style;
+use serde_json::Value as Json;
+use std::borrow::Cow;
 use std::ops::Range;
 
 /// The maximum length of the filler. A frame can claim far more bytes than the input has.
@@ -18,71 +21,102 @@ const FILLER_BYTES: usize = 64 << 10;
 /// This byte is valid as padding, as text and as a boolean.
 const FILLER: u8 = 1;
 
-/// Visits the fields of `start`. The last one may lack its end, unless they are for a line. Returns false if
-/// the bytes after them cannot be a part of the message.
+/// Visits the fields of `start`. The last one may lack its end. Returns false if the bytes after them cannot be a part of
+/// the message.
 pub(super) fn inspect(
     protocol: Protocol,
     start: &[u8],
     layout: &Layout,
-    is_for_line: bool,
     options: &Options,
     visitor: &mut dyn Visitor,
 ) -> bool {
     let Some(length) = word(start, 0) else { return true };
-    let captured = &mut Captured { visitor, start, is_for_line, end: 0, open: 0, beyond: 0 };
-    let mut frame = start.to_vec();
+    let mut captured = Captured::new(start, visitor, Last::Shortened);
     // The filler causes an error sooner or later, also in a character of which up to three bytes were captured.
     // Any other error is damage.
     let is_in_filler = |error: DecodeError| error.offset() + 3 >= start.len();
     let may_continue = match protocol {
         Protocol::Bmq => {
-            // An ACK or a CONFIRM must keep a whole number of items.
-            let excess = length.saturating_sub(start.len() + FILLER_BYTES) / 24 * 24;
-            frame.resize((length - excess).max(start.len()), FILLER);
-            shorten_event(&mut frame, start);
+            let event = bmq_stand_in(start, length);
             // The lengths of all properties depend on the padding after the last one.
-            let is_in_properties = |error: DecodeError| error.message().starts_with("MessagePropert");
-            bmq::explain(&frame, options, captured)
-                .is_err_and(|error| is_in_filler(error) || is_in_properties(error))
+            bmq::explain(&event, options, &mut captured)
+                .is_err_and(|error| is_in_filler(error) || bmq::partial::is_in_properties(&event, error))
         }
         Protocol::Fila => {
-            let len = length.saturating_add(PREFIX);
-            frame.resize(len.clamp(start.len(), start.len() + FILLER_BYTES), FILLER);
+            let frame = fila_stand_in(start, length);
             // A stand-in that is shorter than the frame also makes correct lengths and counts too large.
             let is_too_large = |error: DecodeError| {
-                frame.len() < len
+                frame.len() - PREFIX < length
                     && matches!(error.reason(), Reason::Truncated { .. } | Reason::CountTooLarge { .. })
             };
-            fila::inspect(&frame, layout, false, captured)
+            fila::inspect(&frame, layout, false, &mut captured)
                 .is_err_and(|error| is_in_filler(error) || is_too_large(error))
         }
         Protocol::Mx => {
-            inspect_members(start, length, captured);
+            mx::partial::inspect(start, length, &mut captured);
             true
         }
     };
-    (0..captured.open).for_each(|_| captured.visitor.leave(captured.end));
+    captured.finish();
     may_continue
 }
 
-/// Returns the member `partial` of a line. Without a `layout`, the fields of the truncated message may not be shown.
-pub(super) fn partial(
-    protocol: Protocol,
-    start: &[u8],
-    layout: Option<&Layout>,
-    options: &Options,
-) -> Option<Json> {
-    let complete = if protocol == Protocol::Bmq { bmq::partial(start, options) } else { None };
-    let Some(layout) = layout else { return complete };
-    let mut all = Json::from(Values::collect(|sink| {
-        inspect(protocol, start, layout, true, options, &mut fila::Writer::new(sink));
-    }));
-    let kind = all.get("type").or(all.pointer("/message/type"));
-    let mut partial = complete.or_else(|| Some(json!({ "type": kind?.as_str()? })))?;
-    if let Some(fields) = all.pointer_mut(&truncated_path(&partial)) {
-        partial["truncated"] = fields.take();
+/// Returns the type of a truncated frame. `shown` is its layout, unless its fields may not be shown.
+pub(super) fn kind(frame: &ReadFrame<'_>, shown: Option<&Layout>) -> Option<Cow<'static, str>> {
+    match frame.protocol {
+        Protocol::Bmq => bmq::partial::kind(frame.bytes).map(Cow::from),
+        Protocol::Fila => Some(shown?.info(Opcode(*frame.bytes.get(PREFIX)?))?.name.into()),
+        Protocol::Mx => mx::partial::kind(shown.and(Some(frame.bytes))?).map(Cow::from),
     }
-    Some(partial)
+}
+
+/// Writes the members of `partial` after its type. Each has the name and the value that the whole frame's line has.
+pub(super) fn write(
+    frame: &ReadFrame<'_>,
+    kind: &str,
+    shown: Option<&Layout>,
+    style: Style,
+    sink: &mut dyn Sink,
+) {
+    let start = frame.bytes;
+    let length = word(start, 0).unwrap_or(0);
+    match (frame.protocol, shown) {
+        (Protocol::Bmq, _) => {
+            let stand_in = shown.map(|_| bmq_stand_in(start, length));
+            bmq::partial::write(start, stand_in.as_deref(), frame.options, sink);
+        }
+        // A later frame of an operation does not begin with a field.
+        (Protocol::Fila, Some(layout)) if !frame.facts.is_continuation => {
+            let stand_in = fila_stand_in(start, length);
+            let mut members = Values::collect(|sink| {
+                let mut writer = fila::Writer::new(sink, &stand_in, style);
+                let mut captured = Captured::new(start, &mut writer, Last::Dropped);
+                // The fields before an error are valid.
+                let _ = fila::inspect(&stand_in, layout, false, &mut captured);
+                captured.finish();
+            });
+            if let Some(message) = members.get_mut("message") {
+                sink.value("truncated", message.take());
+            }
+        }
+        (Protocol::Mx, Some(_)) => mx::partial::write(start, kind, sink),
+        _ => {}
+    }
+}
+
+fn fila_stand_in(start: &[u8], length: usize) -> Vec<u8> {
+    let mut frame = start.to_vec();
+    frame.resize(length.saturating_add(PREFIX).clamp(start.len(), start.len() + FILLER_BYTES), FILLER);
+    frame
+}
+
+fn bmq_stand_in(start: &[u8], length: usize) -> Vec<u8> {
+    // An ACK or a CONFIRM must keep a whole number of items.
+    let excess = length.saturating_sub(start.len() + FILLER_BYTES) / 24 * 24;
+    let mut event = start.to_vec();
+    event.resize((length - excess).max(start.len()), FILLER);
+    shorten_event(&mut event, start);
+    event
 }
 
 /// Returns the path that the truncated message would have in the line of a whole frame.
@@ -126,55 +160,19 @@ fn shorten_event(event: &mut [u8], start: &[u8]) {
     }
 }
 
-/// Visits the members of a MessageX message, up to the first unknown one.
-fn inspect_members(start: &[u8], length: usize, visitor: &mut dyn Visitor) {
-    const fn member(name: &'static str) -> Field {
-        Field::new("mx", "envelope", name)
-    }
-    static FIELDS: [Field; 10] = [
-        member("length"),
-        member("message"),
-        member("version"),
-        member("type"),
-        member("command"),
-        member("event"),
-        member("requestId"),
-        member("success"),
-        member("payload"),
-        member("error"),
-    ];
-    let [length_at, message_at, members @ ..] = &FIELDS;
-    visitor.value(length_at, 0..PREFIX, Value::Unsigned(length as u64));
-    visitor.enter(message_at, PREFIX, None);
-    let text = start[PREFIX..].utf8_chunks().next().map_or("", |chunk| chunk.valid());
-    let mut end = 0;
-    let mut next = || {
-        let rest = text[end..].trim_start().strip_prefix(['{', ':', ','])?.trim_start();
-        let from = text.len() - rest.len();
-        let mut values = Deserializer::from_str(rest).into_iter::<Json>();
-        let value = values.next()?.ok();
-        end = if value.is_some() { from + values.byte_offset() } else { text.len() };
-        let to = if value.is_some() { PREFIX + end } else { start.len() };
-        Some((value, PREFIX + from..to))
-    };
-    while let (Some((Some(name), _)), Some((value, range))) = (next(), next())
-        && let Some(at) = members.iter().find(|at| name == at.field)
-    {
-        let value = match &value {
-            Some(Json::Bool(value)) => Value::Bool(*value),
-            Some(Json::String(value)) => Value::Text(value.as_bytes()),
-            Some(number) if number.is_u64() => Value::Unsigned(number.as_u64().unwrap_or(0)),
-            _ => Value::Text(&start[range.clone()]),
-        };
-        visitor.value(at, range, value);
-    }
+/// What happens to a field that lacks its end.
+#[derive(Clone, Copy, PartialEq)]
+enum Last {
+    /// Text and bytes are passed on as far as they were captured.
+    Shortened,
+    Dropped,
 }
 
 /// Passes on the fields that begin in `start`, without their filler.
 struct Captured<'v> {
     visitor: &'v mut dyn Visitor,
     start: &'v [u8],
-    is_for_line: bool,
+    last: Last,
     /// The end of the last field.
     end: usize,
     /// The number of open groups that begin in `start`, and of those that begin after it.
@@ -182,19 +180,25 @@ struct Captured<'v> {
     beyond: usize,
 }
 
+impl<'v> Captured<'v> {
+    fn new(start: &'v [u8], visitor: &'v mut dyn Visitor, last: Last) -> Self {
+        Self { visitor, start, last, end: 0, open: 0, beyond: 0 }
+    }
+
+    /// Ends the groups that an error has left open.
+    fn finish(self) {
+        for _ in 0..self.open {
+            self.visitor.leave(self.end);
+        }
+    }
+}
+
 impl Visitor for Captured<'_> {
     fn value(&mut self, at: FieldRef, span: Range<usize>, value: Value<'_>) {
         let missing = span.end.saturating_sub(self.start.len());
         let original = |number: Option<usize>| Value::Unsigned(number.unwrap_or(0) as u64);
         let value = match value {
-            _ if self.beyond > 0 => return,
-            Value::Bytes(_) | Value::Text(_) if self.is_for_line && span.end >= self.start.len() => return,
-            // Lines have no padding, and their list of properties does not begin with the headers.
-            _ if self.is_for_line
-                && (matches!(value, Value::Filler(_)) || at.field == "headers" && at.protocol == "bmq") =>
-            {
-                return;
-            }
+            _ if self.beyond > 0 || missing > 0 && self.last == Last::Dropped => return,
             Value::Bytes(bytes) if bytes.len() > missing => Value::Bytes(&bytes[..bytes.len() - missing]),
             Value::Text(bytes) if bytes.len() > missing => Value::Text(&bytes[..bytes.len() - missing]),
             _ if missing > 0 => return,

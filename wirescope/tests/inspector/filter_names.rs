@@ -12,13 +12,6 @@ use wirescope::{Options, dissect, generate};
 fn members(name: &str, value: &Value) -> usize {
     Filter::checked(&format!("{name} exists")).unwrap();
     let wanted = match value {
-        // The members of a truncated message are those of `explain`, which a filter names below `truncated`.
-        Value::Object(fields) if name == "truncated" => {
-            fields
-                .keys()
-                .for_each(|field| drop(Filter::checked(&format!("truncated.{field} exists")).unwrap()));
-            return fields.len();
-        }
         _ if name == "payload" || name == "value" => return 1,
         Value::Object(object) => return object.iter().map(|(name, value)| members(name, value)).sum(),
         Value::Array(items) => return items.iter().map(|item| members(name, item)).sum(),

@@ -51,5 +51,6 @@ mod terminal;
 mod texts;
 mod translated;
 mod truncated;
+mod truncated_lines;
 mod truth;
 mod views;

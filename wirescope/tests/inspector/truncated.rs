@@ -8,7 +8,7 @@ use wirescope::spans::Span;
 use wirescope::{Encoder, Format, Layout, Line, Options};
 
 /// Returns the line of a frame of which a dump has only the first bytes.
-fn shortened(protocol: Protocol, frame: &[u8], len: usize, options: &Options) -> Line {
+pub fn shortened(protocol: Protocol, frame: &[u8], len: usize, options: &Options) -> Line {
     let row = |(at, bytes): (usize, &[u8])| {
         let groups: Vec<_> = bytes.chunks(2).map(wirescope::hex::encode).collect();
         format!("{:08x}: {}\n", 16 * at, groups.join(" "))
@@ -23,7 +23,7 @@ fn shortened(protocol: Protocol, frame: &[u8], len: usize, options: &Options) ->
     wirescope::dissect(dump.as_bytes(), &options).frames.remove(0).line
 }
 
-fn encode(line: &Value) -> Vec<u8> {
+pub fn encode(line: &Value) -> Vec<u8> {
     Encoder::new().encode(line.as_object().unwrap()).unwrap()
 }
 
@@ -56,7 +56,7 @@ fn enqueue(count: usize, len: usize) -> Vec<u8> {
     )
 }
 
-fn framed(text: &str) -> Vec<u8> {
+pub fn framed(text: &str) -> Vec<u8> {
     [&(text.len() as u32).to_be_bytes(), text.as_bytes()].concat()
 }
 
@@ -67,12 +67,14 @@ fn a_shortened_frame_shows_its_captured_fields_with_their_bytes() {
         r#"{{"version":1,"type":"COMMAND","command":"PUBLISH","requestId":"7","payload":{{"message":"{payload}"}}}}"#
     );
     let huge = put(&[1 << 20]);
-    let words = json!((huge.len() - 8) / 4);
+    let words = wirescope::dissect(logged(&huge).as_bytes(), &Options::default()).frames.remove(0).spans;
+    let words = words.iter().find(|span| span.name == "messageWords").unwrap();
+    assert_eq!(words.value, ((huge.len() - 8) / 4).to_string());
     for (frame, path, value, bytes) in [
         (put(&[4, 1000]), "messages/0/queueId", json!(7), &[0, 0, 0, 7][..]),
         (put(&[4, 1000]), "truncated/queueId", json!(7), &[0, 0, 0, 7]),
         (put(&[1000]), "truncated/properties/0/value", json!("eu"), b"eu"),
-        (huge.clone(), "truncated/messageWords", words, &huge[8..12]),
+        (huge, "truncated/queueId", json!(7), &[0, 0, 0, 7]),
         (enqueue(1, 1 << 20), "truncated/messages/0/queue", json!("orders"), b"\0\x06orders"),
         (enqueue(500, 4), "truncated/messages/2/headers/0/1", json!("eu"), b"\0\x02eu"),
         (framed(&publish), "truncated/command", json!("PUBLISH"), b"\"PUBLISH\""),
@@ -174,8 +176,8 @@ fn filters_test_the_fields_of_a_truncated_message() {
     for (log, filter, expected) in [
         (&put, format!("guid = {}", "AB".repeat(16)), 1),
         (&put, format!("guid = {}", "AC".repeat(16)), 0),
-        (&put, "partial.truncated.optionsWords = 0 and partial.truncated.crc32c > 0".into(), 1),
-        (&put, "partial.truncated.optionsWords = 1".into(), 0),
+        (&put, "partial.truncated.compression = none and partial.truncated.crc32c.value > 0".into(), 1),
+        (&put, "partial.truncated.compression = zlib".into(), 0),
         (&enqueue, "truncated exists and partial.truncated.messages.queue = orders".into(), 1),
     ] {
         let done = run(&["--json", "--where", &filter, "-"], log.as_bytes());

@@ -112,9 +112,9 @@ pub(crate) struct Writer<'w> {
 }
 
 impl<'w> Writer<'w> {
-    /// Creates a writer for the fields of any protocol. It shows no secrets.
-    pub(crate) fn new(json: &'w mut dyn Sink) -> Self {
-        Self { json, body: &[], style: Style { secrets: false, names: true }, end: 0 }
+    /// Creates a writer for the fields of a frame.
+    pub(crate) fn new(json: &'w mut dyn Sink, frame: &'w [u8], style: Style) -> Self {
+        Self { json, body: frame.get(OVERHEAD..).unwrap_or_default(), style, end: OVERHEAD }
     }
 }
 

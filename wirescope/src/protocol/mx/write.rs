@@ -42,12 +42,7 @@ impl Decoded for DecodedEnvelope<'_> {
             Message::Event(event) => sink.text("event", &event.event.to_cow()),
         }
         if let Some(text) = super::payload(message).map(|payload| payload.as_str()) {
-            match (survives_parsing(text), is_covered) {
-                (true, false) => sink.raw("payload", text),
-                (true, true) => sink.value("payload", cover(parse(text))),
-                (false, false) => sink.text("payloadText", text),
-                (false, true) => sink.value("payloadText", redacted(text.len())),
-            }
+            write_payload(text, is_covered, sink);
         }
         // Most messages have no other members, and looking for them would scan the payload again.
         if !self.is_compact() {
@@ -99,6 +94,16 @@ impl DecodedEnvelope<'_> {
             sink.end();
         }
         sink.end();
+    }
+}
+
+/// Writes a payload as JSON, or as text if a parser would change it.
+pub(super) fn write_payload(text: &str, is_covered: bool, sink: &mut dyn Sink) {
+    match (survives_parsing(text), is_covered) {
+        (true, false) => sink.raw("payload", text),
+        (true, true) => sink.value("payload", cover(parse(text))),
+        (false, false) => sink.text("payloadText", text),
+        (false, true) => sink.value("payloadText", redacted(text.len())),
     }
 }
 
