@@ -49,13 +49,14 @@ enum LastWork {
 }
 
 /// The last work, the link that it meets, and true if the `close_timeout` is short.
-const SCENES: [(LastWork, Link, bool); 11] = [
+const SCENES: [(LastWork, Link, bool); 12] = [
     (LastWork::Posts, Link::Working, false),
     (LastWork::Posts, Link::Working, false),
     (LastWork::Posts, Link::Working, false),
     (LastWork::Posts, Link::Working, false),
     (LastWork::Posts, Link::Slow, false),
     (LastWork::Posts, Link::Silent, false),
+    (LastWork::Posts, Link::Blocked, false),
     (LastWork::Posts, Link::Down, false),
     (LastWork::Confirmations, Link::Silent, false),
     (LastWork::Confirmations, Link::Down, false),
@@ -99,10 +100,10 @@ impl Program {
         let (last_work, link, is_impatient) = SCENES[(seed % KINDS / 3) as usize];
         let waits_in_vain = matches!(
             (link, ending),
-            (Link::Down, Ending::Drain) | (Link::Silent, Ending::Close | Ending::Drain)
+            (Link::Down, Ending::Drain) | (Link::Silent | Link::Blocked, Ending::Close | Ending::Drain)
         );
         // A cut or a timeout would excuse the losses that these scenes look for.
-        let is_calm = matches!(link, Link::Slow | Link::Silent) || last_work == LastWork::Confirmations;
+        let is_calm = link.is_simulated() || last_work == LastWork::Confirmations;
         Self {
             seed,
             ending,
@@ -130,7 +131,7 @@ impl Program {
 
     /// Returns true if the last work cannot reach the broker.
     fn loses_last_work(&self) -> bool {
-        matches!(self.link, Link::Silent | Link::Down)
+        self.link.is_silent() || self.link == Link::Down
     }
 }
 
@@ -364,7 +365,7 @@ fn play(program: Program, broker: String, uri: &str) -> ! {
     let background = Runtime::new().unwrap();
     let (network, address) = relay(&background, broker, program);
     let switch = Switch::new();
-    let client = if matches!(program.link, Link::Slow | Link::Silent) {
+    let client = if program.link.is_simulated() {
         let switch = switch.clone();
         without_tokio(program.options().connect_with(move || switch.clone().open(address.clone())))
     } else {
@@ -415,7 +416,7 @@ fn play(program: Program, broker: String, uri: &str) -> ! {
     if program.last_work == LastWork::Confirmations {
         jobs = without_tokio(last.take_jobs(&mut consumer));
     }
-    if program.last_work == LastWork::Confirmations || matches!(program.link, Link::Slow | Link::Silent) {
+    if program.last_work == LastWork::Confirmations || program.link.is_simulated() {
         without_tokio(client.flush()).unwrap();
     }
 
@@ -429,7 +430,7 @@ fn play(program: Program, broker: String, uri: &str) -> ! {
             network.send_replace(Instant::now() + delay);
         });
     }
-    if program.link == Link::Slow {
+    if matches!(program.link, Link::Slow | Link::Blocked) {
         last.forget("long", format!("long {}", "x".repeat(SLOW_MESSAGE_BYTES)));
     }
     match program.last_work {

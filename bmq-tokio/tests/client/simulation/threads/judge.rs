@@ -114,12 +114,12 @@ fn an_ending_gives_up_only_for_a_reason(program: Program, facts: &Facts<'_>, rep
     let may_fail = may_give_up || !program.send_timeout.is_zero();
     assert!(may_fail || (report.sends == 0 && !facts.has("unknown")), "gave up early: {report:?}");
     assert!(may_fail || program.has_cuts || !report.is_failure, "failed without a loss: {report:?}");
-    assert!(program.link != Link::Silent || !facts.has("overstayed"), "the drop has waited too long");
+    assert!(!program.link.is_silent() || !facts.has("overstayed"), "the drop has waited too long");
 }
 
 fn an_ending_reports_the_last_work_that_is_lost(program: Program, facts: &Facts<'_>, report: &Report) {
     let doomed = facts.count("doomed");
-    assert!(report.is_failure || (doomed == 0 && program.link != Link::Silent), "a loss is not reported");
+    assert!(report.is_failure || (doomed == 0 && !program.link.is_silent()), "a loss is not reported");
     // `close` and `drain` can fail with the error of the connection instead.
     if program.ending == Ending::Drop || facts.has("ended") {
         assert!(report.confirmations >= doomed, "{doomed} confirmations are lost: {report:?}");
@@ -168,7 +168,7 @@ async fn read_record(
     }
     soon(client.close()).await.unwrap();
     stored.remove("end");
-    if program.link == Link::Silent {
+    if program.link.is_silent() {
         // All earlier sends were acknowledged, and no later one has arrived.
         let missing = forgotten.iter().filter(|name| !stored.contains_key(**name)).count();
         assert_eq!(report.sends, missing, "the report has a wrong number of sends");

@@ -1,4 +1,4 @@
-//! A stream that turns slow or silent. It acts in the client itself, because each system's send buffer would hide that differently.
+//! A stream that turns slow, silent or blocked. It acts in the client itself, because each system's send buffer would hide that differently.
 
 use std::io;
 use std::pin::Pin;
@@ -17,6 +17,9 @@ const REST: Duration = Duration::from_millis(100);
 /// The length of a message that takes three seconds on a slow link.
 pub const SLOW_MESSAGE_BYTES: usize = 30 * STEP_BYTES;
 
+/// A blocked link takes this many bytes.
+const LAST_BYTES: usize = 2 * STEP_BYTES;
+
 #[derive(Clone, Copy, Debug, PartialEq)]
 pub enum Link {
     Working,
@@ -24,8 +27,22 @@ pub enum Link {
     Slow,
     /// It takes all bytes, and passes none on in either direction.
     Silent,
+    /// Like a silent one, but it is slow, and takes only the start of a long message.
+    Blocked,
     /// The broker is gone for good. The relay does that.
     Down,
+}
+
+impl Link {
+    /// Returns true if the connection stays, and no byte arrives any more.
+    pub fn is_silent(self) -> bool {
+        matches!(self, Self::Silent | Self::Blocked)
+    }
+
+    /// Returns true if the link needs a [`Stream`].
+    pub fn is_simulated(self) -> bool {
+        self == Self::Slow || self.is_silent()
+    }
 }
 
 struct State {
@@ -61,7 +78,7 @@ impl Switch {
     pub async fn open(self, address: String) -> io::Result<Stream> {
         let socket = TcpStream::connect(address).await?;
         socket.set_nodelay(true)?;
-        Ok(Stream { socket, switch: self, rest: Box::pin(sleep(Duration::ZERO)) })
+        Ok(Stream { socket, switch: self, rest: Box::pin(sleep(Duration::ZERO)), room: LAST_BYTES })
     }
 }
 
@@ -69,11 +86,13 @@ pub struct Stream {
     socket: TcpStream,
     switch: Switch,
     rest: Pin<Box<Sleep>>,
+    /// The bytes that the link still takes once it is blocked.
+    room: usize,
 }
 
 impl AsyncRead for Stream {
     fn poll_read(mut self: Pin<&mut Self>, cx: &mut Context, to: &mut ReadBuf) -> Poll<io::Result<()>> {
-        if self.switch.state().link == Link::Silent {
+        if self.switch.state().link.is_silent() {
             return Poll::Pending;
         }
         Pin::new(&mut self.socket).poll_read(cx, to)
@@ -86,10 +105,15 @@ impl AsyncWrite for Stream {
         if link == Link::Silent {
             return Poll::Ready(Ok(bytes.len()));
         }
-        if link == Link::Slow {
+        if matches!(link, Link::Slow | Link::Blocked) {
             ready!(self.rest.as_mut().poll(cx));
             self.rest.set(sleep(REST));
             bytes = &bytes[..bytes.len().min(STEP_BYTES)];
+        }
+        if link == Link::Blocked {
+            let len = bytes.len().min(self.room);
+            self.room -= len;
+            return if len > 0 { Poll::Ready(Ok(len)) } else { Poll::Pending };
         }
         let result = ready!(Pin::new(&mut self.socket).poll_write(cx, bytes));
         let longest_gap = self.switch.longest_gap();
