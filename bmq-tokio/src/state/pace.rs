@@ -85,6 +85,13 @@ mod tests {
     }
 
     #[test]
+    fn reads_go_on_if_a_blocked_write_has_left_no_promised_turn() {
+        let mut pace = Pace::new(true);
+        pace.hold_reads();
+        assert!(!pace.holds_reads());
+    }
+
+    #[test]
     fn an_idle_driver_promises_no_turn() {
         let mut pace = Pace::new(true);
         let start = Instant::now();

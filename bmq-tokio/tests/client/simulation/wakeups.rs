@@ -13,7 +13,7 @@
 //!
 //! 4. For one pause after a write, the posts and confirmations that a paced client may hold back do not wake its driver.
 //! 5. A paced client pauses its reads if the backlog of a consumer that has waited reaches a megabyte, and in no other case.
-//! 6. An idle driver sleeps.
+//! 6. An idle driver sleeps, also if a receive begins to wait.
 
 use std::future::{poll_fn, ready};
 use std::io;
@@ -184,7 +184,7 @@ impl World {
         let shared = (broker.clone(), traffic.clone());
         let dial = move || ready(shared.0.pipe(1 << 16).map(|pipe| Watched(pipe, shared.1.clone())));
         let options =
-            Options::new().max_unacknowledged_bytes(pick(&mut random, [1, 200, 64 << 20, 64 << 20]));
+            Options::new().max_unacknowledged_bytes(pick(&mut random, [1, 500, 64 << 20, 64 << 20]));
         let start = Instant::now();
         let client = crate::here(options).paced(is_paced).connect_with(dial).await.unwrap();
         assert_eq!(Instant::now(), start, "connecting has waited for a timer");
@@ -310,7 +310,7 @@ impl World {
             return self.open(index).await;
         };
         let is_permanent = [BULK, BROADCAST].contains(&index);
-        match self.random.u32(..40) {
+        match self.random.u32(..41) {
             0..2 => self.send(producer).await,
             2..8 => self.post(&producer).await,
             8..10 => {
@@ -333,7 +333,9 @@ impl World {
                 self.close(index).await;
             }
             34..38 if index == BULK && self.random.bool() => self.fall_behind(consumer).await,
-            38 if index == BULK => self.rest().await,
+            38 if index == BULK => self.rest(consumer).await,
+            39 => self.send_after_a_burst(producer).await,
+            40 => self.overtake_a_woken_reader(index, consumer).await,
             _ => {}
         }
     }
@@ -404,30 +406,47 @@ impl World {
         (self.is_paced && traffic.written_at == Some(Instant::now())).then_some(traffic.polls)
     }
 
-    /// Checks the fourth law.
+    /// Checks that the driver has not polled its stream again.
     async fn assert_no_turn(&mut self, polls: Option<usize>, name: &str) {
         if let Some(polls) = polls {
             self.settle().await;
-            assert_eq!(self.traffic().polls, polls, "{name} has woken the driver during its pause");
+            assert_eq!(self.traffic().polls, polls, "{name} has woken the driver without need");
         }
     }
 
     async fn post(&mut self, producer: &Producer) {
         for _ in 0..self.random.u32(1..4) {
             let polls = self.polls_in_a_pause().await;
-            match producer.try_post(&[], "x") {
-                Ok(receipt) => {
-                    self.made.posts += 1;
-                    self.receipts.extend(self.random.bool().then_some(receipt));
-                }
-                Err(error) => assert!(matches!(error, Error::Full), "{error}"),
-            }
-            if self.is_single_post() {
-                self.expect_a_turn();
-            } else {
+            if self.try_post(producer) {
                 self.assert_no_turn(polls, "a post").await;
             }
         }
+    }
+
+    /// Returns true if a paced client may hold this post back.
+    fn try_post(&mut self, producer: &Producer) -> bool {
+        match producer.try_post(&[], "x") {
+            Ok(receipt) => {
+                self.made.posts += 1;
+                self.receipts.extend(self.random.bool().then_some(receipt));
+            }
+            Err(error) => assert!(matches!(error, Error::Full), "{error}"),
+        }
+        let is_single = self.is_single_post();
+        if is_single {
+            self.expect_a_turn();
+        }
+        !is_single
+    }
+
+    /// With a small limit, the send waits for room that only the posts which are held back can make.
+    async fn send_after_a_burst(&mut self, producer: Producer) {
+        self.post(&producer).await;
+        self.settle().await;
+        for _ in 0..15 {
+            self.try_post(&producer);
+        }
+        self.send(producer).await;
     }
 
     async fn receive(&mut self, index: usize, mut consumer: Consumer) {
@@ -477,6 +496,26 @@ impl World {
         if !is_stream {
             self.tick().await;
         }
+    }
+
+    /// Lets a reader take the message that has woken another. Its place in the line must not take the next wake-up.
+    async fn overtake_a_woken_reader(&mut self, index: usize, consumer: Consumer) {
+        let mut clones = [consumer.clone(), consumer.clone()];
+        let mut calls = clones.each_mut().map(|clone| Box::pin(clone.receive()));
+        for call in &mut calls {
+            if let Some(received) = now(call).await {
+                return self.queues[index].record(received);
+            }
+        }
+        self.queues[index].keeps_up = true;
+        self.store(index, 1);
+        self.settle().await;
+        if let Some(received) = now(&mut calls[1]).await {
+            self.queues[index].record(received);
+        }
+        drop(calls);
+        self.receive(index, consumer).await;
+        self.store(index, 1);
     }
 
     async fn cancel_the_readers(&mut self, index: usize) {
@@ -541,16 +580,28 @@ impl World {
         self.settle().await;
         self.are_reads_paused = self.traffic().read_bytes == read_bytes;
         assert_eq!(self.are_reads_paused, self.is_paced && falls_behind, "the pause of the reads is wrong");
+        if self.are_reads_paused && self.random.bool() {
+            // The receive that begins to wait must get the short message without a pause.
+            let readers = self.queues[BULK].readers.len();
+            while self.queues[BULK].readers.len() == readers {
+                self.receive(BULK, consumer.clone()).await;
+            }
+            self.tick().await;
+        }
     }
 
     /// Checks the sixth law.
-    async fn rest(&mut self) {
+    async fn rest(&mut self, consumer: Consumer) {
         self.tick().await;
         self.tick().await;
         let polls = self.traffic().polls;
         sleep(SECOND / 2).await;
         // A few timers are left from the last work.
         assert!(self.traffic().polls <= polls + 10, "an idle driver takes turns");
+        self.settle().await;
+        let polls = self.traffic().polls;
+        self.receive(BULK, consumer).await;
+        self.assert_no_turn(Some(polls), "a receive").await;
     }
 
     async fn end(mut self) {
