@@ -3,6 +3,8 @@
 #[cfg(feature = "alloc")]
 mod header;
 #[cfg(feature = "alloc")]
+mod limits;
+#[cfg(feature = "alloc")]
 mod message;
 #[cfg(feature = "alloc")]
 mod original;

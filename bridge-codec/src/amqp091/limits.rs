@@ -1,8 +1,11 @@
 //! The limits for messages. Sources: the encoding of AMQP 0.9.1, and tests with RabbitMQ.
 
+use alloc::{string::String, vec::Vec};
+
 use super::Amqp091Message;
-use crate::AmqpValue;
-use crate::room::total;
+use crate::names::LIFTED;
+use crate::room::{fit, total};
+use crate::{AmqpValue, Envelope, Report, Rules};
 
 /// The maximum length of a name or text property, in bytes.
 pub const MAX_SHORT: usize = 255;
@@ -19,10 +22,18 @@ pub(super) const DIRECT_REPLY: &str = "amq.rabbitmq.reply-to";
 /// The payload of a frame with RabbitMQ's default `frame_max`. All properties must fit into one.
 const MAX_FRAME_PAYLOAD: usize = 131_064;
 
+/// The bytes of that payload after class, weight, body size, property flags, and the length of the table `headers`.
+pub(crate) const MAX_PROPERTIES: usize = MAX_FRAME_PAYLOAD - (2 + 2 + 8 + 2 + 4);
+
+/// The room for the headers that RabbitMQ adds, such as `x-death`. It would exceed the frame for them, and clients that check
+/// the size would never get past the message.
+const RESERVED_BYTES: usize = 4096;
+
+/// The part of that room for counters such as `x-delivery-count`. Ids and keys can use the rest, as they must not be lost.
+const COUNTER_BYTES: usize = 64;
+
 /// Returns the bytes that the other properties leave for the entries of the table `headers`.
 pub(super) fn table_room(message: &Amqp091Message) -> usize {
-    // Class, weight, body size, property flags, and the length of the table.
-    const FIXED: usize = 2 + 2 + 8 + 2 + 4;
     let texts = [
         &message.content_type,
         &message.content_encoding,
@@ -36,7 +47,34 @@ pub(super) fn table_room(message: &Amqp091Message) -> usize {
     let texts = texts.into_iter().flatten().map(|text| text.len().saturating_add(1));
     let numbers =
         [message.delivery_mode.map(|_| 1), message.priority.map(|_| 1), message.timestamp.map(|_| 8)];
-    (MAX_FRAME_PAYLOAD - FIXED).saturating_sub(total(texts.chain(numbers.into_iter().flatten())))
+    MAX_PROPERTIES.saturating_sub(total(texts.chain(numbers.into_iter().flatten())))
+}
+
+/// Returns the bytes of `room` that the keys for order and duplicates leave, or `None` if they do not fit.
+pub(crate) fn room_after_keys(entries: &[(String, AmqpValue)], room: usize) -> Option<usize> {
+    let keys = entries.iter().filter(|(name, _)| LIFTED.contains(&name.as_str()));
+    let left = room.checked_sub(total(keys.map(|(name, value)| entry_len(name, value))))?;
+    (left >= COUNTER_BYTES).then_some(left)
+}
+
+/// Returns the entries that fit into a table of `room` bytes, and reports the others.
+///
+/// The default rules keep the keys first, and leave room for RabbitMQ's own headers.
+pub(crate) fn fit_table(
+    envelope: &Envelope,
+    entries: Vec<(String, AmqpValue)>,
+    room: usize,
+    report: &mut Report,
+) -> Vec<(String, AmqpValue)> {
+    if envelope.rules == Rules::Gobridge {
+        return fit(envelope, entries, room, entry_len, report);
+    }
+    let Some(left) = room_after_keys(&entries, room) else {
+        return fit(envelope, entries, room.saturating_sub(RESERVED_BYTES), entry_len, report);
+    };
+    // The keys already have their room.
+    let len = |name: &str, value: &AmqpValue| if LIFTED.contains(&name) { 0 } else { entry_len(name, value) };
+    fit(envelope, entries, left.saturating_sub(RESERVED_BYTES), len, report)
 }
 
 /// Returns true if RabbitMQ accepts a value in a table, and has its type.
@@ -57,7 +95,7 @@ pub(super) fn is_field(value: &AmqpValue) -> bool {
 }
 
 /// Returns the encoded length of an entry of a table.
-pub(super) fn entry_len(name: &str, value: &AmqpValue) -> usize {
+fn entry_len(name: &str, value: &AmqpValue) -> usize {
     total([1, name.len(), value_len(value)])
 }
 
@@ -66,7 +104,7 @@ fn value_len(value: &AmqpValue) -> usize {
     let contents = match value {
         AmqpValue::Null => return 1,
         AmqpValue::Boolean(_) => return 2,
-        AmqpValue::String(text) => text.len(),
+        AmqpValue::String(text) | AmqpValue::Symbol(text) => text.len(),
         AmqpValue::Binary(bytes) => bytes.len(),
         AmqpValue::List(items) => total(items.iter().map(value_len)),
         // A name has a length of one byte, where a string has a type and four.

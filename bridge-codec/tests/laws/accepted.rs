@@ -75,7 +75,12 @@ proptest! {
 
     #[test]
     fn by_amqp(made in envelope()) {
-        let sent = envelope_to_amqp(&made, &AmqpSender::default(), NOW).unwrap().value;
+        let result = envelope_to_amqp(&made, &AmqpSender::default(), NOW);
+        // Only long ids and keys are refused.
+        let ids = names::LIFTED.into_iter().chain(["amqp10.message-id", "amqp10.correlation-id"]);
+        let ids = ids.filter_map(|name| made.headers.text(name)).chain([made.id().as_str()]);
+        assert!(result.is_ok() || ids.map(str::len).sum::<usize>() > 128_000);
+        let sent = accepted(result)?;
         assert!(sent.application_properties.iter().flatten().all(|(_, value)| is_simple(value)));
         assert!(sent.properties.unwrap().content_type.is_none_or(|symbol| symbol.is_ascii()));
     }

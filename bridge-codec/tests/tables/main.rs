@@ -17,6 +17,7 @@ mod bmq;
 mod crossing;
 mod differences;
 mod fila;
+mod frames;
 mod mqtt_in;
 mod mqtt_out;
 mod mx;

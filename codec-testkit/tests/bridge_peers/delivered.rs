@@ -1,6 +1,7 @@
 //! Each message that a sender returns under the default rules is accepted, and reaches the broker's consumers.
 
 use super::envelopes::{LAST_PAYLOAD, envelopes};
+use super::largest::largest;
 use super::raw_mqtt::RawMqtt;
 use super::{rabbitmq, sqs};
 use bridge_codec::sqs::api::{SqsDestination, read_error, read_send_message, send_message};
@@ -27,6 +28,13 @@ fn sent<M>(send: impl Fn(&Envelope, Timestamp) -> Result<Mapped<M>, MapError>) -
     messages
 }
 
+/// Returns the largest messages of a sender, and then those of [`sent`].
+fn largest_and_sent<M>(send: impl Fn(&Envelope, Timestamp) -> Result<Mapped<M>, MapError>) -> Vec<M> {
+    let mut messages = largest(SystemTime::now().into(), &send);
+    messages.extend(sent(send));
+    messages
+}
+
 /// Publishes messages to queues of a type, and returns a description of the first that does not reach each consumer.
 fn undelivered(port: &str, queue_type: &str, consumers: &str, messages: &[Value]) -> Option<String> {
     let answers = run(script("rabbitmq_delivery.py", &[port, queue_type, consumers]), messages);
@@ -38,7 +46,7 @@ fn undelivered(port: &str, queue_type: &str, consumers: &str, messages: &[Value]
 /// Returns the messages of AMQP 0.9.1 for a type of queue.
 fn amqp091_messages(queue_type: &str) -> Vec<Value> {
     let sender = Amqp091Sender { address: Some("k".into()), ..Amqp091Sender::default() };
-    let mut messages = sent(|envelope, now| envelope_to_amqp091(envelope, &sender, now));
+    let mut messages = largest_and_sent(|envelope, now| envelope_to_amqp091(envelope, &sender, now));
     for message in messages.iter_mut().filter(|_| queue_type == "stream") {
         // An exception that the README lists.
         message.headers.retain(|(name, value)| !(name.starts_with("x-") && *value == AmqpValue::Null));
@@ -56,7 +64,7 @@ fn amqp_messages() -> Vec<Value> {
         let body = to_hex(&sections[0]);
         json!({ "body": body, "sections": to_hex(&AmqpSections::from(message).encode().unwrap()) })
     };
-    sent(|envelope, now| envelope_to_amqp(envelope, &AmqpSender::default(), now))
+    largest_and_sent(|envelope, now| envelope_to_amqp(envelope, &AmqpSender::default(), now))
         .into_iter()
         .map(show)
         .collect()

@@ -7,6 +7,7 @@
 mod amqp;
 mod delivered;
 mod envelopes;
+mod largest;
 mod mqtt;
 mod rabbitmq;
 mod raw_mqtt;

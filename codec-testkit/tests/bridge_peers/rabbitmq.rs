@@ -109,9 +109,9 @@ fn rabbitmq_accepts_awkward_messages() {
         envelope_to_amqp091(envelope, &Amqp091Sender { address: Some(key), ..Amqp091Sender::default() }, NOW)
     };
     let mut messages = awkward_messages(send);
-    // The properties grow until they fill a frame, and beyond.
+    // The properties grow until they fill a frame, and beyond. Only the rules of gobridge use all of it.
     messages.extend((130_600..131_100).step_by(3).map(|len| {
-        let mut full = envelope();
+        let mut full = envelope().with_rules(Rules::Gobridge);
         full.headers.insert("fill", "v".repeat(len));
         send(&full, "k".into()).unwrap().value
     }));

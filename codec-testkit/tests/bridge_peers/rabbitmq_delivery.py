@@ -5,6 +5,7 @@ object of standard input: with AMQP 1.0 if it has `sections`, and else with AMQP
 message. Otherwise it prints what went wrong, and ends.
 
 The consumers look only at the body, because a value that a client library cannot represent is no fault of the broker or the bridge.
+The consumer of AMQP 0.9.1 also fails for a frame over `frame_max`, as rabbitmq-c and amqplib do.
 """
 
 import json
@@ -20,6 +21,7 @@ from proton import Connection, Delivery, Described, Endpoint, Link, Transport, s
 from rabbitmq_peer import read
 
 PATIENCE_SECONDS = 60
+FRAME_MAX = 131_072
 
 
 class Undelivered(Exception):
@@ -117,14 +119,21 @@ class Consumer10:
 class Consumer091:
     def __init__(self, port: int, queue: str, is_stream: bool) -> None:
         self.channel = open_channel(port)
+        self.is_stream = is_stream
         self.channel.basic_qos(prefetch_count=10)
         arguments = {"x-stream-offset": "first"} if is_stream else None
         self.deliveries = self.channel.consume(queue, arguments=arguments, inactivity_timeout=PATIENCE_SECONDS)
 
     def has_received(self, body: bytes) -> bool:
-        method, _, received = next(self.deliveries)
+        method, properties, received = next(self.deliveries)
+        if method is not None and not self.is_stream and properties.size > FRAME_MAX // 2:
+            # A quorum queue adds a header to a redelivery.
+            self.channel.basic_reject(method.delivery_tag, requeue=True)
+            method, properties, received = next(self.deliveries)
         if method is None:
             return False
+        if properties.size > FRAME_MAX:
+            raise Undelivered(f"a header frame has {properties.size} bytes")
         self.channel.basic_ack(method.delivery_tag)
         return bool(received == body)
 
@@ -157,8 +166,14 @@ def check(port: int, queue_type: str, protocols: list[str], messages: list[dict[
         print(json.dumps("delivered"))
 
 
-# pika would fail for a time after the year 9999, for example.
-pika.BasicProperties.decode = lambda properties, *_: properties
+def measure(properties: Any, encoded: bytes, offset: int = 0) -> Any:
+    """Notes the size of the header frame, and decodes nothing: pika would fail for a time after the year 9999, for example."""
+    # The frame has 8 bytes of its own, and 12 for class, weight and body size.
+    properties.size = 8 + 12 + len(encoded) - offset
+    return properties
+
+
+pika.BasicProperties.decode = measure
 
 if __name__ == "__main__":
     check(int(sys.argv[1]), sys.argv[2], sys.argv[3].split(","), [json.loads(line) for line in sys.stdin])
