@@ -53,6 +53,8 @@ export class Details {
   show(frame: number, detail: Detail, key?: MessageKey): void {
     const { tree } = this;
     const isSameFrame = frame === this.frame;
+    // The editor can lose the focus without a decision, such as by Back and Forward. A key can then select another frame.
+    if (!isSameFrame && this.frame !== undefined && tree.hasTypedText) this.effects.refuse(this.frame, "you left the frame without applying it.");
     this.#shown = { frame, detail };
     // This takes its room from the bytes, so it comes before they are scrolled.
     this.effects.show(frame);

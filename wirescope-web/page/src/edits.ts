@@ -39,12 +39,17 @@ export class Edits {
     byId("revert").onclick = () => void this.#revert();
     byId("save").onclick = () => void this.#save();
     window.addEventListener("beforeunload", (event) => {
-      if (this.areUnsaved) event.preventDefault();
+      if (this.areAtRisk) event.preventDefault();
     });
   }
 
   get areUnsaved(): boolean {
     return this.#frames.size > 0 && this.#changes !== this.#savedChanges;
+  }
+
+  /** True if leaving the capture would lose an edit, or a text in the editor. */
+  get areAtRisk(): boolean {
+    return this.areUnsaved || this.#details.tree.hasTypedText;
   }
 
   /** Forgets the edits, because another capture is read. The saved file is named after `name`. */
@@ -56,9 +61,10 @@ export class Edits {
 
   /** Asks before edits are discarded. Returns true if that is allowed or there are no edits. */
   mayDiscard(): Promise<boolean> {
-    if (this.#frames.size === 0) return Promise.resolve(true);
+    if (this.#frames.size === 0 && !this.areAtRisk) return Promise.resolve(true);
     const dialog = byId<HTMLDialogElement>("discard-dialog");
-    byId("discard-text").textContent = `${count(this.#frames.size, "edited frame", "edited frames")} will be reset to the contents of the file.`;
+    const reset = `${count(this.#frames.size, "edited frame", "edited frames")} will be reset to the contents of the file.`;
+    byId("discard-text").textContent = this.#frames.size > 0 ? reset : "The value that you have typed will be lost.";
     dialog.returnValue = "";
     dialog.showModal();
     return new Promise((resolve) => {

@@ -49,7 +49,7 @@ let followed: { filter: string; key: MessageKey } | undefined;
 
 /** Opens another capture, unless the user keeps the edits of the current one. */
 async function open(files: InputFile[], view = firstView()): Promise<void> {
-  if (files.length === 0 || (edits.areUnsaved && !(await edits.mayDiscard()))) return;
+  if (files.length === 0 || (edits.areAtRisk && !(await edits.mayDiscard()))) return;
   kept = undefined;
   followed = undefined;
   filter.clear();

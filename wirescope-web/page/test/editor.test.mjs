@@ -80,6 +80,36 @@ describe("typed text stays", () => {
   });
 });
 
+describe("typed text is not lost without a word", () => {
+  test("when a key selects another frame", async () => {
+    for (const isTyped of [false, true]) {
+      await openFrame("input", TALL[0][0], 6);
+      await startEdit(TALL[0][2]);
+      if (isTyped) await page.fill("#tree input", "half");
+      await page.press("#list", "ArrowDown");
+      await shows("#tree-title", "Frame 8");
+      assert.equal(await page.isVisible("#refusal"), isTyped);
+    }
+    await shows("#edit-error", "Frame 7 did not take your edit");
+    assert.ok(await page.isHidden("#save"));
+  });
+
+  test("when the page is closed, or a file is dropped", async () => {
+    const asks = () => page.evaluate(() => !window.dispatchEvent(new Event("beforeunload", { cancelable: true })));
+    for (const place of TALL) {
+      await typeHalf(place);
+      assert.ok(await asks());
+      await page.setInputFiles("#picker", { name: "next", mimeType: "application/octet-stream", buffer: put("a") });
+      await shows("#discard-text", "typed");
+      await page.getByText("Keep them").click();
+      await page.click("#tree input");
+      await finish(place);
+      await startEdit(place[2]);
+      assert.ok(!(await asks()));
+    }
+  });
+});
+
 test("Tab applies an edit, and so does a click on Save", async () => {
   for (const place of TALL) {
     await typeHalf(place);

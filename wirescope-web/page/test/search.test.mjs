@@ -53,6 +53,26 @@ test("Messages finds the names and values of properties and headers", async () =
   }
 });
 
+test("Messages finds a property as the details spell it", async () => {
+  const value = 'C:\\new "a"\nb';
+  const binary = { name: "key", type: "BINARY", value: "74722d31" };
+  const cases = [
+    [put("a", { properties: [{ name: "p", type: "STRING", value }, binary] }), [binary.value]],
+    [enqueue("a", [["p", value]]), []],
+  ];
+  for (const [input, more] of cases) {
+    await openMessages("one.bin", input);
+    for (const text of [JSON.stringify(value), String.raw`C:\\new`, String.raw`\"a\"\nb`, ...more]) {
+      await shows("#message-facts", text);
+      assert.equal(await search(text), 1, text);
+    }
+    // The last text is too short to stand for the bytes of "ne".
+    for (const [text, found] of [[String.raw`C:\new`, 1], [String.raw`C:\\old`, 0], [String.raw`\x`, 0], ["6e65", 0]]) {
+      assert.equal(await search(text), found, text);
+    }
+  }
+});
+
 test("Messages finds the other texts of the rows and the details", async () => {
   const cases = [
     [STALLED, [["order.paid", (row) => row.routingKey === "order.paid"], ["sales", (row) => row.exchange === "sales"], ["exchange sales", (row) => row.queue === null]]],
