@@ -1,7 +1,6 @@
 //! Finds the IP packet in a tunnel. All functions return `None` for a truncated header.
 //!
-//! VXLAN (UDP ports 4789 and 8472), Geneve (6081), IP in IP, GRE and ERSPAN (types I to III), up to 8 inside each
-//! other. The inner addresses identify a connection.
+//! `docs/captures.md` lists the supported ones.
 
 use super::link::{self, Layer, Network, number};
 use super::skipped::Skipped;
