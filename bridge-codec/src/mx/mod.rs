@@ -3,6 +3,9 @@
 mod receive;
 mod send;
 
+use alloc::format;
+use mx_codec::json::float_changes;
+
 pub use receive::mx_to_envelope;
 pub use send::{MAX_PAYLOAD_TEXT, MxSender, envelope_to_mx};
 
@@ -14,3 +17,11 @@ const ENCODING: &str = "gobridge.payload-encoding";
 
 /// The header of an envelope that is `json` if the body was a JSON value other than text.
 pub(crate) const BODY_TYPE: &str = "mx.body-type";
+
+/// Returns true if a JSON number does not survive as a float of 64 bits.
+///
+/// If a float is halfway between two shortest spellings, the broker writes the even one, and our sender can write the other.
+/// Both mean the same float.
+fn is_rounded(number: &str) -> bool {
+    float_changes(number) && !number.parse().is_ok_and(|float: f64| format!("{float:?}") == number)
+}
