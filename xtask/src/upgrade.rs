@@ -15,10 +15,11 @@ use crate::workspace::{FIRMWARE, Workspace};
 use crate::{guide, steps, toolchain, web};
 
 /// The commit of the last release.
-const RELEASE: &str = "007a54e18ab6fb9db216dd74664c27dbf5ce10cf";
+const RELEASE: &str = "fa3b5751d8d923d4d653ba8dd338be172fe5451d";
 
 /// Prepares each script. wirescope must end with `STATUS`, and its proxy would wait for a client.
-/// An example that runs until a signal gets one after `STOP` seconds. The manual's `--immediate-mode` is a flag of tcpdump.
+/// An example that runs until a signal gets one after `STOP` seconds. If it has no handler, `terminated` checks that it ran until then.
+/// The manual's `--immediate-mode` is a flag of tcpdump.
 const PRELUDE: &str = r#"
 wirescope() { [ "$1" != proxy ] || set -- "$@" --help; local status=0; command wirescope "$@" || status=$?; [ $status = "$STATUS" ]; }
 STATUS=0
@@ -26,26 +27,26 @@ export MX_PASSWORD=secret
 has_flags() { local all="$(wirescope completions bash) --immediate-mode "; for flag; do grep -q -- "--$flag[ )]" <<<"$all" || { echo "no --$flag" >&2; exit 1; }; done; }
 example() { timeout ${STOP:+--preserve-status} "${STOP:-60}" "$EXAMPLES/$@"; }
 served() { STOP=3 example "$@" & for _ in {1..20}; do (: </dev/tcp/${FREE/://}) 2>/dev/null && break; sleep 0.1; done; }
+terminated() { local status=0; wait $! || status=$?; [ $status = 143 ]; }
 "#;
 
 /// The blocks of the release that show malformed input, for which wirescope ends with status 1.
-const MALFORMED: [&str; 2] = ["docs/captures.md:174", "docs/lines.md:99"];
+const MALFORMED: [&str; 2] = ["docs/captures.md:174", "docs/lines.md:105"];
 
 /// How to run each example that is a single file. The variables are addresses: three of mini-broker, and a free one.
 const EXAMPLES: [(&str, &str); 12] = [
     ("blocking_client", "example blocking_client $BMQ"),
     ("tokio_client", "example tokio_client $BMQ 2"),
     ("tokio_server", "served tokio_server $FREE; example blocking_client $FREE; wait $!"),
-    ("proxy", "served proxy $FREE $BMQ; example blocking_client $FREE; wait"),
+    ("proxy", "served proxy $FREE $BMQ; example blocking_client $FREE; terminated"),
     ("hello", "example hello"),
     ("workers", "STOP=2 BMQ_BROKER=$BMQ BMQ_QUEUE=bmq://bmq.test.mem.priority/jobs example workers"),
     ("client", "example client $FILA orders"),
     ("fila_tokio", "example fila_tokio $FILA"),
-    ("work_queue", "served work_queue $FREE; example client $FREE orders; wait"),
+    ("work_queue", "served work_queue $FREE; example client $FREE orders; terminated"),
     ("mx_client", "example mx_client $MX ada"),
     ("mx_tokio", "example mx_tokio $MX ada"),
-    // No client of the release works with this server, so `Release::extract` adds today's.
-    ("mx_server", "served mx_server $FREE; example new_mx_client $FREE ada --existing jobs; wait"),
+    ("mx_server", "served mx_server $FREE; example mx_client $FREE ada --existing jobs; terminated"),
 ];
 
 /// The crate for those examples, and for the Rust of the READMEs.
@@ -114,8 +115,6 @@ impl Release {
         write(&tree.join("examples/programs/Cargo.toml"), MANIFEST)?;
         write(&tree.join("examples/programs/src/lib.rs"), "")?;
         ws.cmd("sh -c").arg("cp -Rp */examples examples/programs").dir(&tree).run()?;
-        let client = tree.join("examples/programs/examples/new_mx_client.rs");
-        fs::copy(ws.root.join("mx-codec/examples/mx_client.rs"), client)?;
         for name in ws.published_crates().chain(["codec-testkit"]) {
             ws.cmd("rm -rf").arg(tree.join(name)).run()?;
             ws.cmd("ln -s").arg(ws.root.join(name)).arg(&tree).run()?;
