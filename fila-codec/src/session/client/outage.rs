@@ -2,6 +2,7 @@
 
 use super::Output;
 use super::connection::State;
+use super::line::Line;
 use super::output::{Open, Purpose};
 use crate::session::incoming::Stored;
 use crate::{Header, LIMITS, Opcode, Operation, Split, split_frame};
@@ -45,6 +46,7 @@ impl Output {
         self.flush_settlements();
         self.state = state;
         self.guard.close();
+        self.line = Line::default();
         self.heartbeat.restart(Duration::ZERO, 0);
         if self.notices.is_empty() && self.calls > 0 {
             self.never_sent.clear();
