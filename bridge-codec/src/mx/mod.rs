@@ -3,7 +3,7 @@
 mod receive;
 mod send;
 
-use alloc::format;
+use alloc::{format, string::String};
 use mx_codec::json::float_changes;
 
 pub use receive::mx_to_envelope;
@@ -23,5 +23,13 @@ pub(crate) const BODY_TYPE: &str = "mx.body-type";
 /// If a float is halfway between two shortest spellings, the broker writes the even one, and our sender can write the other.
 /// Both mean the same float.
 fn is_rounded(number: &str) -> bool {
-    float_changes(number) && !number.parse().is_ok_and(|float: f64| format!("{float:?}") == number)
+    let is_ours =
+        |float: f64| number.contains(['.', 'e', 'E']) && digits(&format!("{float}")) == digits(number);
+    float_changes(number) && !number.parse().is_ok_and(is_ours)
+}
+
+/// Returns the significant digits of a number.
+fn digits(number: &str) -> String {
+    let mantissa = number.split(['e', 'E']).next().unwrap_or_default();
+    mantissa.trim_matches(['-', '0', '.']).replace('.', "")
 }
