@@ -10,11 +10,15 @@ use std::time::Duration;
 
 /// A client of a cluster with unsettled messages, whose ids count from 1.
 fn worker(count: u128) -> Client {
+    worker_of_node(1, count)
+}
+
+fn worker_of_node(node_id: u64, count: u128) -> Client {
     let (mut client, []) = consumer();
     client.answer(&delivery(1, &(1..=count).collect::<Vec<_>>()));
     // A renewal would be another request in line.
     client.output.set_idle_interval(Duration::ZERO);
-    client.reconnect(&node(1));
+    client.reconnect(&node(node_id));
     client.answer(&deployed(message::ConsumeOk::default(), 1));
     client
 }
@@ -119,4 +123,17 @@ fn a_slow_node_cannot_make_more_than_65536_acks_wait() {
     let ids = client.transmit_at(0);
     assert_eq!(client.acked_at(20, ids[0]), NOTHING);
     assert_eq!(client.delivered_at(30), [not_settled(2), not_settled(3)]);
+}
+
+#[test]
+fn that_limit_counts_the_acks_in_batches() {
+    for (count, given_up) in [(30_000, 0..1), (100_000, 100_000 - 65_536..100_000)] {
+        let mut client = worker_of_node(0, 1 + count as u128);
+        client.ack(1);
+        let first = client.transmit_at(0)[0];
+        client.ack(count);
+        client.transmit_at(0);
+        assert_eq!(client.acked_at(20, first), NOTHING);
+        assert!(given_up.contains(&client.delivered_at(30).len()), "{count}");
+    }
 }
