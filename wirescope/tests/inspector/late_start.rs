@@ -59,6 +59,17 @@ fn an_application_that_leaves_while_another_lags_still_counts() {
 }
 
 #[test]
+fn an_application_that_leaves_still_counts_if_it_confirmed_in_another_queue_first() {
+    let mut frames = all_on(1, vec![push(9), confirm(9)]);
+    for (_, line) in &mut frames {
+        line["message"]["messages"][0]["queueId"] = 5.into();
+    }
+    frames.extend(with_other_application(&[vec![], vec![], work(2, 1)]));
+    let rows = rows(&["--where", "producer exists", "-"], &late_with_end(&frames, 1));
+    assert_eq!(fates(&rows), "1 confirmed/2, 2 unknown/1");
+}
+
+#[test]
 fn an_application_that_closes_another_queue_and_then_stops_still_counts() {
     let mut close = on(2, close_queue(1, true));
     close.1["message"]["control"]["closeQueue"]["handleParameters"]["qId"] = 5.into();
