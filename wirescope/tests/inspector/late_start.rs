@@ -70,6 +70,21 @@ fn an_application_that_leaves_still_counts_if_it_confirmed_in_another_queue_firs
 }
 
 #[test]
+fn two_applications_that_leave_on_one_connection_both_count() {
+    let mut frames = Vec::new();
+    for number in [1, 2] {
+        frames.extend(put(number));
+        for id in [1, 2] {
+            let options = json!([{"type": "SUB_QUEUE_IDS_OLD", "ids": [id]}]);
+            let push = event("PUSH", number, json!({"payload": "00", "options": options}));
+            frames.extend(all_on(1, vec![push, event("CONFIRM", number, json!({"subQueueId": id}))]));
+        }
+    }
+    frames.extend(work(2, 1));
+    assert_eq!(fates(&rows(&["-"], &late_with_end(&frames, 1))), "1 confirmed/3, 1 unknown/2");
+}
+
+#[test]
 fn an_application_that_closes_another_queue_and_then_stops_still_counts() {
     let mut close = on(2, close_queue(1, true));
     close.1["message"]["control"]["closeQueue"]["handleParameters"]["qId"] = 5.into();
