@@ -70,6 +70,16 @@ fn an_application_that_leaves_still_counts_if_it_confirmed_in_another_queue_firs
 }
 
 #[test]
+fn only_the_last_confirmations_of_a_connection_can_be_lost() {
+    // The other application had finished the first message before the capture.
+    let lagging = with_other_application(&[vec![], vec![], vec![], work(2, 2)]);
+    assert_eq!(fates(&rows(&["-"], &late_with_end(&lagging, 1))), "1 confirmed/2, 3 unknown/1");
+    let again = [work(2, 3), work(3, 2), work(3, 3)].concat();
+    let two_lost = with_other_application(&[work(2, 1), work(2, 2), again, work(3, 4)]);
+    assert_eq!(fates(&rows(&["-"], &late_with_end(&two_lost, 2))), "2 confirmed/2, 2 confirmed/3");
+}
+
+#[test]
 fn two_applications_that_leave_on_one_connection_both_count() {
     let mut frames = Vec::new();
     for number in [1, 2] {

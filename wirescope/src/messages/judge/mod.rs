@@ -7,3 +7,4 @@ pub(super) mod doubt;
 mod fate;
 mod routing;
 mod settle;
+mod void;
