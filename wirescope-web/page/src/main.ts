@@ -147,7 +147,7 @@ const actions: Actions = {
     enterView("frames");
     filter.jump(text, onlyErrors);
   },
-  notes: (kind) => notes.show(kind),
+  notes: (isWanted) => notes.show(isWanted),
   deliveries(consumer, outcome) {
     enterView("messages");
     void messages.filterWhenKnown(() => client.ask("problemFilter", consumer, outcome));

@@ -22,17 +22,17 @@ export class Notes {
   /** The notes about ignored settlements, and about what the capture cannot show. */
   warnings: Note[] = [];
   #routine: Note[] = [];
-  /** The kind of note that the user has asked for. */
-  #wanted: string | undefined;
+  /** Selects the notes that the user has asked for. */
+  #isWanted: (note: Note) => boolean = () => false;
   readonly #dialog = byId<HTMLDialogElement>("notes-dialog");
 
   constructor() {
     byId("notes").onclick = () => this.show();
   }
 
-  /** Opens the list. The notes of `kind` come first, and are marked. */
-  show(kind?: string): void {
-    this.#wanted = kind;
+  /** Opens the list. The wanted notes come first, and are marked. */
+  show(isWanted: (note: Note) => boolean = () => false): void {
+    this.#isWanted = isWanted;
     this.#list();
     this.#dialog.showModal();
     // The dialog gives the focus to its first button, which may be at the end of the list.
@@ -41,8 +41,8 @@ export class Notes {
 
   /** Lists the notes, the important ones first. */
   #list(): void {
-    const wanted = this.all.filter(({ note }) => note === this.#wanted);
-    const texts = (notes: Note[]) => notes.filter(({ note }) => note !== this.#wanted).map(({ shown }) => shown);
+    const wanted = this.all.filter(this.#isWanted);
+    const texts = (notes: Note[]) => notes.filter((note) => !this.#isWanted(note)).map(({ shown }) => shown);
     byId("note-list").replaceChildren(
       ...listItems(wanted.map(({ shown }) => shown), "wanted"),
       ...listItems(texts(this.losses), "loss", ["note on missing data", "notes on missing data"]),

@@ -107,13 +107,13 @@ function showFates({ fates, omitted, unseenApplications }: Overview, actions: Ac
     if (fate === "confirmed" && unseenApplications !== undefined) {
       const link = make("button", "link", "Further applications may wait for some.");
       link.title = plain(shorten(unseenApplications, 4 * LONGEST));
-      link.onclick = () => actions.notes("unseen_applications");
+      link.onclick = () => actions.notes(({ text }) => text === unseenApplications);
       heading.append(" ", make("small", "", link));
     }
   }
   if (fates.unknown) {
     const link = make("button", "link", "The notes say what is missing.");
-    link.onclick = () => actions.notes("unknown_fates");
+    link.onclick = () => actions.notes(({ note }) => note === "unknown_fates");
     heading.append(" ", make("small", "", FATES.unknown, " ", link));
   }
   const rest = `The list and the graph lack ${number(omitted)} of them, because of the limit on memory; “wirescope messages” lists all.`;

@@ -30,8 +30,8 @@ export interface Summary {
 export interface Actions {
   messages(filter: string): void;
   frames(filter: string, onlyErrors?: boolean): void;
-  /** Shows the notes, first those of this kind. */
-  notes(kind?: string): void;
+  /** Shows the notes, the wanted ones first. */
+  notes(isWanted?: (note: Note) => boolean): void;
   /** Shows the messages whose deliveries a problem of a consumer counts. */
   deliveries(consumer: PlacedConsumer, outcome: Outcome): void;
 }

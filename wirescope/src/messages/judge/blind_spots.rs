@@ -123,7 +123,7 @@ impl Ledger {
         notes
     }
 
-    /// Returns the text of the note [`NoteKind::UnseenApplications`], if the input has got it.
+    /// Returns the text of the note on the further applications that fan-out queues may have, if the input has got it.
     #[doc(hidden)]
     pub fn unseen_applications(&self) -> Option<String> {
         let mut names = Vec::new();
