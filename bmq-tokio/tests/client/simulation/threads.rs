@@ -304,9 +304,8 @@ async fn work(mut consumer: Consumer, mut random: Rng, progress: Arc<Mutex<Progr
         if random.u32(..20) == 0 {
             thread::sleep(MILLI * random.u32(..15));
         }
-        if job.try_confirm().is_ok() {
-            println!("fact confirmed {name}");
-        }
+        let fact = if job.try_confirm().is_ok() { "confirmed" } else { "late" };
+        println!("fact {fact} {name}");
         progress.lock().unwrap().received.insert(name);
     }
 }

@@ -39,7 +39,7 @@ impl<'o> Facts<'o> {
 struct Report {
     sends: usize,
     confirmations: usize,
-    /// True if the ending has failed, or the last drop has written to standard error.
+    /// True if the ending has failed, or the last drop has written to standard error. Refused confirmations alone do not count.
     is_failure: bool,
 }
 
@@ -99,7 +99,10 @@ fn read_report(program: Program, facts: &Facts<'_>, stderr: &str) -> Report {
     if facts.names("broken").contains("ended") {
         return Report { sends: unread_failures(facts), confirmations, is_failure: true };
     }
-    Report { sends, confirmations, is_failure: facts.has("ended") }
+    // `close` does not wait for jobs, and reports their confirmations if they come before its end.
+    let is_only_late =
+        program.ending == Ending::Close && sends == 0 && (1..=facts.count("late")).contains(&confirmations);
+    Report { sends, confirmations, is_failure: facts.has("ended") && !is_only_late }
 }
 
 fn an_ending_gives_up_only_for_a_reason(program: Program, facts: &Facts<'_>, report: &Report) {
