@@ -156,3 +156,17 @@ describe("Back", () => {
     await page.waitForSelector("#edited");
   });
 });
+
+test("Enter in an unchanged filter keeps the messages, so the next Enter leads to their frames", async () => {
+  await pick(page, "poison.pcap", data("bmq/broker/poison.pcap"));
+  await page.click("#view-messages");
+  await page.fill("#message-filter", "deliveries[1] exists");
+  await page.press("#message-filter", "Enter");
+  await shows("#message-facts", "Delivery 3");
+  await page.waitForFunction(() => document.querySelector("#message-shown").textContent === "1 of 1 shown");
+  const release = await holdWorker();
+  await page.press("#message-filter", "Enter");
+  await page.keyboard.press("Enter");
+  assert.equal(await page.evaluate(() => document.activeElement.id), "list");
+  await release();
+});
