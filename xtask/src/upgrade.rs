@@ -31,7 +31,7 @@ terminated() { local status=0; wait $! || status=$?; [ $status = 143 ]; }
 "#;
 
 /// The blocks of the release that show malformed input, for which wirescope ends with status 1.
-const MALFORMED: [&str; 2] = ["docs/captures.md:174", "docs/lines.md:105"];
+const MALFORMED: [&str; 2] = ["docs/captures.md:175", "docs/lines.md:105"];
 
 /// How to run each example that is a single file. The variables are addresses: three of mini-broker, and a free one.
 const EXAMPLES: [(&str, &str); 12] = [
