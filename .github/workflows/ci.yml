@@ -28,7 +28,7 @@ jobs:
   all-checks:
     runs-on: ubuntu-latest
     # The script installs Debian packages, as root. Lints and sizes depend on the compiler, so its version is fixed.
-    container: rust:1.95.0-bookworm
+    container: rust:1.100.1-bookworm
     timeout-minutes: 120
     steps:
       - uses: actions/checkout@v5
@@ -36,6 +36,9 @@ jobs:
           # The compatibility checks read the released commit.
           fetch-depth: 0
           persist-credentials: false
+      - uses: actions/setup-node@v5
+        with:
+          node-version: 26
       # The checkout belongs to another user than the container's.
       - run: git config --global --add safe.directory '*'
       - run: .ci/run ${{ github.event_name == 'workflow_dispatch' && '--release' || '' }}

@@ -15,24 +15,18 @@ fn program(folder: &Path, name: &str, line: &str) {
 }
 
 #[test]
-fn uses_the_node_of_an_earlier_run_unless_the_system_has_a_recent_one() {
-    for (system_version, expected) in
-        [(None, "wheel"), (Some("v18.20.4"), "wheel"), (Some("v24.0.1"), "system")]
-    {
+fn names_the_version_of_node_unless_the_system_has_it() {
+    for (version, is_supported) in [(None, false), (Some("v24.22.1"), false), (Some("v26.0.0"), true)] {
         let root = tempfile::tempdir().unwrap();
         let root = root.path();
         fs::create_dir_all(root.join("wirescope-web/node_modules")).unwrap();
         fs::write(root.join("wirescope-web/package-lock.json"), "").unwrap();
         fs::write(root.join("Cargo.toml"), "").unwrap();
 
-        let wheel = root.join("target/tools/bin");
-        program(&wheel, "pip", "");
-        program(&wheel, "node", "v22.20.0");
-        program(&wheel, "npm", "npm of the wheel");
         let system = root.join("bin");
-        if let Some(version) = system_version {
+        if let Some(version) = version {
             program(&system, "node", version);
-            program(&system, "npm", "npm of the system");
+            program(&system, "npm", "npm has run");
         }
 
         // The build stops after `npm ci`, because `PATH` has no Rust.
@@ -43,7 +37,8 @@ fn uses_the_node_of_an_earlier_run_unless_the_system_has_a_recent_one() {
             .env("CARGO_MANIFEST_DIR", root.join("xtask"))
             .output()
             .unwrap();
-        let printed = String::from_utf8_lossy(&output.stdout);
-        assert!(printed.contains(&format!("npm of the {expected}")), "{system_version:?}: {output:?}");
+        let has_run = String::from_utf8_lossy(&output.stdout).contains("npm has run");
+        let is_named = String::from_utf8_lossy(&output.stderr).contains("Node.js 26 or later");
+        assert_eq!((has_run, is_named), (is_supported, !is_supported), "{version:?}: {output:?}");
     }
 }
