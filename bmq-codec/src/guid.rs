@@ -105,9 +105,8 @@ impl FromStr for MessageGuid {
         let digits: &[u8; 32] =
             text.as_bytes().try_into().map_err(|_| GuidError::Length { length: text.len() })?;
         let mut guid = [0; 16];
-        for (index, (byte, pair)) in guid.iter_mut().zip(digits.chunks_exact(2)).enumerate() {
+        for (index, (byte, &[high, low])) in guid.iter_mut().zip(digits.as_chunks().0).enumerate() {
             let at = index.saturating_mul(2);
-            let &[high, low] = pair else { continue };
             let high = digit(high).ok_or(GuidError::Digit { at })?;
             let low = digit(low).ok_or(GuidError::Digit { at: at.saturating_add(1) })?;
             *byte = (high << 4) | low;

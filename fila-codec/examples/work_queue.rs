@@ -55,7 +55,7 @@ pub(crate) async fn run(listener: TcpListener) -> Result<()> {
     // The ids start with the time, so that a late `Ack` deletes no other message after a restart.
     let last_id = UNIX_EPOCH.elapsed()?.as_nanos();
     let store = Arc::new(Mutex::new(Store { last_id, ..Store::default() }));
-    for number in 0_u64.. {
+    for number in 0..=u64::MAX {
         let Ok((socket, _)) = listener.accept().await else {
             // There may be too many open files.
             sleep(TICK).await;

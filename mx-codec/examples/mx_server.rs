@@ -53,7 +53,7 @@ async fn main() -> Result<(), Box<dyn Error>> {
 pub(crate) async fn listen(listener: TcpListener, password: String, lease_time: Duration) {
     let server =
         Arc::new(Server { password, lease_time, store: Mutex::default(), waiting: watch::Sender::new(()) });
-    for number in 1_u64.. {
+    for number in 1..=u64::MAX {
         let Ok((socket, _)) = listener.accept().await else {
             // There may be too many open files.
             tokio::time::sleep(Duration::from_millis(100)).await;

@@ -30,7 +30,7 @@ pub(crate) fn check(ws: &Workspace) -> Result<()> {
 
 /// Builds the documentation as docs.rs does, and checks that each crate marks its features.
 pub(crate) fn check_as_docs_rs(ws: &Workspace) -> Result<()> {
-    toolchain::ensure_toolchain(ws, NIGHTLY)?;
+    toolchain::ensure_nightly(ws)?;
     let target = ws.target.join("docs-rs");
     build(ws, &format!("cargo +{NIGHTLY}"), &target).env("RUSTDOCFLAGS", "--cfg docsrs -D warnings").run()?;
 

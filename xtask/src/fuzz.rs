@@ -100,7 +100,7 @@ pub(crate) fn run(ws: &Workspace, args: &Args) -> Result<()> {
     }
     targets.sort_by_key(|target| target != LONG.0);
     if args.sanitizer {
-        toolchain::ensure_toolchain(ws, NIGHTLY)?;
+        toolchain::ensure_nightly(ws)?;
     }
     tools::ensure_tool(ws, &tools::FUZZ)?;
     // cargo-fuzz has no `--locked`.

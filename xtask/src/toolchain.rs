@@ -4,10 +4,14 @@ use std::path::{Path, PathBuf};
 
 use anyhow::Result;
 
+use crate::command::Cmd;
 use crate::workspace::Workspace;
 
 /// The toolchain of docs.rs, the sanitizer and Miri. No step for each change uses it, because it changes daily.
 pub(crate) const NIGHTLY: &str = "nightly";
+
+/// The crates of the standard library for a microcontroller.
+pub(crate) const CORE: &str = "core,alloc";
 
 /// A target without an operating system.
 pub(crate) const BARE_METAL: &str = "thumbv7em-none-eabi";
@@ -45,12 +49,40 @@ pub(crate) fn ensure_target(ws: &Workspace, target: &str) -> Result<()> {
     ws.cmd("rustup target add").arg(target).install(&format!("the target {target}"))
 }
 
+/// Lets the Cargo of a command compile these crates of the standard library, for a target that rustup need not have.
+///
+/// Build in a folder of its own, because the variables would make other steps compile again.
+pub(crate) fn build_std(ws: &Workspace, cmd: Cmd, crates: &str) -> Result<Cmd> {
+    ensure_component(ws, "rust-src", None)?;
+    // Stable Rust gets the unstable option, because the library and the code sizes of nightly Rust change daily.
+    Ok(cmd.env("CARGO_UNSTABLE_BUILD_STD", crates).env("RUSTC_BOOTSTRAP", "1"))
+}
+
+/// Installs nightly Rust if it is missing, or too old for the crates.
+pub(crate) fn ensure_nightly(ws: &Workspace) -> Result<()> {
+    let installed = ws.cmd(&format!("rustc +{NIGHTLY} --version")).output().unwrap_or_default();
+    if minor(&installed) >= minor(ws.rust_version()?) {
+        return Ok(());
+    }
+    install(ws, NIGHTLY)
+}
+
+/// Returns the second number of a version, such as `1.100` or `rustc 1.102.0-nightly`.
+fn minor(version: &str) -> Option<u32> {
+    version.split('.').nth(1)?.parse().ok()
+}
+
 /// Installs a toolchain if it is missing, so that `cargo +version` works.
 pub(crate) fn ensure_toolchain(ws: &Workspace, version: &str) -> Result<()> {
     let installed = ws.cmd("rustup toolchain list").output().unwrap_or_default();
     if installed.lines().any(|line| line.strip_prefix(version).is_some_and(|rest| rest.starts_with('-'))) {
         return Ok(());
     }
+    install(ws, version)
+}
+
+/// Installs or updates a toolchain.
+fn install(ws: &Workspace, version: &str) -> Result<()> {
     ws.cmd("rustup toolchain install --profile minimal --no-self-update")
         .arg(version)
         .install(&format!("Rust {version}"))
@@ -68,7 +100,7 @@ pub(crate) fn ensure_llvm_tools(ws: &Workspace) -> Result<PathBuf> {
 
 /// Installs Miri if it is missing.
 pub(crate) fn ensure_miri(ws: &Workspace) -> Result<()> {
-    ensure_toolchain(ws, NIGHTLY)?;
+    ensure_nightly(ws)?;
     ensure_component(ws, "rust-src", Some(NIGHTLY))?;
     ensure_component(ws, "miri", Some(NIGHTLY))
 }
@@ -81,4 +113,16 @@ pub(crate) fn ensure_component(ws: &Workspace, name: &str, toolchain: Option<&st
         return Ok(());
     }
     rustup("rustup component add").arg(name).install(&format!("the component {name}"))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn compares_versions_as_numbers() {
+        assert!(minor("rustc 1.97.0-nightly (e50aa6fba 2026-05-19)") < minor("1.100"));
+        assert!(minor("rustc 1.102.0-nightly (9c5648833 2026-11-10)") > minor("1.100"));
+        assert!(minor("") < minor("1.100"));
+    }
 }

@@ -138,11 +138,14 @@ impl Release {
         let today = fs::read_to_string(ws.root.join(file)).unwrap_or_default();
         let shell = |script: &str| self.shell(ws, &format!("{prelude}{script}")).output().map(drop);
         if is_example {
-            return if text == today {
-                Ok(Vec::new())
-            } else {
-                Ok(vec![(file.into(), shell(&script(ws, file)?))])
-            };
+            if text == today {
+                return Ok(Vec::new());
+            }
+            let mut cmd = self.shell(ws, &format!("{prelude}{}", script(file)?));
+            if file.starts_with(FIRMWARE) {
+                cmd = toolchain::build_std(ws, cmd, toolchain::CORE)?;
+            }
+            return Ok(vec![(file.into(), cmd.output().map(drop))]);
         }
 
         let mut results = Vec::new();
@@ -197,9 +200,8 @@ impl Release {
 }
 
 /// Returns the script for a file of an example. Those that are crates need a device or another broker, so they are only compiled.
-fn script(ws: &Workspace, file: &str) -> Result<String> {
+fn script(file: &str) -> Result<String> {
     if file.starts_with(FIRMWARE) {
-        toolchain::ensure_target(ws, toolchain::CORTEX_M0)?;
         return Ok(format!("cd {FIRMWARE}; cargo check -q --workspace"));
     }
     if let Some((name, _)) = file.strip_prefix("examples/").and_then(|rest| rest.split_once('/')) {

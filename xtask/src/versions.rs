@@ -10,7 +10,7 @@ use toml::{Table, Value};
 use crate::packages::{cargo, write};
 use crate::workspace::{Workspace, read_manifest};
 
-/// A requirement of the newest AWS SDK that supports Rust 1.89. A program can contain only one version 1 of a crate.
+/// A requirement of some versions of the AWS SDK. A program can contain only one version 1 of a crate.
 const AWS_SDK: &str = "crc-fast = '~1.9'\n";
 
 /// Runs Fila's tests of JSON with a feature that any crate of a program may turn on.

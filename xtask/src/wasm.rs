@@ -28,7 +28,7 @@ impl Module {
         for payload in Parser::new(0).parse_all(bytes) {
             match payload? {
                 Payload::ImportSection(section) => {
-                    for import in section {
+                    for import in section.into_imports() {
                         let import = import?;
                         if matches!(import.ty, TypeRef::Func(_)) {
                             module.imports.push(format!("{}.{}", import.module, import.name));
@@ -55,7 +55,7 @@ impl Module {
                         }
                     }
                     module.calls.insert(index, callees);
-                    module.code.insert(index, body.range().len());
+                    module.code.insert(index, body.as_bytes().len());
                     index += 1;
                 }
                 Payload::CustomSection(section) => {

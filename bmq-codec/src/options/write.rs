@@ -157,7 +157,7 @@ mod tests {
     fn refuses_options_of_more_than_2_to_the_24_words() {
         // Options of the maximum length, with types that are not assigned.
         let mut bytes = vec![0; 9 * MAX_OPTION];
-        for (kind, option) in (4u32..).zip(bytes.chunks_exact_mut(MAX_OPTION)) {
+        for (kind, option) in (4u32..).zip(bytes.as_chunks_mut::<MAX_OPTION>().0) {
             option[..4].copy_from_slice(&(kind << 26 | 0x001F_FFFF).to_be_bytes());
         }
         let read: Vec<_> = Options::new(&bytes, 0, Strictness::Lenient)

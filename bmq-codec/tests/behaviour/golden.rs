@@ -11,7 +11,7 @@ use bmq_codec::{
     PushBuilder, PushFlags, PutBuilder, PutFlags, Rda, RejectBuilder, RejectMessage, SchemaId, Split,
     SubQueueInfo, SubQueueInfos, limits, split_frame,
 };
-use codec_testkit::fixtures::{bins, outside, read, read_testdata};
+use codec_testkit::fixtures::{bins, outside, read, read_testdata, to_hex};
 use sha2::{Digest, Sha256};
 use std::path::Path;
 
@@ -197,7 +197,7 @@ fn outside_writes_the_same_bytes_as_the_official_library() {
 fn built_events_have_the_checksums_of_the_official_ones() {
     let sums = String::from_utf8(read_testdata("bmq/official.sha256")).unwrap();
     for (name, built) in put_fixtures().into_iter().chain(push_fixtures()).chain(item_fixtures()) {
-        assert!(sums.contains(&format!("{:x}  {name}.bin", Sha256::digest(built))), "{name}");
+        assert!(sums.contains(&format!("{}  {name}.bin", to_hex(&Sha256::digest(built)))), "{name}");
     }
 }
 

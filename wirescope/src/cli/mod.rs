@@ -64,7 +64,6 @@ impl From<io::Error> for Failure {
 
 /// Runs the program. The exit status is 0 if all was read and done, 1 if something was malformed, missing or skipped, and
 /// 2 for wrong usage or an unreadable file.
-#[must_use]
 pub fn run() -> ExitCode {
     let cli = Cli::parse_from(with_command(env::args_os().collect()));
     cli.color.write_global();

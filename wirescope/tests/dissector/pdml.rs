@@ -110,7 +110,7 @@ pub fn packets(text: &str) -> Vec<Packet> {
     // Texts may contain characters that XML does not allow. Their bytes are in another attribute.
     let is_xml = |c: char| matches!(c, '\t' | '\n' | '\r' | ' '..='\u{D7FF}' | '\u{E000}'..='\u{FFFD}' | '\u{10000}'..);
     let text: String = text.chars().map(|c| if is_xml(c) { c } else { '?' }).collect();
-    let options = ParsingOptions { allow_dtd: true, nodes_limit: u32::MAX };
+    let options = ParsingOptions { allow_dtd: true, ..ParsingOptions::default() };
     let document = Document::parse_with_options(&text, options).expect("it is XML");
     let elements = document.root_element().children().filter(|node| node.has_tag_name("packet"));
     elements.filter_map(packet).collect()

@@ -12,7 +12,7 @@ use self::broker::{Broker, Trouble};
 use self::qemu::{Qemu, Report};
 use crate::command::Cmd;
 use crate::steps;
-use crate::toolchain::{self, BARE_METAL, CORTEX_M0};
+use crate::toolchain::{self, BARE_METAL, CORE, CORTEX_M0};
 use crate::workspace::{FIRMWARE, Workspace};
 
 /// A program, and the most bytes that it may use. The heap has a fixed size, so a program that needs more fails.
@@ -95,8 +95,7 @@ const CLIENT: Budget = Budget {
 
 /// The step `firmware`.
 pub(crate) fn check(ws: &Workspace) -> Result<()> {
-    toolchain::ensure_target(ws, CORTEX_M0)?;
-    cargo(ws, "clippy --workspace --all-features").args(["--", "-D", "warnings"]).run()?;
+    cargo(ws, "clippy --workspace --all-features")?.args(["--", "-D", "warnings"]).run()?;
     steps::build_programs(ws)?;
     measure(ws)
 }
@@ -131,12 +130,11 @@ fn measure(ws: &Workspace) -> Result<()> {
 
 /// Builds all programs for a processor.
 fn build(ws: &Workspace, target: &str) -> Result<()> {
-    toolchain::ensure_target(ws, target)?;
-    let build = || cargo(ws, "build --release --target").arg(target);
+    let build = || cargo(ws, &format!("build --release --target {target}"));
     // In one command, Cargo would turn `alloc` on for all. Without it, these programs cannot use an allocator.
-    build().args(["-p", "checks"]).run()?;
+    build()?.args(["-p", "checks"]).run()?;
     let with_alloc = ["--bin=firmware", "--bin=bmq-expression", "--bin=bmq-silent-client"];
-    build().args(["--workspace", "--features=checks/alloc"]).args(with_alloc).run()
+    build()?.args(["--workspace", "--features=checks/alloc"]).args(with_alloc).run()
 }
 
 /// Runs the client with a healthy broker, and with ones that stall, send the deepest input, or refuse its queue.
@@ -156,9 +154,9 @@ fn run_client(ws: &Workspace) -> Result<Row> {
 }
 
 /// Returns a command for Cargo in the firmware's folder, where it finds the firmware's configuration.
-fn cargo(ws: &Workspace, arguments: &str) -> Cmd {
+fn cargo(ws: &Workspace, arguments: &str) -> Result<Cmd> {
     let cmd = ws.cmd(&format!("cargo --locked {arguments}")).dir(&ws.root.join(FIRMWARE));
-    cmd.hidden_env("CARGO_TARGET_DIR", ws.target.join(FIRMWARE))
+    toolchain::build_std(ws, cmd.hidden_env("CARGO_TARGET_DIR", ws.target.join(FIRMWARE)), CORE)
 }
 
 /// Returns the path of a built program.

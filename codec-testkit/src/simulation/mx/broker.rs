@@ -57,7 +57,7 @@ fn run_steps(first: u8, steps: &[u8]) -> (Input, Output) {
     output.set_limits(output.limits().with_input_timeout(input_timeout).with_max_requests(max_requests));
     let deadline = [Some(30), None, Some(5), Some(60)][usize::from(first % 4)].map(Duration::from_secs);
     let mut world = World { deadline, ..World::default() };
-    for step in steps.chunks_exact(2) {
+    for step in steps.as_chunks::<2>().0 {
         let (action, choice) = (usize::from(step[0]), usize::from(step[1]));
         match action % 16 {
             0 => world.send(CONNECT, None),

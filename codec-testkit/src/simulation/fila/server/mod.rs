@@ -27,7 +27,7 @@ pub fn run(bytes: &[u8]) {
 
 fn simulate(is_deployed: bool, steps: &[u8]) -> (Input, Output) {
     let mut world = World::new(is_deployed);
-    for step in steps.chunks_exact(2) {
+    for step in steps.as_chunks::<2>().0 {
         world.check();
         world.step(step[0], step[1]);
     }
