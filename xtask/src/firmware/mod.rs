@@ -130,7 +130,10 @@ fn measure(ws: &Workspace) -> Result<()> {
 
 /// Builds all programs for a processor.
 fn build(ws: &Workspace, target: &str) -> Result<()> {
-    let build = || cargo(ws, &format!("build --release --target {target}"));
+    // As in rustup's library. With the firmware's own level, the programs would be smaller than those of users.
+    let levels = ["core", "alloc", "compiler_builtins"]
+        .map(|name| format!("--config=profile.release.package.{name}.opt-level=3"));
+    let build = || cargo(ws, &format!("build --release --target {target} {}", levels.join(" ")));
     // In one command, Cargo would turn `alloc` on for all. Without it, these programs cannot use an allocator.
     build()?.args(["-p", "checks"]).run()?;
     let with_alloc = ["--bin=firmware", "--bin=bmq-expression", "--bin=bmq-silent-client"];
