@@ -6,7 +6,7 @@ use crate::ledger_limits::{delivery, publish};
 use crate::messages::{fates, on, rows};
 use crate::partial::{all_on, confirm, push};
 use crate::program::run;
-use crate::views::{Frame, bmq_client, close_queue, event, file};
+use crate::views::{Frame, bmq_client, close_queue, control, event, file};
 use codec_testkit::fixtures::read_testdata;
 use codec_testkit::packets::FIN;
 use serde_json::json;
@@ -77,6 +77,23 @@ fn only_the_last_confirmations_of_a_connection_can_be_lost() {
     let again = [work(2, 3), work(3, 2), work(3, 3)].concat();
     let two_lost = with_other_application(&[work(2, 1), work(2, 2), again, work(3, 4)]);
     assert_eq!(fates(&rows(&["-"], &late_with_end(&two_lost, 2))), "2 confirmed/2, 2 confirmed/3");
+}
+
+#[test]
+fn a_connection_that_says_goodbye_loses_no_confirmation() {
+    // The other application had finished the first message before the capture, and then catches up.
+    let lagging = with_other_application(&[vec![], vec![]]);
+    let goodbye = on(1, control("c2s", json!({"rId": 9, "disconnect": {}})));
+    let frames = [lagging, vec![goodbye], work(2, 2), put(3).to_vec(), work(2, 3)].concat();
+    assert_eq!(fates(&rows(&["-"], &late_with_end(&frames, 1))), "1 confirmed/2, 2 unknown/1");
+}
+
+#[test]
+fn a_later_confirmation_vouches_for_those_of_deliveries_before_the_capture() {
+    let held = all_on(1, vec![fan_out_confirm(1), fan_out_confirm(2)]);
+    let frames = [held, put(3).to_vec(), work(1, 3), work(2, 2)].concat();
+    let rows = rows(&["--where", "producer exists", "-"], &late_with_end(&frames, 1));
+    assert_eq!(fates(&rows), "1 unknown/1");
 }
 
 #[test]

@@ -9,46 +9,42 @@ use crate::messages::state::record::{Delivery, Fate, Message, Via};
 use crate::time::Time;
 use std::collections::HashMap;
 
-/// The confirmations of the consumers whose connections have ended.
+/// The times of the confirmations that count as taken, with all earlier ones, on connections that have ended without a
+/// `disconnect`. Such a connection loses only its last frames.
 pub(super) struct Confirmations<'c> {
     clients: &'c Clients,
-    taken: HashMap<(ClientId, QueueId, Via), Taken>,
-}
-
-/// The times of a consumer's confirmations that count as taken, with all earlier ones. A connection loses only its last frames.
-struct Taken {
-    /// If even the first did not count, an application that leaves while another one lags would not count at all. The
-    /// messages that wait for it would then be `confirmed`.
-    first: Option<Time>,
-    /// The last one whose message was not delivered again.
-    last_final: Option<Time>,
+    /// The first one of each consumer. If even that did not count, an application that leaves while another one lags would
+    /// not count at all. The messages that wait for it would then be `confirmed`.
+    first: HashMap<(ClientId, QueueId, Via), Option<Time>>,
+    /// The last one of each connection whose message was not delivered again.
+    last_final: HashMap<ClientId, Option<Time>>,
 }
 
 impl<'c> Confirmations<'c> {
     pub(super) fn new(clients: &'c Clients, messages: &[Message]) -> Self {
-        let mut taken = HashMap::new();
+        let mut taken = Self { clients, first: HashMap::new(), last_final: HashMap::new() };
         for message in messages.iter().filter(|message| message.is_fan_out) {
             for one in message.deliveries.iter().filter(|one| one.outcome == Fate::Confirmed) {
-                let Some(ending) = clients.all[one.at.client].ending else { continue };
-                let taken = taken.entry(key(one)).or_insert(Taken { first: one.until, last_final: None });
-                taken.first = taken.first.min(one.until);
+                let client = &clients.all[one.at.client];
+                let Some(ending) = client.ending.filter(|_| !client.has_disconnected) else { continue };
+                let first = taken.first.entry(key(one)).or_insert(one.until);
+                *first = one.until.min(*first);
                 if message.deliveries.last().is_some_and(|last| last.at.time <= ending.time) {
-                    taken.last_final = taken.last_final.max(one.until);
+                    let last_final = taken.last_final.entry(one.at.client).or_default();
+                    *last_final = one.until.max(*last_final);
                 }
             }
         }
-        Self { clients, taken }
+        taken
     }
 
     /// Returns true if the confirmation of a delivery came too late, or may have been lost with its connection.
     pub(super) fn may_be_void(&self, confirmed: &Delivery) -> bool {
         // The broker ignores a confirmation after `closeQueue`. One before the delivery has not closed this consumer.
         let last_close = self.clients.all[confirmed.at.client].last_close;
+        let last_final = self.last_final.get(&confirmed.at.client).copied().flatten();
         (confirmed.at.time..confirmed.until).contains(&last_close)
-            || self
-                .taken
-                .get(&key(confirmed))
-                .is_some_and(|taken| confirmed.until > taken.first.max(taken.last_final))
+            || self.first.get(&key(confirmed)).is_some_and(|first| confirmed.until > last_final.max(*first))
     }
 }
 
