@@ -121,6 +121,21 @@ pub(super) fn correct_cluster_ack(result: &mut Stored) {
     }
 }
 
+/// Returns true if an answer shows that the server still works, so that waiting for the next one can succeed.
+pub(super) fn shows_work(answer: &Stored) -> bool {
+    fn first<T: Batch>(result: &Stored) -> Option<T::Item<'_>> {
+        result.operation().stream::<T>().ok()?.next()?.ok()
+    }
+    let code = match answer.header.opcode {
+        Opcode::ENQUEUE_RESULT => first::<EnqueueResult<'_>>(answer).map(|item| item.error_code),
+        Opcode::ACK_RESULT => first::<AckResult<'_>>(answer),
+        Opcode::NACK_RESULT => first::<NackResult<'_>>(answer),
+        _ => answer.operation().error_code(),
+    };
+    // `MessageNotFound` is the ordinary answer of a cluster, and after the end of a lease.
+    matches!(code, None | Some(ErrorCode::Ok | ErrorCode::MessageNotFound))
+}
+
 fn single_error(expected: Expected, result: &Stored) -> Option<Stored> {
     let code = result.operation().error_code()?;
     if code.is_ok() || (code == ErrorCode::QueueAlreadyExists && expected == Expected::Queue) {

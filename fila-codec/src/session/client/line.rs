@@ -7,7 +7,7 @@ use core::time::Duration;
 pub(super) struct Line {
     /// The latest transmission that contained a request which has its answer.
     answered_transmission: u64,
-    /// The time of the last answer.
+    /// The time of the last answer that was no failure.
     moved_at: Option<Duration>,
     /// The requests that have timed out and can still get an answer. Only so many late answers count, so that a server cannot
     /// prolong a wait forever.
@@ -15,10 +15,10 @@ pub(super) struct Line {
 }
 
 impl Line {
-    /// Records the answer to an open request.
-    pub(super) fn answered(&mut self, transmission: u64, now: Duration) {
+    /// Records the answer to an open request. A failure has no time.
+    pub(super) fn answered(&mut self, transmission: u64, worked_at: Option<Duration>) {
         self.answered_transmission = self.answered_transmission.max(transmission);
-        self.moved_at = Some(now);
+        self.moved_at = worked_at.or(self.moved_at);
     }
 
     /// Records that a request has timed out.
@@ -27,10 +27,10 @@ impl Line {
     }
 
     /// Records an answer without an open request.
-    pub(super) const fn answered_late(&mut self, now: Duration) {
+    pub(super) fn answered_late(&mut self, worked_at: Option<Duration>) {
         if let Some(others) = self.overdue.checked_sub(1) {
             self.overdue = others;
-            self.moved_at = Some(now);
+            self.moved_at = worked_at.or(self.moved_at);
         }
     }
 
@@ -39,7 +39,7 @@ impl Line {
         transmission < self.answered_transmission
     }
 
-    /// Returns the rest of a timeout that starts again with each answer.
+    /// Returns the rest of a timeout that starts again with each answer that is no failure.
     pub(super) fn left_of(&self, timeout: Duration, now: Duration) -> Option<Duration> {
         self.moved_at?.saturating_add(timeout).checked_sub(now).filter(|left| !left.is_zero())
     }

@@ -1,7 +1,7 @@
 //! Acks that wait in line at a node, which answers one request at a time.
 
 use super::cluster::node;
-use super::laws::{NOTHING, consumer, not_settled};
+use super::laws::{NOTHING, consumer, error, not_settled};
 use super::{Client, SECOND, START, delivery};
 use crate::{deployed, operations};
 use fila_codec::ErrorCode;
@@ -90,6 +90,30 @@ fn an_ack_with_a_result_waits_too_but_an_enqueue_does_not() {
     assert_eq!(client.acked_at(20, ids[0]), NOTHING);
     assert_eq!(client.delivered_at(30), [format!("Unanswered({enqueue:?})")]);
     assert_eq!(client.acked_at(40, ack.0), [format!("{ack}: 0x18 AckResult")]);
+}
+
+#[test]
+fn a_node_that_only_fails_does_not_prolong_the_wait() {
+    let result = |code, id| deployed(deployed::AckResult { results: [code][..].into() }, id);
+    for (answer, code, waits) in [
+        (error as fn(_, _) -> _, ErrorCode::InternalError, false),
+        (result, ErrorCode::InternalError, false),
+        // The lease has ended, or a cluster has taken the ack.
+        (result, ErrorCode::MessageNotFound, true),
+        (result, ErrorCode::Ok, true),
+    ] {
+        for is_late in [false, true] {
+            let mut client = worker(2);
+            client.ack(1);
+            let first = client.transmit_at(0)[0];
+            let start = if is_late { 30 } else { 0 };
+            client.delivered_at(start);
+            client.ack(1);
+            client.transmit_at(start);
+            client.events_at(start + 20, &answer(code, first));
+            assert_eq!(client.delivered_at(start + 30), Vec::from_iter((!waits).then(|| not_settled(2))));
+        }
+    }
 }
 
 #[test]
