@@ -71,6 +71,14 @@ impl Header {
         }
     }
 
+    /// Returns the received digits of a float, if a sender would write another last digit.
+    pub(crate) fn digits(&self, rules: Rules) -> Option<String> {
+        match (&self.value, self.form(rules)) {
+            (HeaderValue::Float(_), Some(Form::Json(digits))) => Some(digits.clone()),
+            _ => None,
+        }
+    }
+
     pub(crate) fn earlier_values(&self) -> &[String] {
         match self.form.as_deref() {
             Some(Form::Repeats(earlier)) => earlier,

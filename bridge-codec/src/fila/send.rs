@@ -4,7 +4,7 @@ use alloc::string::{String, ToString};
 
 use super::{FAIRNESS_KEY, FilaEnqueue, PREFIX, WEIGHT};
 use crate::names::IDEMPOTENCY_KEY;
-use crate::own::{MESSAGE_ID, SUBJECT, as_text, outgoing, queue};
+use crate::own::{MESSAGE_ID, SUBJECT, as_text, header_text, outgoing, queue};
 use crate::{Code, Envelope, MapError, Mapped, Report, Rules, Why};
 
 /// The maximum length of a string, in bytes: its length field has 16 bits.
@@ -57,7 +57,7 @@ pub fn envelope_to_fila(envelope: &Envelope, options: &FilaSender) -> Result<Map
         made.headers.push((SUBJECT.to_string(), subject.to_string()));
     }
     for (name, header) in outgoing(envelope, PREFIX, &mut report) {
-        match as_text(&header.value) {
+        match header_text(header, envelope.rules) {
             Ok(text) => made.headers.push((name.to_string(), text)),
             Err(why) => report.leave_out(name, why),
         }

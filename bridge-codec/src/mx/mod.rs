@@ -23,9 +23,13 @@ pub(crate) const BODY_TYPE: &str = "mx.body-type";
 /// If a float is halfway between two shortest spellings, the broker writes the even one, and our sender can write the other.
 /// Both mean the same float.
 fn is_rounded(number: &str) -> bool {
-    let is_ours =
-        |float: f64| number.contains(['.', 'e', 'E']) && digits(&format!("{float}")) == digits(number);
+    let is_ours = |float| number.contains(['.', 'e', 'E']) && has_our_digits(float, number);
     float_changes(number) && !number.parse().is_ok_and(is_ours)
+}
+
+/// Returns true if our senders write the digits of this spelling of a float.
+fn has_our_digits(float: f64, number: &str) -> bool {
+    digits(&format!("{float}")) == digits(number)
 }
 
 /// Returns the significant digits of a number.
