@@ -37,7 +37,14 @@ export class Details {
     return this.#shown?.frame;
   }
 
+  /** Forgets the frame and the edits, because another capture is read. */
   clear(): void {
+    this.showNone();
+    this.effects.clear();
+  }
+
+  showNone(): void {
+    this.#leave();
     this.#shown = undefined;
     this.tree.clear();
     this.related.show([]);
@@ -46,15 +53,19 @@ export class Details {
     for (const id of ["edited", "revert", "follow"]) byId(id).hidden = true;
     byId("tree-title").textContent = "Fields";
     byId("hex-title").textContent = "Bytes";
-    this.effects.clear();
+    this.effects.show(undefined);
+  }
+
+  /** The editor can lose the focus without a decision, such as by Back and Forward. Its frame can then be left. */
+  #leave(): void {
+    if (this.frame !== undefined && this.tree.hasTypedText) this.effects.refuse(this.frame, "you left the frame without applying it.");
   }
 
   /** Shows a frame. With `key`, it selects that message. */
   show(frame: number, detail: Detail, key?: MessageKey): void {
     const { tree } = this;
     const isSameFrame = frame === this.frame;
-    // The editor can lose the focus without a decision, such as by Back and Forward. A key can then select another frame.
-    if (!isSameFrame && this.frame !== undefined && tree.hasTypedText) this.effects.refuse(this.frame, "you left the frame without applying it.");
+    if (!isSameFrame) this.#leave();
     this.#shown = { frame, detail };
     // This takes its room from the bytes, so it comes before they are scrolled.
     this.effects.show(frame);

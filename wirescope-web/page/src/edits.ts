@@ -133,7 +133,8 @@ export class Edits {
       download(blob, `${stem}.${extension}`);
       this.#savedChanges = changes;
       this.#showState();
-      say(this.areUnsaved ? "The file lacks the edits that were made while it was saved." : SAVED);
+      if (this.areUnsaved) say("The file lacks the edits that were made while it was saved.");
+      else say(this.#details.tree.hasTypedText ? "The file lacks the value that you have typed in Frames, but not applied." : SAVED);
     } catch (error) {
       say(`Cannot save: ${messageOf(error)}`);
     }

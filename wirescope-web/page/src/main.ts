@@ -122,7 +122,7 @@ function remember(view: View): () => void {
     const frame = kept && reader.frames.indexOf(kept, 0);
     if (frame !== undefined) return list.select(frame);
     list.selectNone();
-    details.clear();
+    details.showNone();
   };
 }
 

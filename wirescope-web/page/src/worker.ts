@@ -134,7 +134,8 @@ async function open(input: InputFile[], options: CaptureOptions, number: number)
 /** Throws an error with the reason if a text is no dump of frames. The open capture stays. */
 async function checkDump(text: Blob, options: CaptureOptions): Promise<void> {
   const bytes = await text.arrayBuffer();
-  const trial = new Capture({ ...options, format: "hexdump" });
+  // With a chosen protocol, any id would pass for a malformed frame.
+  const trial = new Capture({ ...options, protocol: "auto", format: "hexdump" });
   try {
     trial.feed(bytes);
     trial.finish();

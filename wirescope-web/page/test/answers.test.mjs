@@ -113,6 +113,17 @@ describe("Ctrl+V", () => {
     await shows("#frame-0 .type", "Enqueue");
   });
 
+  test("keeps the capture if the text is an id, also with a chosen protocol", async () => {
+    await openFrame("put.bin", put("a"));
+    await page.click("#options-button");
+    await read(page, () => page.selectOption("#protocol", "bmq"));
+    await page.click("#frame-0");
+    await paste(GUID);
+    await shows("#status", "The pasted text was not opened");
+    await read(page, () => paste(hex(put("b"))));
+    await shows("#file", "pasted");
+  });
+
   test("keeps the capture if the text is no dump, or goes into a field", async () => {
     await openFrame("event.bin", event("E"));
     for (const text of ["type = PUT", "40000000000000711162E23AD5B4A14A"]) {

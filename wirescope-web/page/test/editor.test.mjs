@@ -5,7 +5,7 @@ import { describe, test } from "node:test";
 import { browser, drawn, page, select, shows } from "./fresh.mjs";
 import { linesOf, read } from "./harness.mjs";
 import { data } from "./steps.mjs";
-import { edit, enqueue, event, holdWorker, MESSAGE, openFrame, put, row, save, startEdit } from "./user.mjs";
+import { choose, edit, enqueue, event, holdWorker, MESSAGE, openFrame, put, row, save, startEdit } from "./user.mjs";
 
 const LIST = Array.from({ length: 40 }, (_, at) => `v${at}`);
 
@@ -92,6 +92,39 @@ describe("typed text is not lost without a word", () => {
     }
     await shows("#edit-error", "Frame 7 did not take your edit");
     assert.ok(await page.isHidden("#save"));
+  });
+
+  test("when Back leads to frames without a selection", async () => {
+    const release = await holdWorker();
+    await page.setInputFiles("#picker", { name: "input", mimeType: "application/octet-stream", buffer: put("a") });
+    await page.click("#view-frames");
+    await page.click("#view-messages");
+    await read(page, release);
+    await choose(0);
+    await startEdit(`${MESSAGE}/payload`);
+    await page.fill("#tree input", "half");
+    await page.evaluate(() => history.go(-2));
+    await shows("#edit-error", "Frame 1 did not take your edit");
+  });
+
+  test("when Save is clicked in another view", async () => {
+    await openFrame("input", put("a"));
+    await edit(`${MESSAGE}/queueId`, "2");
+    await page.waitForSelector("#edited");
+    await startEdit(`${MESSAGE}/payload`);
+    await page.fill("#tree input", "half");
+    await page.evaluate(() => history.back());
+    await page.waitForSelector("#overview");
+    await page.click("#save");
+    await shows("#status", "The file lacks the value that you have typed");
+  });
+
+  test("when a key would open another editor", async () => {
+    await typeHalf(TALL[0]);
+    await page.press("#tree", "ArrowUp");
+    await page.keyboard.press("e");
+    await page.keyboard.press("End");
+    await finish(TALL[0]);
   });
 
   test("when the page is closed, or a file is dropped", async () => {
