@@ -9,6 +9,7 @@ mod link;
 use std::collections::BTreeSet;
 use std::ops::Range;
 use std::panic::{AssertUnwindSafe, catch_unwind};
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex};
 use std::time::{Duration, Instant};
 use std::{io, process, thread};
@@ -32,6 +33,9 @@ use link::{Link, SLOW_MESSAGE_BYTES, Switch};
 
 /// The time without progress for which the last drop waits.
 const PATIENCE: Duration = Duration::from_secs(2);
+
+/// True from the program's call of `close` on.
+static IS_CLOSING: AtomicBool = AtomicBool::new(false);
 
 #[derive(Clone, Copy, Debug, PartialEq)]
 enum Ending {
@@ -304,7 +308,11 @@ async fn work(mut consumer: Consumer, mut random: Rng, progress: Arc<Mutex<Progr
         if random.u32(..20) == 0 {
             thread::sleep(MILLI * random.u32(..15));
         }
-        let fact = if job.try_confirm().is_ok() { "confirmed" } else { "late" };
+        let fact = match job.try_confirm() {
+            Ok(()) => "confirmed",
+            Err(Error::Closed) if IS_CLOSING.load(Ordering::SeqCst) => "late",
+            Err(_) => "refused",
+        };
         println!("fact {fact} {name}");
         progress.lock().unwrap().received.insert(name);
     }
@@ -440,7 +448,10 @@ fn play(program: Program, broker: String, uri: &str) -> ! {
         drop_last((last, client, producer, consumer), &switch);
     } else {
         let result = match program.ending {
-            Ending::Close => without_tokio(client.close()),
+            Ending::Close => {
+                IS_CLOSING.store(true, Ordering::SeqCst);
+                without_tokio(client.close())
+            }
             _ => without_tokio(client.drain()),
         };
         tell("ended", result);

@@ -100,8 +100,7 @@ fn read_report(program: Program, facts: &Facts<'_>, stderr: &str) -> Report {
         return Report { sends: unread_failures(facts), confirmations, is_failure: true };
     }
     // `close` does not wait for jobs, and reports their confirmations if they come before its end.
-    let is_only_late =
-        program.ending == Ending::Close && sends == 0 && (1..=facts.count("late")).contains(&confirmations);
+    let is_only_late = sends == 0 && (1..=facts.count("late")).contains(&confirmations);
     Report { sends, confirmations, is_failure: facts.has("ended") && !is_only_late }
 }
 
