@@ -123,17 +123,17 @@ pub(super) fn correct_cluster_ack(result: &mut Stored) {
 
 /// Returns true if an answer shows that the server still works, so that waiting for the next one can succeed.
 pub(super) fn shows_work(answer: &Stored) -> bool {
-    fn first<T: Batch>(result: &Stored) -> Option<T::Item<'_>> {
-        result.operation().stream::<T>().ok()?.next()?.ok()
+    fn any<'r, T: Batch>(result: &'r Stored, test: impl Fn(T::Item<'r>) -> bool) -> bool {
+        result.operation().stream::<T>().is_ok_and(|items| items.map_while(Result::ok).any(test))
     }
-    let code = match answer.header.opcode {
-        Opcode::ENQUEUE_RESULT => first::<EnqueueResult<'_>>(answer).map(|item| item.error_code),
-        Opcode::ACK_RESULT => first::<AckResult<'_>>(answer),
-        Opcode::NACK_RESULT => first::<NackResult<'_>>(answer),
-        _ => answer.operation().error_code(),
-    };
     // `MessageNotFound` is the ordinary answer of a cluster, and after the end of a lease.
-    matches!(code, None | Some(ErrorCode::Ok | ErrorCode::MessageNotFound))
+    let is_work = |code| matches!(code, ErrorCode::Ok | ErrorCode::MessageNotFound);
+    match answer.header.opcode {
+        Opcode::ENQUEUE_RESULT => any::<EnqueueResult<'_>>(answer, |item| is_work(item.error_code)),
+        Opcode::ACK_RESULT => any::<AckResult<'_>>(answer, is_work),
+        Opcode::NACK_RESULT => any::<NackResult<'_>>(answer, is_work),
+        _ => answer.operation().error_code().is_none_or(is_work),
+    }
 }
 
 fn single_error(expected: Expected, result: &Stored) -> Option<Stored> {

@@ -117,6 +117,20 @@ fn a_node_that_only_fails_does_not_prolong_the_wait() {
 }
 
 #[test]
+fn a_batch_prolongs_the_wait_if_any_of_its_acks_succeeds() {
+    let (failed, ok) = (ErrorCode::InternalError, ErrorCode::Ok);
+    for (codes, given_up) in [([failed, ok], 0), ([ok, failed], 0), ([failed; 2], 1)] {
+        let mut client = worker_of_node(0, 3);
+        client.ack(2);
+        let first = client.transmit_at(0)[0];
+        client.ack(1);
+        client.transmit_at(0);
+        client.events_at(20, &deployed(deployed::AckResult { results: codes[..].into() }, first));
+        assert_eq!(client.delivered_at(30).len(), given_up, "{codes:?}");
+    }
+}
+
+#[test]
 fn each_late_answer_prolongs_the_wait_once() {
     let mut client = worker(2);
     client.ack(1);
