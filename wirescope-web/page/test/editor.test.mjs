@@ -119,12 +119,13 @@ describe("typed text is not lost without a word", () => {
     await shows("#status", "The file lacks the value that you have typed");
   });
 
-  test("when a key would open another editor", async () => {
-    await typeHalf(TALL[0]);
-    await page.press("#tree", "ArrowUp");
-    await page.keyboard.press("e");
-    await page.keyboard.press("End");
-    await finish(TALL[0]);
+  test("when a key would open another editor, or hide this one", async () => {
+    for (const [first, second] of [["ArrowUp", "e"], ["ArrowLeft", "ArrowLeft"]]) {
+      await typeHalf(TALL[0]);
+      await page.press("#tree", first);
+      await page.keyboard.press(second);
+      await finish(TALL[0]);
+    }
   });
 
   test("when the page is closed, or a file is dropped", async () => {
