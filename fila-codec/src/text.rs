@@ -210,9 +210,5 @@ impl<'a> Wire<'a> for Blob<'a> {
 /// ```
 #[must_use]
 pub fn truncate(text: &str) -> Str<'_> {
-    let mut end = text.len().min(max_length(2));
-    while !text.is_char_boundary(end) {
-        end = end.saturating_sub(1);
-    }
-    Str::new(certain(text.get(..end)))
+    Str::new(certain(text.get(..text.floor_char_boundary(max_length(2)))))
 }

@@ -43,7 +43,7 @@ impl AmqpOutcome<'_> {
 
 fn condition(condition: Option<&str>) -> Code {
     let Some(condition) = condition else { return Code::InvalidPayload };
-    match condition.strip_prefix("amqp:").unwrap_or(condition) {
+    match condition.trim_prefix("amqp:") {
         "not-found" | "resource-deleted" => Code::NotFound,
         "unauthorized-access" => Code::NotAuthorized,
         "not-allowed" | "link:stolen" => Code::Forbidden,

@@ -117,7 +117,7 @@ fn control(name: &str, request: Option<RequestId>) -> Option<Event<'_>> {
         ("authenticationRequest", _) => Event::ask(Id::Authentication, name),
         ("authenticationResponse", _) => Event::answer(Id::Authentication, "authenticationRequest"),
         (_, Some(RequestId::Number(id))) if is_answer(name) => {
-            Event::answer(Id::Control(id), name.strip_suffix("Response").unwrap_or(name))
+            Event::answer(Id::Control(id), name.trim_suffix("Response"))
         }
         (_, Some(RequestId::Number(id))) => Event::ask(Id::Control(id), name),
         _ => return None,

@@ -131,7 +131,7 @@ fn truncated_path(partial: &Json) -> String {
 pub(super) fn path_in(partial: &Json, path: &str) -> String {
     match path.strip_prefix(&truncated_path(partial)) {
         Some(rest) if rest.is_empty() || rest.starts_with('/') => format!("/partial/truncated{rest}"),
-        _ => format!("/partial{}", path.strip_prefix("/message").unwrap_or(path)),
+        _ => format!("/partial{}", path.trim_prefix("/message")),
     }
 }
 

@@ -18,7 +18,7 @@ const INDENTED_BYTES: usize = if cfg!(test) { 1 << 10 } else { 64 << 20 };
 
 /// Removes the byte order mark that .NET writes before JSON.
 pub(crate) fn without_mark(text: &str) -> &str {
-    text.strip_prefix('\u{feff}').unwrap_or(text)
+    text.trim_prefix('\u{feff}')
 }
 
 /// Returns the text of bytes that begin like an object or an array.

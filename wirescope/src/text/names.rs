@@ -6,11 +6,7 @@ pub(crate) const MAX_NAME: usize = 256;
 
 /// Returns `name`, truncated if it is too long.
 pub(crate) fn cut(name: &str) -> &str {
-    if name.len() <= MAX_NAME {
-        return name;
-    }
-    let end = (0..=MAX_NAME).rev().find(|end| name.is_char_boundary(*end));
-    &name[..end.unwrap_or(0)]
+    &name[..name.floor_char_boundary(MAX_NAME)]
 }
 
 #[cfg(test)]
