@@ -132,6 +132,7 @@ pub(super) fn shows_work(answer: &Stored) -> bool {
         Opcode::ENQUEUE_RESULT => any::<EnqueueResult<'_>>(answer, |item| is_work(item.error_code)),
         Opcode::ACK_RESULT => any::<AckResult<'_>>(answer, is_work),
         Opcode::NACK_RESULT => any::<NackResult<'_>>(answer, is_work),
+        Opcode::EXTEND_LEASE_RESULT => any::<ExtendLeaseResult<'_>>(answer, |item| is_work(item.error_code)),
         _ => answer.operation().error_code().is_none_or(is_work),
     }
 }

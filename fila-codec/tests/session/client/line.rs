@@ -3,7 +3,7 @@
 use super::cluster::node;
 use super::laws::{NOTHING, consumer, error, not_settled};
 use super::{Client, SECOND, START, delivery};
-use crate::{deployed, operations};
+use crate::{deployed, operations, specified};
 use fila_codec::ErrorCode;
 use fila_codec::message;
 use std::time::Duration;
@@ -127,6 +127,21 @@ fn a_batch_prolongs_the_wait_if_any_of_its_acks_succeeds() {
         client.transmit_at(0);
         client.events_at(20, &deployed(deployed::AckResult { results: codes[..].into() }, first));
         assert_eq!(client.delivered_at(30).len(), given_up, "{codes:?}");
+    }
+}
+
+#[test]
+fn an_extension_of_a_lease_prolongs_the_wait_only_if_it_succeeds() {
+    for (error_code, given_up) in [(ErrorCode::Ok, 0), (ErrorCode::InternalError, 1)] {
+        let (mut client, [extended, done]) = consumer();
+        client.output.set_idle_interval(Duration::ZERO);
+        let id = client.output.extend_lease(&extended, SECOND).unwrap();
+        client.output.ack(done);
+        client.transmit_at(0);
+        let results = [message::ExtendLeaseItemResult { error_code, lease_expires_at: 0 }];
+        client.events_at(20, &specified(message::ExtendLeaseResult { results: results[..].into() }, id.0));
+        let events = client.events_at(30, &specified(message::Delivery::default(), 1));
+        assert_eq!(events, vec![not_settled(2); given_up]);
     }
 }
 
