@@ -80,6 +80,30 @@ fn only_the_last_confirmations_of_a_connection_can_be_lost() {
 }
 
 #[test]
+fn an_application_that_leaves_still_counts_if_it_confirmed_a_message_from_before_the_capture_first() {
+    let leaving = [work(1, 1), put(2).to_vec(), work(1, 2)].concat();
+    let frames = [leaving, work(2, 2), put(3).to_vec(), work(2, 3)].concat();
+    let rows = rows(&["--where", "producer exists", "-"], &late_with_end(&frames, 1));
+    assert_eq!(fates(&rows), "1 confirmed/2, 1 unknown/1");
+}
+
+#[test]
+fn every_confirmation_counts_until_all_consumers_have_reached_the_messages_of_the_capture() {
+    let lost = work(1, 2);
+    let too_late = all_on(1, vec![push(2), close_queue(1, true), fan_out_confirm(2)]);
+    for void in [lost, too_late] {
+        let start = [work(3, 9), put(1).to_vec(), work(1, 1), put(2).to_vec(), void].concat();
+        let behind = [start, work(2, 2), put(3).to_vec(), work(2, 3)].concat();
+        let caught_up = [behind.clone(), work(3, 1), work(3, 2), work(3, 3)].concat();
+        let fate = |frames| {
+            let rows = rows(&["--where", "producer exists", "-"], &late_with_end(frames, 1));
+            rows[2]["fate"].clone()
+        };
+        assert_eq!([&behind, &caught_up].map(|frames| fate(frames)), ["unknown", "confirmed"]);
+    }
+}
+
+#[test]
 fn a_connection_that_says_goodbye_loses_no_confirmation() {
     // The other application had finished the first message before the capture, and then catches up.
     let lagging = with_other_application(&[vec![], vec![]]);
