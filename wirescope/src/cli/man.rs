@@ -17,7 +17,9 @@ pub(super) struct ManArgs {
 }
 
 pub(super) fn run(args: &ManArgs) -> Result<Outcome, Failure> {
-    let mut program = Cli::command();
+    // clap_mangen would list the options that `-h` hides without their descriptions.
+    let mut program =
+        Cli::command().mut_subcommands(|command| command.mut_args(|option| option.hide_short_help(false)));
     program.build();
     let Some(folder) = &args.dir else { return print(&whole(&program)?) };
     let unwritable = |error| cannot_write(folder, &error);

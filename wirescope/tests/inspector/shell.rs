@@ -89,6 +89,13 @@ fn the_manual_contains_every_command_and_option() {
 }
 
 #[test]
+fn the_manual_describes_the_options_that_the_short_help_hides() {
+    let description = "The bytes that the server sent";
+    assert!(wirescope(&["man"]).contains(description));
+    assert!(!wirescope(&["list", "-h"]).contains(description));
+}
+
+#[test]
 #[ignore = "needs groff: cargo xtask test --only programs"]
 fn writes_a_page_for_each_command_to_a_folder() {
     let folder = tempfile::tempdir().unwrap();
