@@ -14,7 +14,8 @@ const EXTENSIONS = /(\.(pcap|pcapng|cap|txt|hex|bin))?(\.(gz|zst))?$/i;
 /** The encoder's advice for a frame with a hidden credential, which is for the command line. */
 const SHOW_SECRETS = /decode with --show-secrets.*/;
 
-const SAVED = "Saved. The file has the credentials of these frames, also the hidden ones.";
+const CREDENTIALS = "The file has the credentials of these frames, also the hidden ones.";
+const SAVED = `Saved. ${CREDENTIALS}`;
 
 export class Edits {
   /** Called when the bytes of a frame have changed. */
@@ -133,8 +134,9 @@ export class Edits {
       download(blob, `${stem}.${extension}`);
       this.#savedChanges = changes;
       this.#showState();
-      if (this.areUnsaved) say("The file lacks the edits that were made while it was saved.");
-      else say(this.#details.tree.hasTypedText ? "The file lacks the value that you have typed in Frames, but not applied." : SAVED);
+      if (this.areUnsaved) say(`The file lacks the edits that were made while it was saved. ${CREDENTIALS}`);
+      else if (this.#details.tree.hasTypedText) say(`The file lacks the value that you have typed in Frames, but not applied. ${CREDENTIALS}`);
+      else say(SAVED);
     } catch (error) {
       say(`Cannot save: ${messageOf(error)}`);
     }

@@ -22,7 +22,7 @@ export class Paste {
       // The keys may have been meant for a field, so other text must not replace the capture.
       client.ask("checkDump", blob, options()).then(
         () => open(blob),
-        (error: unknown) => say(`The pasted text was not opened: ${messageOf(error)}. To open it anyway, press p.`),
+        (error: unknown) => say(`The pasted text was not opened: ${messageOf(error)}. To open it anyway, press p and paste it there.`),
       );
     });
   }

@@ -124,6 +124,17 @@ describe("Ctrl+V", () => {
     await shows("#file", "pasted");
   });
 
+  test("says how to open a text that it refuses", async () => {
+    await openFrame("put.bin", put("a"));
+    await paste(GUID);
+    await shows("#status", /press p and paste it there/);
+    await page.press("#list", "p");
+    await paste(GUID);
+    assert.equal(await page.inputValue("#paste-text"), GUID);
+    await read(page, () => page.click("#paste-go"));
+    await shows("#file", "pasted");
+  });
+
   test("keeps the capture if the text is no dump, or goes into a field", async () => {
     await openFrame("event.bin", event("E"));
     for (const text of ["type = PUT", "40000000000000711162E23AD5B4A14A"]) {

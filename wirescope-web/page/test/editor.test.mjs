@@ -116,7 +116,7 @@ describe("typed text is not lost without a word", () => {
     await page.evaluate(() => history.back());
     await page.waitForSelector("#overview");
     await page.click("#save");
-    await shows("#status", "The file lacks the value that you have typed");
+    await shows("#status", /^The file lacks the value that you have typed.* has the credentials/);
   });
 
   test("when a key would open another editor, or hide this one", async () => {
