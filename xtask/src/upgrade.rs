@@ -15,7 +15,7 @@ use crate::workspace::{FIRMWARE, Workspace};
 use crate::{guide, steps, toolchain, web};
 
 /// The commit of the last release.
-const RELEASE: &str = "fa3b5751d8d923d4d653ba8dd338be172fe5451d";
+const RELEASE: &str = "115113318c7d107e7ce7c4c4ba8b6ca7c7268b3f";
 
 /// Prepares each script. wirescope must end with `STATUS`, and its proxy would wait for a client.
 /// An example that runs until a signal gets one after `STOP` seconds. If it has no handler, `terminated` checks that it ran until then.
@@ -31,7 +31,7 @@ terminated() { local status=0; wait $! || status=$?; [ $status = 143 ]; }
 "#;
 
 /// The blocks of the release that show malformed input, for which wirescope ends with status 1.
-const MALFORMED: [&str; 2] = ["docs/captures.md:175", "docs/lines.md:105"];
+const MALFORMED: [&str; 2] = ["docs/captures.md:180", "docs/lines.md:119"];
 
 /// How to run each example that is a single file. The variables are addresses: three of mini-broker, and a free one.
 const EXAMPLES: [(&str, &str); 12] = [
