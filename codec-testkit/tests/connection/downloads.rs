@@ -235,6 +235,28 @@ fn a_partial_write_ignores_a_time_that_goes_backwards() {
     assert_a_write_prolongs_the_wait(24 * SECOND, Duration::ZERO);
 }
 
+/// Returns true if a write at 24 s, which ends a transmission, keeps a request from timing out at 30 s.
+fn the_last_write_prolongs_the_wait(first_write: Option<usize>) -> bool {
+    let mut world = World::<Fila>::ready();
+    assert!(world.produce(300_000));
+    world.client.session_mut().pause();
+    world.client.session_mut().resume();
+    if let Some(len) = first_write {
+        world.client.wait(world.now).unwrap().unwrap().report(Progress::Wrote(len), world.now);
+    }
+    stand_still(&mut world, 24 * SECOND);
+    let mut wait = world.client.wait(world.now).unwrap().unwrap();
+    wait.report(Progress::Wrote(wait.write.len()), world.now);
+    stand_still(&mut world, 29 * SECOND);
+    world.client.session().fill().pending == 1
+}
+
+#[test]
+fn the_write_that_completes_a_transmission_counts_unless_it_is_the_only_one() {
+    assert!(the_last_write_prolongs_the_wait(Some(1000)));
+    assert!(!the_last_write_prolongs_the_wait(None));
+}
+
 fn a_partial_write_after_a_stall_lets_no_timeout_overtake_its_answer<P: Protocol>() {
     let mut world = World::<P>::ready();
     assert!(world.produce(10));

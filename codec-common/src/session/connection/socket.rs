@@ -45,7 +45,7 @@ enum Writing {
 pub(super) struct News {
     pub(super) read_len: usize,
     pub(super) read_at: Duration,
-    pub(super) has_written: bool,
+    pub(super) has_written_part: bool,
 }
 
 #[derive(Default)]
@@ -73,11 +73,12 @@ impl Socket {
         }
     }
 
-    /// Records a write, after which `written` bytes of the transmission are done.
+    /// Records a write of `len` bytes of a transmission that has `total` bytes.
     #[inline]
-    pub(super) fn wrote(&mut self, written: usize, now: Duration) {
-        self.news.get_or_insert_default().has_written = true;
-        self.written = written;
+    pub(super) fn wrote(&mut self, len: usize, total: usize, now: Duration) {
+        // A transmission that fits at once shows nothing, because the send buffer of a dead connection takes it too.
+        self.news.get_or_insert_default().has_written_part |= self.written > 0 || len < total;
+        self.written = self.written.saturating_add(len).min(total);
         self.wrote_at = self.wrote_at.max(now);
     }
 

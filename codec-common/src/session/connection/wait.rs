@@ -117,7 +117,7 @@ impl<'c> Wait<'c> {
                 self.read = &mut [];
             }
             Progress::Wrote(len @ 1..) if socket.written < self.transmission.len() => {
-                socket.wrote(socket.written.saturating_add(len).min(self.transmission.len()), now);
+                socket.wrote(len, self.transmission.len(), now);
                 self.write = certain(self.transmission.get(socket.written..));
             }
             Progress::ShutDown if self.may_shut_down => {
