@@ -18,7 +18,7 @@ use bmq_codec::{NewProperty, PropertyValue};
 use codec_io::blocking::transfer;
 
 const ADDRESS: &str = "127.0.0.1:30114";
-const QUEUE: &str = "bmq://bmq.test.mem.priority/example";
+const QUEUE: &str = "bmq://bmq.test.persistent.priority/example";
 
 /// The limit for a payload after inflating it.
 const MAX_PAYLOAD_BYTES: usize = 64 << 20;

@@ -6,7 +6,7 @@ async fn main() -> Result<(), Box<dyn std::error::Error>> {
     let address = std::env::args().nth(1).unwrap_or(embedded.bmq_address().to_string());
 
     let client = bmq_tokio::connect(address).await?;
-    let (producer, mut consumer) = client.open("bmq://bmq.test.mem.priority/hello").await?;
+    let (producer, mut consumer) = client.open("bmq://bmq.test.persistent.priority/hello").await?;
     producer.send("hello").await?;
     let message = consumer.receive().await?;
     println!("{}", str::from_utf8(message.payload())?);

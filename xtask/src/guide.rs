@@ -65,6 +65,40 @@ fn main() -> Result<(), Box<dyn std::error::Error>> {
 }
 "#;
 
+/// Stores a message, opens its queue again as bmq-tokio's `open` does, and only then asks for the message.
+const LATE: &str = r#"
+use bmq_codec::schema::QueueFlags;
+use bmq_codec::session::client::{self, ClientEvent};
+use bmq_codec::session::{Connection, Subscription};
+
+fn main() -> Result<(), Box<dyn std::error::Error>> {
+    let socket = std::net::TcpStream::connect(std::env::args().nth(1).ok_or("expected an address")?)?;
+    let start = std::time::Instant::now();
+    let mut connection = Connection::new(client::connect(client::Settings::new(echo::unique_id()), start.elapsed()));
+    let (uri, session) = ("bmq://domain/queue", connection.session_mut());
+    let producer = session.open(uri, QueueFlags::WRITE, &[])?;
+    session.put(producer, &[], b"backlog")?;
+    while let Some(mut wait) = connection.wait(start.elapsed())? {
+        let _ = codec_io::blocking::transfer(&mut wait, &socket, start);
+        drop(wait);
+        while let Some((event, session)) = connection.next_event() {
+            match event? {
+                ClientEvent::Ack(_) => session.close(producer)?,
+                ClientEvent::Closed(_) => _ = session.open(uri, QueueFlags::READ | QueueFlags::WRITE, &[])?,
+                ClientEvent::Opened(queue, _) if queue != producer => {
+                    println!("subscribing");
+                    session.configure(queue, &[Subscription::default()])?;
+                }
+                ClientEvent::Delivered(_, message) => println!("{}", message.plain_payload()?.escape_ascii()),
+                ClientEvent::Configured(..) => session.disconnect(),
+                _ => {}
+            }
+        }
+    }
+    Ok(())
+}
+"#;
+
 /// A program of the guide, which is stopped when this is dropped.
 struct Program {
     /// The process.
@@ -112,7 +146,19 @@ impl Drop for Program {
 /// Checks that all code of the guide compiles without a warning, and that its programs print the shown output.
 pub(crate) fn check(ws: &Workspace) -> Result<()> {
     run(ws, &fs::read_to_string(ws.root.join(PAGE))?)?;
-    check_refusal(&ws.target.join("packages/debug"))
+    let programs = ws.target.join("packages/debug");
+    check_refusal(&programs)?;
+    check_window(&programs)
+}
+
+/// Checks that the built server delivers nothing to a window of 0, which the last release's server does.
+fn check_window(programs: &Path) -> Result<()> {
+    let address = free_address()?;
+    let mut server = Program::start(&programs.join("server"), &address)?;
+    server.expect_output(&format!("listening on {address}"))?;
+    let mut late = Program::start(&programs.join("late"), &address)?;
+    late.expect_output("subscribing\nbacklog")?;
+    late.expect_end()
 }
 
 /// Checks that the built clients fail if the server refuses their messages. `run` also gets the last release's guide, whose clients do not.
@@ -202,6 +248,7 @@ fn write_crate(ws: &Workspace, blocks: &[Block], folder: &Path) -> Result<()> {
     let smol = &smol.context("the guide has no loop for smol")?.text;
     write(&folder.join("src/bin/on_smol.rs"), &format!("{smol}{ON_SMOL}"))?;
     write(&folder.join("src/bin/filtered.rs"), FILTERED)?;
+    write(&folder.join("src/bin/late.rs"), LATE)?;
     // The same server, without room for a message.
     let server = fs::read_to_string(folder.join("src/bin/server.rs"))?;
     write(&folder.join("src/bin/full.rs"), &server.replace("AckStatus::SUCCESS", "AckStatus::LIMIT_BYTES"))?;

@@ -23,7 +23,7 @@ use tokio_rustls::rustls::crypto::aws_lc_rs::default_provider;
 use tokio_rustls::rustls::pki_types::{CertificateDer, ServerName, pem::PemObject};
 use tokio_rustls::rustls::{ClientConfig, RootCertStore};
 
-const URI: &str = "bmq://bmq.test.mem.priority/hello";
+const URI: &str = "bmq://bmq.test.persistent.priority/hello";
 
 #[tokio::main(flavor = "current_thread")]
 async fn main() -> Result<()> {

@@ -157,6 +157,27 @@ async fn the_server_disconnects_a_consumer_that_never_reads_and_continues() {
 
 #[tokio::test]
 #[ignore = "needs the built examples: cargo xtask test --only programs"]
+async fn the_server_delivers_nothing_to_a_window_of_0() {
+    let (_server, _log, address) = start_server();
+    let closed = [Subscription { max_unconfirmed_messages: 0, ..Subscription::default() }];
+    let flags = QueueFlags::READ | QueueFlags::WRITE;
+    let mut client = Client::open(&address, Settings::new([1; 6]), flags, &closed).await;
+    let run = async {
+        // A delivery would come long before the last of these round trips.
+        for total in 1..=50 {
+            client.produce(total).await;
+        }
+        assert_eq!(client.received, 0);
+        client.connection.session_mut().configure(client.queue, &[Subscription::default()]).unwrap();
+        while client.received == 0 {
+            client.produce(client.sent + 1).await;
+        }
+    };
+    timeout(PATIENCE, run).await.unwrap();
+}
+
+#[tokio::test]
+#[ignore = "needs the built examples: cargo xtask test --only programs"]
 async fn the_server_keeps_a_consumer_for_which_it_cannot_convert_a_message() {
     // Only for the Node.js SDK does the server inflate a message, and only up to 1 MiB.
     let node = "blazingmq-nodejs/1.0.0";
