@@ -8,7 +8,7 @@ from network import HOST
 
 SAMPLES = Path("docker/cluster/config")
 
-# Each domain is a copy of this sample, with its own consistency.
+# Each domain of the scenarios is a copy of this sample, with its own consistency. The random programs use the samples themselves.
 SAMPLE_DOMAIN = "bmq.test.persistent.priority"
 DOMAINS = {kind: f"bmq.test.{kind}" for kind in ("strong", "eventual", "subscriptions")}
 
@@ -23,6 +23,8 @@ def write(checkout: Path, folder: Path, number: int, ports: dict[int, int]) -> N
     files["clusters.json"] = clusters(read("clusters.json"), folder, ports)
     for kind, name in DOMAINS.items():
         files[f"domains/{name}.json"] = domain(read(f"domains/{SAMPLE_DOMAIN}.json"), kind)
+    for path in (checkout / SAMPLES / "domains").glob("*.json"):
+        files[f"domains/{path.name}"] = with_room(read(f"domains/{path.name}"))
     for name in ("domains", "logs", "storage/archive"):
         (folder / name).mkdir(parents=True)
     for name, contents in files.items():
@@ -57,12 +59,18 @@ def clusters(sample: Any, folder: Path, ports: dict[int, int]) -> Any:
     return sample
 
 
-def domain(sample: Any, kind: str) -> Any:
+def with_room(sample: Any) -> Any:
+    """No message may be refused or expire before it is counted, and no client may be refused."""
     parameters = sample["definition"]["parameters"]
-    # No message may be refused or expire before it is counted.
-    parameters.update(consistency={"eventual" if kind == "eventual" else "strong": {}}, messageTtl=3600)
+    parameters.update(messageTtl=3600, maxConsumers=0, maxProducers=0, maxQueues=0)
     for limits in ("domainLimits", "queueLimits"):
         parameters["storage"][limits].update(bytes=1 << 26, messages=1_000_000)
+    return sample
+
+
+def domain(sample: Any, kind: str) -> Any:
+    parameters = with_room(sample)["definition"]["parameters"]
+    parameters.update(consistency={"eventual" if kind == "eventual" else "strong": {}})
     if kind == "subscriptions":
         parameters["subscriptions"] = [{"appId": "", "expression": {"version": "E_VERSION_1", "text": "keep == 1"}}]
     return sample

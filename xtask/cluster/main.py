@@ -12,7 +12,8 @@ from pathlib import Path
 
 import configuration
 from clients import Client, count, fill
-from cluster import Cluster, Trouble, until
+from cluster import Cluster, Trouble, kill, until
+from network import HOST
 from scenarios import SCENARIOS, Scenario
 from verdict import KINDS, Records, faults, has_met_lone_leader, table
 
@@ -20,6 +21,7 @@ MESSAGES_A_SECOND = 10
 JOBS = 10
 CALM_SECONDS = 5
 RESULT_SECONDS = 120
+PROGRAMS = "programs"
 
 
 class Fault(Exception):
@@ -118,26 +120,53 @@ async def judge(name: str, args: argparse.Namespace, scratch: Path, room: asynci
     return [], [f"{name}: no result in two runs"]
 
 
-async def run(args: argparse.Namespace, scratch: Path) -> list[str]:
+async def run_programs(args: argparse.Namespace, folder: Path) -> list[str]:
+    """Runs the random programs in a healthy cluster, and returns the faults."""
+    cluster = Cluster(args.checkout, args.broker, folder)
+    try:
+        await cluster.start()
+        nodes = (f"{HOST}:{node.port}" for node in (cluster.leader, cluster.replica))
+        process = await asyncio.create_subprocess_exec(args.programs, *nodes, args.seeds)
+        try:
+            status = await process.wait()
+        finally:
+            await kill(process)
+        print(f"{PROGRAMS}: {'failed' if status else 'no fault'} (brokers that ended: {cluster.exits()})", flush=True)
+        return [f"{PROGRAMS}: a program has broken the law"] if status else []
+    except Trouble as trouble:
+        return [f"{PROGRAMS}: no result: {trouble}"]
+    finally:
+        await cluster.stop()
+
+
+async def run_all(args: argparse.Namespace, scratch: Path) -> list[str]:
     """Prints the table, and returns the faults."""
+    names = dict.fromkeys(args.only or [PROGRAMS, *SCENARIOS])
+    # The programs wait for messages only briefly, so no other cluster may slow them down.
+    found = await run_programs(args, scratch / PROGRAMS) if PROGRAMS in names else []
     room = asyncio.Semaphore(args.clusters)
-    judging = asyncio.gather(*(judge(name, args, scratch, room) for name in dict.fromkeys(args.only or SCENARIOS)))
+    if outcomes := await asyncio.gather(*(judge(name, args, scratch, room) for name in names if name != PROGRAMS)):
+        print(f"\n{table([result for results, _ in outcomes for result in results])}\n")
+    return found + [fault for _, more in outcomes for fault in more]
+
+
+async def run(args: argparse.Namespace, scratch: Path) -> list[str]:
+    judging = asyncio.create_task(run_all(args, scratch))
     # Each scenario ends its own processes when it is cancelled.
     for number in (signal.SIGINT, signal.SIGTERM, signal.SIGHUP):
         asyncio.get_running_loop().add_signal_handler(number, judging.cancel)
     try:
-        outcomes = await judging
+        return await judging
     except asyncio.CancelledError:
         return ["interrupted"]
-    print(f"\n{table([result for results, _ in outcomes for result in results])}\n")
-    return [fault for _, found in outcomes for fault in found]
 
 
 def main() -> None:
     parser = argparse.ArgumentParser(prog="cargo xtask cluster", usage=argparse.SUPPRESS)
-    for name in ("checkout", "broker", "client"):
+    for name in ("checkout", "broker", "client", "programs"):
         parser.add_argument(name, type=Path)
-    parser.add_argument("--only", action="append", choices=SCENARIOS)
+    parser.add_argument("--only", action="append", choices=[PROGRAMS, *SCENARIOS])
+    parser.add_argument("--seeds", required=True)
     parser.add_argument("--clusters", type=int, required=True)
     args = parser.parse_args()
     if not (args.checkout / configuration.SAMPLES).is_dir():
@@ -149,7 +178,7 @@ def main() -> None:
     if found := asyncio.run(run(args, scratch)):
         sys.exit("\n".join([*found, f"the logs remain in {scratch}"]))
     shutil.rmtree(scratch)
-    print("bmq-tokio lost no message that the official client kept, except after a double failure without the proof of a quorum")
+    print("no fault was found")
 
 
 if __name__ == "__main__":

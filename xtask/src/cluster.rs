@@ -2,13 +2,16 @@
 
 use std::fs;
 use std::num::NonZero;
-use std::path::{Path, PathBuf, absolute};
+use std::path::{PathBuf, absolute};
 
 use anyhow::Result;
 
 use crate::command::Cmd;
 use crate::peers;
 use crate::workspace::Workspace;
+
+/// The folders in `xtask/cluster` with a program that uses bmq-tokio.
+const CLIENTS: [&str; 2] = ["client", "programs"];
 
 /// Options of `cluster`.
 #[derive(clap::Args)]
@@ -17,9 +20,12 @@ pub(crate) struct Args {
     checkout: PathBuf,
     /// The broker that you have built from it, usually bmqbrkr.tsk
     broker: PathBuf,
-    /// Run only this scenario; repeat for several. xtask/cluster/README.md lists them
+    /// Run only this scenario, or `programs`; repeat for several. xtask/cluster/README.md lists them
     #[arg(long, value_name = "SCENARIO")]
     only: Vec<String>,
+    /// The seeds of the random programs
+    #[arg(long, value_name = "FIRST..END", default_value = "0..300")]
+    seeds: String,
     /// The number of clusters that run side by side
     #[arg(long, value_name = "COUNT", default_value = "5")]
     clusters: NonZero<usize>,
@@ -28,35 +34,44 @@ pub(crate) struct Args {
     commit: Option<String>,
 }
 
-/// Builds our client, installs the official one, and runs the scenarios.
+/// Builds our clients, installs the official one, and runs the random programs and the scenarios.
 pub(crate) fn run(ws: &Workspace, args: &Args) -> Result<()> {
     let python = peers::BLAZINGMQ.python(ws)?;
-    let client = match &args.commit {
-        Some(commit) => build_client_of(ws, commit)?,
+    let built = match &args.commit {
+        Some(commit) => build_clients_of(ws, commit)?,
         None => {
-            ws.cmd("cargo build -p cluster-client").run()?;
-            ws.target.join("debug/cluster-client")
+            ws.cmd("cargo build -p cluster-client -p cluster-programs").run()?;
+            ws.target.join("debug")
         }
     };
     // `-B` keeps compiled files out of the repository.
     Cmd::program(&python)
         .arg("-B")
         .arg(ws.root.join("xtask/cluster/main.py"))
-        .args([absolute(&args.checkout)?, absolute(&args.broker)?, client])
+        .args([absolute(&args.checkout)?, absolute(&args.broker)?])
+        .args(CLIENTS.map(|name| built.join(format!("cluster-{name}"))))
+        .arg(format!("--seeds={}", args.seeds))
         .arg(format!("--clusters={}", args.clusters))
         .args(args.only.iter().map(|name| format!("--only={name}")))
         .exec()
 }
 
-/// Builds today's client as an example of another commit's bmq-tokio, and returns its path.
-fn build_client_of(ws: &Workspace, commit: &str) -> Result<PathBuf> {
+/// Builds today's clients as examples of another commit's bmq-tokio, and returns their folder.
+fn build_clients_of(ws: &Workspace, commit: &str) -> Result<PathBuf> {
     let hash = ws.cmd("git rev-parse --verify").arg(format!("{commit}^{{commit}}")).output()?;
     let tree = ws.target.join("cluster").join(hash.trim());
     ws.extract(hash.trim(), &tree)?;
-    let example = Path::new("bmq-tokio/examples/cluster_client.rs");
-    fs::copy(ws.root.join("xtask/cluster/client/src/main.rs"), tree.join(example))?;
+    for name in CLIENTS {
+        let example = tree.join(format!("bmq-tokio/examples/cluster-{name}"));
+        fs::create_dir_all(&example)?;
+        for file in fs::read_dir(ws.root.join("xtask/cluster").join(name).join("src"))? {
+            let file = file?;
+            fs::copy(file.path(), example.join(file.file_name()))?;
+        }
+    }
     let target = tree.join("target");
-    let build = Cmd::new("cargo build -p bmq-tokio --example cluster_client --target-dir");
+    let build =
+        Cmd::new("cargo build -p bmq-tokio --example cluster-client --example cluster-programs --target-dir");
     build.arg(&target).dir(&tree).run()?;
-    Ok(target.join("debug/examples/cluster_client"))
+    Ok(target.join("debug/examples"))
 }
