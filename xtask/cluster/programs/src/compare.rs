@@ -55,9 +55,14 @@ pub fn compare(program: &Program, reference: &Trace, real: &Trace, is_at_replica
     if program.is_broadcast() || program.steps.get(index).is_none_or(|step| step.call != Call::Receive) {
         return Verdict::Differs;
     }
-    let has_happened = |is_cause: &dyn Fn(&Step) -> bool| {
-        zip(&program.steps[..index], &real.outcomes)
-            .any(|(step, it)| *it != Outcome::Skipped && is_cause(step))
+    let has_worked =
+        |(_, outcome): &(&Step, &Outcome)| !matches!(outcome, Outcome::Skipped | Outcome::Failed(_));
+    let earlier: Vec<&Step> =
+        zip(&program.steps[..index], &real.outcomes).filter(has_worked).map(|(step, _)| step).collect();
+    let has_narrow_window = |user: usize| {
+        let last_wish =
+            earlier.iter().rev().filter(|step| step.user == user).find_map(|step| step.call.wish());
+        is_at_replica[user] && last_wish == Some(Wish::OneAtATime)
     };
     let is_delivery = |outcome: &Outcome| matches!(outcome, Outcome::Message(_) | Outcome::Unreadable);
     let is_ordinary =
@@ -68,12 +73,12 @@ pub fn compare(program: &Program, reference: &Trace, real: &Trace, is_at_replica
         Verdict::Differs
     } else if is_delivery(expected)
         && is_delivery(found)
-        && has_happened(&|step| can_return_messages(step.call))
+        && earlier.iter().any(|step| can_return_messages(step.call))
     {
         Verdict::OrderOfRedeliveries
-    } else if has_happened(&|step| is_at_replica[step.user] && step.call.wish() == Some(Wish::OneAtATime)) {
+    } else if (0..USERS).any(has_narrow_window) {
         Verdict::SharedWindow
-    } else if is_delivery(expected) && has_happened(&|step| step.call.wish() == Some(Wish::Even)) {
+    } else if is_delivery(expected) && earlier.iter().any(|step| step.call.wish() == Some(Wish::Even)) {
         Verdict::StopWithExpressions
     } else {
         Verdict::Differs
@@ -120,6 +125,8 @@ mod tests {
         assert_eq!(verdict(&narrow, Message(1), Silence, true), Verdict::SharedWindow);
         assert_eq!(verdict(&narrow, Message(1), Silence, false), Verdict::Differs);
         assert_eq!(verdict(&narrow, Message(1), Failed("Closed".into()), true), Verdict::Differs);
+        let widened = [Call::OpenWith(Wish::OneAtATime), Call::Configure(Wish::All), Call::Receive];
+        assert_eq!(verdict(&widened, Message(1), Silence, true), Verdict::Differs);
 
         let even = [Call::ConsumerWith(Wish::Even), Call::Receive];
         assert_eq!(verdict(&even, Message(2), Silence, false), Verdict::StopWithExpressions);

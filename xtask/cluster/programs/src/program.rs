@@ -99,6 +99,7 @@ impl Call {
             | Self::ConsumerWith(wish)
             | Self::Configure(wish)
             | Self::CancelConfigure(wish) => Some(wish),
+            Self::Open | Self::Consumer => Some(Wish::All),
             _ => None,
         }
     }
