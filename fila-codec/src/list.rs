@@ -10,7 +10,7 @@ use core::marker::PhantomData;
 
 /// A list of `T` that follows its count of `N` bytes.
 ///
-/// To encode a list, create it from a slice. A decoded list borrows the encoded items. They were checked, so iteration cannot fail.
+/// To encode a list, create it from a slice, or from a reference to an array. A decoded list borrows the encoded items. They were checked, so iteration cannot fail.
 #[derive(Clone, Copy)]
 pub struct List<'a, T, const N: usize>(Items<'a, T>);
 
@@ -95,6 +95,13 @@ impl<T, const N: usize> Default for List<'_, T, N> {
 impl<'a, T, const N: usize> From<&'a [T]> for List<'a, T, N> {
     #[inline]
     fn from(items: &'a [T]) -> Self {
+        Self::new(items)
+    }
+}
+
+impl<'a, T, const N: usize, const LEN: usize> From<&'a [T; LEN]> for List<'a, T, N> {
+    #[inline]
+    fn from(items: &'a [T; LEN]) -> Self {
         Self::new(items)
     }
 }

@@ -164,6 +164,13 @@ impl<'a> From<&'a [u8]> for Blob<'a> {
     }
 }
 
+impl<'a, const LEN: usize> From<&'a [u8; LEN]> for Blob<'a> {
+    #[inline]
+    fn from(bytes: &'a [u8; LEN]) -> Self {
+        Self(bytes)
+    }
+}
+
 impl AsRef<[u8]> for Blob<'_> {
     fn as_ref(&self) -> &[u8] {
         self.0

@@ -22,6 +22,29 @@ macro_rules! encoders {
 
 encoders! { Command Response Event Message Envelope }
 
+#[cfg(feature = "serde")]
+mod requests {
+    use bytes::BytesMut;
+    use codec_common::frame::{EncodeWithId, PREFIX};
+
+    use crate::limits::max_text;
+    use crate::payload::Request;
+    use crate::{EncodeError, Limits, Mx, fields};
+
+    impl<I: AsRef<str>, R: Request> EncodeWithId<I, R> for Mx {
+        fn encode_with_id(id: I, request: R, limits: &Limits, out: &mut BytesMut) -> Result<(), EncodeError> {
+            let start = out.len();
+            // `Request::encode` knows only the limit of the protocol.
+            let text_len = request.encode(id.as_ref(), out)?.saturating_sub(PREFIX);
+            if text_len > max_text(limits) {
+                out.truncate(start);
+                return Err(EncodeError::too_long(text_len, max_text(limits), &fields::COMMAND));
+            }
+            Ok(())
+        }
+    }
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;

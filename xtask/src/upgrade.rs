@@ -53,6 +53,7 @@ const EXAMPLES: [(&str, &str); 12] = [
 const MANIFEST: &str = r#"
 package = { name = "programs", edition = "2024" }
 [dependencies]
+arbitrary = { workspace = true }
 bmq-codec = { workspace = true, features = ["arbitrary", "serde", "tokio-util"] }
 bmq-tokio = { workspace = true }
 bridge-codec = { workspace = true, features = ["amqp", "bmq", "fila", "mqtt", "sqs", "std"] }

@@ -23,7 +23,7 @@ const MAX_USUAL_BYTES: usize = 2 << 20;
 /// Frames as [`Bytes`], for `tokio_util::codec::{Framed, FramedRead, FramedWrite}`.
 ///
 /// Decoding splits each complete frame, including its prefix, from the input without a copy. Encoding accepts
-/// exactly one frame, as [`Bytes`] or `&[u8]`.
+/// one or more whole frames, as [`Bytes`] or `&[u8]`, and the messages that each codec's own `FrameCodec` names.
 ///
 /// After a fatal error, all calls return the same error. After any other error, the next call returns the
 /// next frame. But `Framed` ends its stream after each error, and if you poll it again, it waits for the socket
@@ -116,6 +116,13 @@ impl<H> FrameCodec<H> {
     }
 }
 
+impl<H: FrameHeader> Default for FrameCodec<H> {
+    /// Creates a codec with the limits of `FrameDecoder::default()`, for both directions.
+    fn default() -> Self {
+        Self::new(H::DEFAULT_LIMITS)
+    }
+}
+
 impl<H> Clone for FrameCodec<H> {
     fn clone(&self) -> Self {
         Self {
@@ -153,8 +160,8 @@ pub enum FrameCodecError {
     /// A message cannot be encoded.
     #[error(transparent)]
     Encode(#[from] EncodeError),
-    /// The bytes to write are not exactly one frame.
-    #[error("{length} bytes to write are not exactly one {protocol} frame")]
+    /// The bytes to write are empty, or end with a partial frame.
+    #[error("{length} bytes to write are not one or more whole {protocol} frames")]
     NotOneFrame {
         /// Short name of the protocol.
         protocol: &'static str,
@@ -211,14 +218,21 @@ impl<H: FrameHeader> Decoder for FrameCodec<H> {
 impl<H: FrameHeader> Encoder<&[u8]> for FrameCodec<H> {
     type Error = FrameCodecError;
 
-    /// Appends the frame. An error leaves `dst` unchanged.
+    /// Appends one or more whole frames. An error leaves `dst` unchanged, and its offset counts from the start of `item`.
     fn encode(&mut self, item: &[u8], dst: &mut BytesMut) -> Result<(), FrameCodecError> {
-        match split_frame::<H>(item, &self.send_limits)? {
-            Split::Frame { rest: [], .. } => {
+        let partial = || FrameCodecError::NotOneFrame { protocol: H::PROTOCOL, length: item.len() };
+        let mut unchecked = item;
+        loop {
+            let offset = lossless(item.len().saturating_sub(unchecked.len()));
+            let prefix = unchecked.first_chunk::<PREFIX>().ok_or_else(partial)?;
+            let len = frame_len::<H>(*prefix, &self.send_limits)
+                .map_err(|reason| FrameError::of_stream(H::PROTOCOL, reason, offset, unchecked))?;
+            let frame = unchecked.split_off(..len).ok_or_else(partial)?;
+            Frame::checked::<H>(frame, offset)?;
+            if unchecked.is_empty() {
                 dst.extend_from_slice(item);
-                Ok(())
+                return Ok(());
             }
-            _ => Err(FrameCodecError::NotOneFrame { protocol: H::PROTOCOL, length: item.len() }),
         }
     }
 }
@@ -226,9 +240,29 @@ impl<H: FrameHeader> Encoder<&[u8]> for FrameCodec<H> {
 impl<H: FrameHeader> Encoder<Bytes> for FrameCodec<H> {
     type Error = FrameCodecError;
 
-    /// Appends the frame. An error leaves `dst` unchanged.
+    /// Appends one or more whole frames. An error leaves `dst` unchanged.
     fn encode(&mut self, item: Bytes, dst: &mut BytesMut) -> Result<(), FrameCodecError> {
         self.encode(&*item, dst)
+    }
+}
+
+/// A frame format whose [`FrameCodec`] sends the pair of a request id `I` and a message `M`.
+///
+/// The crate of a protocol implements this trait, because Rust does not let it implement `Encoder` for a pair.
+pub trait EncodeWithId<I, M> {
+    /// Appends the frames of `message` to `out`.
+    ///
+    /// # Errors
+    /// The message or the id is invalid, or exceeds `limits`. `out` is then unchanged.
+    fn encode_with_id(id: I, message: M, limits: &Limits, out: &mut BytesMut) -> Result<(), EncodeError>;
+}
+
+impl<H: EncodeWithId<I, M>, I, M> Encoder<(I, M)> for FrameCodec<H> {
+    type Error = FrameCodecError;
+
+    /// Appends the frames of a message with its request id. An error leaves `dst` unchanged.
+    fn encode(&mut self, (id, message): (I, M), dst: &mut BytesMut) -> Result<(), FrameCodecError> {
+        Ok(H::encode_with_id(id, message, &self.send_limits, dst)?)
     }
 }
 
@@ -308,7 +342,22 @@ mod tests {
     }
 
     #[test]
-    fn writes_exactly_one_frame() {
+    fn writes_several_frames_or_none_of_them() {
+        let (mut codec, mut dst) = (codec(), BytesMut::new());
+        let good = [frame(&[1, 2]), frame(&[]), frame(&[0; 18])].concat();
+        codec.encode(&good[..], &mut dst).unwrap();
+        assert_eq!(dst, good);
+
+        for (bad, name) in [(frame(&[0; 19]), "frame_too_large"), (flagged(1, &[]), "reserved_flags")] {
+            let result = codec.encode(&[&good[..], &bad, &good].concat()[..], &mut dst);
+            let Err(FrameCodecError::Frame(error)) = result else { panic!("{result:?}") };
+            assert_eq!((error.name(), error.offset()), (name, lossless(good.len())));
+            assert_eq!(dst, good);
+        }
+    }
+
+    #[test]
+    fn writes_only_whole_frames() {
         let (mut codec, mut dst) = (codec(), BytesMut::new());
         let whole = frame(&[1, 2]);
         codec.encode(&whole[..], &mut dst).unwrap();
@@ -316,9 +365,9 @@ mod tests {
         let written = [whole.clone(), whole.clone()].concat();
         assert_eq!(dst, written);
 
-        for bad in [&whole[..7], &whole[..2], &[], &written] {
+        for bad in [&whole[..7], &whole[..2], &[], &written[..10], &written[..15]] {
             let error = codec.encode(bad, &mut dst).unwrap_err();
-            let text = alloc::format!("{} bytes to write are not exactly one test frame", bad.len());
+            let text = alloc::format!("{} bytes to write are not one or more whole test frames", bad.len());
             assert_eq!(error.to_string(), text);
         }
         assert_eq!(

@@ -19,6 +19,9 @@ pub unsafe extern "C" fn fila_read(data: *const u8, len: usize, server: bool) ->
     // SAFETY: the caller upholds the contract.
     let mut rest = unsafe { input::bytes(data, len) };
     let mut digest = Digest::default();
+    if let Some(frame) = digest.result(Frame::decode(rest)) {
+        digest.bytes(frame.body());
+    }
     loop {
         match split_frame(rest, &LIMITS) {
             Ok(Split::Frame { frame, rest: behind }) => {

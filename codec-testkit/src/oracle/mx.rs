@@ -81,10 +81,12 @@ pub fn mx_stream(data: &[u8]) {
 /// # Panics
 /// Panics if a check fails.
 pub fn mx_structured(data: &[u8]) {
-    let mut source = Unstructured::new(data);
-    let kind = source.choose(&MessageType::ALL).copied();
-    if let Ok(draft) = kind.and_then(|kind| generate::draft(kind, &mut source)) {
-        built(&draft.message());
+    for draw in [generate::Draft::with_random_payload, generate::draft] {
+        let mut source = Unstructured::new(data);
+        let kind = source.choose(&MessageType::ALL).copied();
+        if let Ok(draft) = kind.and_then(|kind| draw(kind, &mut source)) {
+            built(&draft.message());
+        }
     }
 }
 

@@ -9,12 +9,16 @@ mod bmq_properties;
 mod bridge_messagex;
 mod bridge_oracles;
 mod fila_oracles;
+mod first_guess;
 mod framed;
+mod generated;
 #[cfg(feature = "inspector")]
 mod gobridge_cases;
 mod limits;
 mod mx_oracles;
+mod recipe;
 mod short_sources;
+mod sinks;
 mod wirescope_oracles;
 
 #[test]

@@ -103,3 +103,24 @@ fn any_source_gives_a_messagex_message_of_each_type() {
         });
     }
 }
+
+#[test]
+fn any_source_gives_a_request_and_gets_shorter() {
+    use fila_codec::generate::AnyMessage;
+    let requests: [fn(&mut Unstructured<'_>); 3] = [
+        |source| assert_valid(&AnyEvent::request("bmq://domain/queue", source).unwrap()),
+        |source| {
+            let request = AnyMessage::request("queue", source).unwrap();
+            assert!(request.layout.fits(request.opcode, &request.body), "{request:?}");
+        },
+        |source| drop(mx_codec::generate::Draft::request("queue", source).unwrap().bytes().unwrap()),
+    ];
+    for request in requests {
+        with_short_sources(|source| {
+            let len = source.len();
+            request(source);
+            // Otherwise the recipe in `fuzz/README.md` would never end.
+            assert!(source.len() < len.max(1));
+        });
+    }
+}

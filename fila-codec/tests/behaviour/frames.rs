@@ -1,7 +1,7 @@
 //! Frames.
 
 use crate::{events, frame, raw, receive};
-use fila_codec::{FrameDecoder, LIMITS, MaxFrame};
+use fila_codec::{Frame, FrameDecoder, LIMITS, MaxFrame};
 
 #[test]
 fn refuses_a_length_below_6_as_soon_as_it_arrives() {
@@ -46,4 +46,19 @@ fn frames_know_their_offset_in_the_stream() {
     for offset in [0, 14] {
         assert_eq!(frames.next().unwrap().unwrap().offset(), offset);
     }
+}
+
+#[test]
+fn decodes_exactly_one_frame() {
+    let bytes = raw(0x17, 1, 9, b"body");
+    assert_eq!(Frame::decode(&bytes), Ok(crate::read(&bytes)));
+    let error = |bytes: &[u8]| {
+        let error = Frame::decode(bytes).unwrap_err();
+        (error.reason().name(), error.offset())
+    };
+    for len in 0..bytes.len() {
+        assert_eq!(error(&bytes[..len]), (if len < 10 { "truncated" } else { "bad_length" }, 0));
+    }
+    assert_eq!(error(&bytes.repeat(2)), ("bad_length", 0));
+    assert_eq!(error(&raw(0x17, 2, 9, b"body")), ("bad_value", 5));
 }

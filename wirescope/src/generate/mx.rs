@@ -2,8 +2,8 @@
 
 use super::GenerateError;
 use arbitrary::Unstructured;
-use mx_codec::generate::draft;
-use mx_codec::{Encode, LIMITS, MessageType};
+use mx_codec::MessageType;
+use mx_codec::generate::Draft;
 
 pub(super) fn types() -> Vec<String> {
     MessageType::ALL.map(|kind| kind.name().to_owned()).into()
@@ -12,8 +12,6 @@ pub(super) fn types() -> Vec<String> {
 /// Returns a frame with a message of this type.
 pub(super) fn frame(name: &str, source: &mut Unstructured<'_>) -> Result<Vec<u8>, GenerateError> {
     let kind = MessageType::ALL.into_iter().find(|kind| kind.name() == name).unwrap_or(MessageType::Event);
-    let draft = draft(kind, source).map_err(GenerateError::new)?;
-    let mut frame = Vec::new();
-    draft.message().encode(&mut frame, &LIMITS).map_err(GenerateError::new)?;
-    Ok(frame)
+    let draft = Draft::with_random_payload(kind, source).map_err(GenerateError::new)?;
+    draft.bytes().map_err(GenerateError::new)
 }

@@ -1,0 +1,109 @@
+//! Drawing the events of a client that has logged in.
+
+use super::{AnyEvent, AnyMessage, draw};
+use crate::schema::{
+    Array, CloseQueue, ConfigureStream, ConsumerInfo, ControlChoice, ControlMessage, Disconnect, Expression,
+    ExpressionVersion, OpenQueue, QueueFlags, QueueHandleParameters, Schema as _, StreamParameters,
+    Subscription, Text,
+};
+use crate::{ConfirmMessage, Dialect, EncodingType, EventType, MessageGuid, QueueUri};
+use alloc::format;
+use alloc::vec::Vec;
+use arbitrary::{Error, Result, Unstructured};
+
+/// Expressions for subscriptions. The generated messages do not have their properties.
+const EXPRESSIONS: [&str; 3] = ["", "price > 10", r#"city == "London" || !urgent"#];
+
+impl AnyEvent {
+    /// Returns an event of a client that has logged in, and has opened `uri` for reading and writing, with the queue id 0.
+    /// That is the id of a [client session](crate::session::client)'s first queue.
+    ///
+    /// Most events are PUTs, CONFIRMs and subscriptions for that queue, which stays open. Others open, use and close a second queue
+    /// of the same domain, and a few disconnect. Most GUIDs are from a small set, so a message often refers to an earlier one.
+    ///
+    /// # Errors
+    /// `IncorrectFormat` if `uri` is invalid.
+    pub fn request(uri: &str, u: &mut Unstructured<'_>) -> Result<Self> {
+        let uri = QueueUri::parse(uri).map_err(|_| Error::IncorrectFormat)?;
+        let second_uri = format!("{}-2", uri.canonical());
+        match u.int_in_range(0..=99u8)? {
+            0..50 => Ok(Self::Put(Dialect::Official, draw::some(u, put)?)),
+            50..70 => Ok(Self::Confirm(draw::some(u, confirm)?)),
+            70..80 => configure(u),
+            80..92 => control(OpenQueue { handle_parameters: parameters(&second_uri, u)? }.into(), u),
+            92..99 => {
+                let handle_parameters = parameters(&second_uri, u)?;
+                control(CloseQueue { handle_parameters, is_final: u.arbitrary()? }.into(), u)
+            }
+            _ => control(Disconnect {}.into(), u),
+        }
+    }
+}
+
+fn queue_id(u: &mut Unstructured<'_>) -> Result<u32> {
+    Ok(if u.ratio(7u8, 8)? { 0 } else { 1 })
+}
+
+fn guid(u: &mut Unstructured<'_>) -> Result<MessageGuid> {
+    let mut guid = [0x40; 16];
+    if u.ratio(3u8, 4)? {
+        guid[15] = u.int_in_range(0..=15)?;
+    } else {
+        // The first byte stays, because a GUID of zeros is no GUID.
+        u.fill_buffer(&mut guid[1..])?;
+    }
+    Ok(MessageGuid(guid))
+}
+
+fn put(u: &mut Unstructured<'_>) -> Result<AnyMessage> {
+    Ok(AnyMessage { queue_id: queue_id(u)?, guid: guid(u)?, ..draw::message(u, false)? })
+}
+
+fn confirm(u: &mut Unstructured<'_>) -> Result<ConfirmMessage> {
+    Ok(ConfirmMessage { queue_id: queue_id(u)?, guid: guid(u)?, sub_queue_id: 0 })
+}
+
+/// Returns the parameters of the second queue.
+fn parameters<'t>(uri: &'t str, u: &mut Unstructured<'_>) -> Result<QueueHandleParameters<'t>> {
+    let flags = *u.choose(&[QueueFlags::READ | QueueFlags::WRITE, QueueFlags::READ, QueueFlags::WRITE])?;
+    Ok(QueueHandleParameters {
+        uri: Text::new(uri),
+        q_id: 1,
+        flags,
+        read_count: flags.contains(QueueFlags::READ).into(),
+        write_count: flags.contains(QueueFlags::WRITE).into(),
+        ..QueueHandleParameters::default()
+    })
+}
+
+fn configure(u: &mut Unstructured<'_>) -> Result<AnyEvent> {
+    let consumers = [ConsumerInfo {
+        max_unconfirmed_messages: limit(u)?,
+        max_unconfirmed_bytes: limit(u)?,
+        consumer_priority: u.arbitrary()?,
+        consumer_priority_count: 1,
+    }];
+    let mut subscriptions = Vec::new();
+    for _ in 0..u.int_in_range(0..=2u8)? {
+        let text = Text::new(u.choose(&EXPRESSIONS)?);
+        subscriptions.push(Subscription {
+            s_id: u.arbitrary()?,
+            expression: Expression { version: ExpressionVersion::E_VERSION_1, text },
+            consumers: Array::new(&consumers),
+        });
+    }
+    let stream_parameters =
+        StreamParameters { subscriptions: Array::new(&subscriptions), ..StreamParameters::default() };
+    control(ConfigureStream { q_id: queue_id(u)?, stream_parameters }.into(), u)
+}
+
+/// Returns a limit of unconfirmed messages or bytes: a small one, or any.
+fn limit(u: &mut Unstructured<'_>) -> Result<i64> {
+    if u.ratio(1u8, 2)? { u.int_in_range(0..=3) } else { u.arbitrary() }
+}
+
+fn control(choice: ControlChoice<'_>, u: &mut Unstructured<'_>) -> Result<AnyEvent> {
+    let message = ControlMessage::new(u.int_in_range(0..=i32::MAX)?, choice);
+    let ber = message.to_ber().map_err(|_| Error::IncorrectFormat)?;
+    Ok(AnyEvent::Schema(EventType::CONTROL, EncodingType::BER, ber))
+}
