@@ -25,3 +25,4 @@ mod serialising;
 #[cfg(feature = "std")]
 mod storage;
 mod tolerance;
+mod wide_fields;

@@ -2,7 +2,9 @@
 
 mod buffers;
 mod edges;
+mod laws;
 mod limits;
+mod pair;
 mod sides;
 
 use std::time::Duration;

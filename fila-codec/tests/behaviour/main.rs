@@ -24,12 +24,16 @@ mod lengths;
 #[cfg(feature = "alloc")]
 mod readme;
 #[cfg(feature = "alloc")]
+mod recovery;
+#[cfg(feature = "alloc")]
 #[cfg(all(feature = "serde", feature = "arbitrary"))]
 mod shapes;
 #[cfg(feature = "alloc")]
 mod stored;
 mod types;
 mod values;
+#[cfg(feature = "alloc")]
+mod wide_fields;
 
 use fila_codec::{
     DecodeError, Frame, FrameEncoder, LIMITS, Message, Opcode, Operation, RequestId, SliceBuffer, Split,

@@ -33,6 +33,7 @@ mod recordings;
 #[cfg(feature = "serde")]
 mod scripted;
 mod strictness;
+mod wide_fields;
 #[cfg(feature = "serde")]
 mod with_serde_json;
 #[cfg(all(feature = "serde", feature = "std"))]
