@@ -11,7 +11,8 @@ async fn a_long_payload_and_a_long_property_arrive() {
     let connect = move || std::future::ready(broker.pipe(1 << 20));
     let client = crate::here(Options::new()).connect_with(connect).await.unwrap();
     let (producer, mut consumer) = client.open(A).await.unwrap();
-    let long = b"abcdefg".repeat(((64 << 20) - 8192) / 7);
+    // The test keeps about ten copies, so this is the shortest text that sets the highest bit.
+    let long = b"abcdefg".repeat((32usize << 20).div_ceil(7));
     for (value, payload) in [(&long[..], &b"short"[..]), (b"short", &long[..])] {
         let properties = [NewProperty::new("name", PropertyValue::Binary(value))];
         soon(producer.post(&properties, payload.to_vec()).await.unwrap()).await.unwrap();
