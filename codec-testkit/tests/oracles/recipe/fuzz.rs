@@ -34,14 +34,17 @@ fn fuzz<C: Session, S: Session>(
     mut client: (C::Input, C),
     mut server: (S::Input, S),
     data: &[u8],
+    means_ready: impl Fn(C::Event<'_>) -> bool,
     request: impl Fn(&mut Unstructured<'_>) -> Vec<u8>,
     mut handle: impl FnMut(S::Event<'_>, &mut S),
 ) {
+    let mut is_ready = false;
     let mut login = feed(&mut client, &[], &mut |_, _| ());
     while !login.is_empty() {
-        login = feed(&mut client, &feed(&mut server, &login, &mut handle), &mut |_, _| ());
+        let answer = feed(&mut server, &login, &mut handle);
+        login = feed(&mut client, &answer, &mut |event, _| is_ready |= means_ready(event));
     }
-    assert!(!client.1.has_ended(), "the handler must accept the login");
+    assert!(is_ready, "the handler must accept the login, and in BlazingMQ the queue");
     let mut source = Unstructured::new(data);
     while !source.is_empty() {
         feed(&mut server, &request(&mut source), &mut handle);
@@ -53,7 +56,14 @@ fn fuzz_bmq(data: &[u8], handle: impl FnMut(bmq::broker::BrokerEvent<'_>, &mut b
     let mut client = bmq::client::connect(bmq::client::Settings::new([1; 6]), NOW);
     client.1.open(uri, QueueFlags::READ | QueueFlags::WRITE, &[Subscription::default()]).unwrap();
     let server = bmq::broker::accept(bmq::broker::Settings::new([2; 6]), NOW);
-    fuzz(client, server, data, |source| AnyEvent::request(uri, source).unwrap().bytes().unwrap(), handle);
+    fuzz(
+        client,
+        server,
+        data,
+        |event| matches!(event, bmq::client::ClientEvent::Opened(_, Ok(()))),
+        |source| AnyEvent::request(uri, source).unwrap().bytes().unwrap(),
+        handle,
+    );
 }
 
 fn fuzz_fila(data: &[u8], handle: impl FnMut(fila::server::ServerEvent<'_>, &mut fila::server::Output)) {
@@ -63,6 +73,7 @@ fn fuzz_fila(data: &[u8], handle: impl FnMut(fila::server::ServerEvent<'_>, &mut
         client,
         server,
         data,
+        |event| matches!(event, fila::client::ClientEvent::Connected(_)),
         |source| AnyMessage::request("jobs", source).unwrap().bytes().unwrap(),
         handle,
     );
@@ -74,5 +85,12 @@ fn fuzz_mx(data: &[u8], handle: impl FnMut(mx::broker::BrokerEvent<'_>, &mut mx:
     let client = mx::client::connect(user, NOW);
     let server =
         mx::broker::accept(mx::broker::Settings { connection_id: "1".into(), login_timeout: None }, NOW);
-    fuzz(client, server, data, |source| Draft::request("jobs", source).unwrap().bytes().unwrap(), handle);
+    fuzz(
+        client,
+        server,
+        data,
+        |event| matches!(event, mx::client::ClientEvent::Connected),
+        |source| Draft::request("jobs", source).unwrap().bytes().unwrap(),
+        handle,
+    );
 }

@@ -140,3 +140,23 @@ fn a_refused_blazingmq_login_is_reported() {
         }
     });
 }
+
+/// Otherwise the fuzzer would run for hours, and reach nothing.
+#[test]
+fn an_unanswered_login_or_a_refused_queue_is_reported() {
+    use bmq::broker::BrokerEvent::*;
+    let runs: [fn(); 4] = [
+        || fuzz_bmq(&[], |_, _| ()),
+        || fuzz_fila(&[], |_, _| ()),
+        || fuzz_mx(&[], |_, _| ()),
+        || {
+            fuzz_bmq(&[], |event, session| match event {
+                Connect(request, _) => session.accept(request),
+                Open(request, _) => session.refuse(request, bmq_codec::schema::StatusCategory::E_REFUSED, ""),
+                _ => {}
+            });
+        },
+    ];
+    let messages = runs.map(|run| std::panic::catch_unwind(run).err()?.downcast_ref::<&str>().copied());
+    assert_eq!(messages, [Some("the handler must accept the login, and in BlazingMQ the queue"); 4]);
+}
