@@ -3,8 +3,8 @@
 mod receive;
 mod send;
 
-use alloc::{format, string::String};
-use mx_codec::json::float_changes;
+use alloc::format;
+use mx_codec::json::{float_changes, significant_digits};
 
 pub use receive::mx_to_envelope;
 pub use send::{MAX_PAYLOAD_TEXT, MxSender, envelope_to_mx};
@@ -29,11 +29,5 @@ fn is_rounded(number: &str) -> bool {
 
 /// Returns true if our senders write the digits of this spelling of a float.
 fn has_our_digits(float: f64, number: &str) -> bool {
-    digits(&format!("{float}")) == digits(number)
-}
-
-/// Returns the significant digits of a number.
-fn digits(number: &str) -> String {
-    let mantissa = number.split(['e', 'E']).next().unwrap_or_default();
-    mantissa.trim_matches(['-', '0', '.']).replace('.', "")
+    significant_digits(&format!("{float}")) == significant_digits(number)
 }

@@ -1,5 +1,6 @@
 //! Decoding: finds the members in one pass over the text, then checks those of the message's type.
 
+use codec_common::invariant::certain;
 use codec_common::{DecodeError, FieldRef, Limits, Reason, Rule};
 
 use super::{
@@ -205,8 +206,8 @@ impl<'a> Found<'a> {
 
     #[cold]
     fn refused(&self, reason: Reason, value: Raw<'a>, at: FieldRef) -> DecodeError {
-        let (value, text) = (value.as_str().as_ptr().addr(), self.text.as_ptr().addr());
-        DecodeError::new(reason, self.base.saturating_add(value.saturating_sub(text)), at)
+        let range = certain(self.text.substr_range(value.as_str()));
+        DecodeError::new(reason, self.base.saturating_add(range.start), at)
     }
 }
 

@@ -2,7 +2,7 @@
 
 use core::ops::Range;
 
-use codec_common::invariant::lossless;
+use codec_common::invariant::{certain, lossless};
 use codec_common::{
     FieldRef,
     frame::PREFIX,
@@ -75,9 +75,8 @@ impl<'a> Envelope<'a> {
 
     /// Returns the range of a part of the text in the frame.
     pub(super) fn range(&self, part: &str) -> Range<usize> {
-        let (part_start, text_start) = (part.as_ptr().addr(), self.text.as_ptr().addr());
-        let start = part_start.saturating_sub(text_start).saturating_add(PREFIX);
-        start..start.saturating_add(part.len())
+        let range = certain(self.text.substr_range(part));
+        range.start.saturating_add(PREFIX)..range.end.saturating_add(PREFIX)
     }
 }
 

@@ -29,7 +29,7 @@ mod typed;
 mod tests;
 
 #[cfg(feature = "alloc")]
-pub use number::float_changes;
+pub use number::{float_changes, significant_digits};
 pub use number::{has_changing_integer, numbers};
 pub use object::{Member, Members, Object};
 pub use raw::{Kind, Raw};

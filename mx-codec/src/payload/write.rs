@@ -1,5 +1,7 @@
 //! Writes payloads directly into their frame. serde_json would parse each `Raw` again, and need a copy.
 
+use core::fmt::NumBuffer;
+
 use codec_common::{Buffer, EncodeError, EncodeReason, FieldRef};
 
 use super::Password;
@@ -85,7 +87,7 @@ values! {
     Text<'_> => |text, sink| sink.text(text);
     Password<'_> => |password, sink| sink.text(&password.0);
     bool => |flag, sink| sink.json(if *flag { b"true" } else { b"false" });
-    u32 => |number, sink| sink.json(itoa::Buffer::new().format(*number).as_bytes());
+    u32 => |number, sink| sink.json(number.format_into(&mut NumBuffer::new()).as_bytes());
 }
 
 impl Value for Raw<'_> {

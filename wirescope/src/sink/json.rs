@@ -5,6 +5,7 @@ use crate::hex;
 use crate::text::plain::{PlainStrings, write_json, write_string};
 use serde::Serialize;
 use serde_json::{Serializer, Value};
+use std::fmt::NumBuffer;
 use std::io::{self, Write};
 
 /// The maximum length of text that is buffered.
@@ -116,7 +117,7 @@ impl<W: Write> Sink for JsonText<W> {
 
     fn number(&mut self, name: &str, number: u64) {
         self.name(name);
-        self.push(itoa::Buffer::new().format(number).as_bytes());
+        self.push(number.format_into(&mut NumBuffer::new()).as_bytes());
     }
 
     fn bytes(&mut self, name: &str, bytes: &[u8]) {

@@ -5,6 +5,7 @@ use super::Sink;
 use crate::model::Protocol;
 use crate::{Line, hex};
 use serde_json::Value;
+use std::fmt::NumBuffer;
 use std::ops::Range;
 
 /// The number of bytes of a long payload that people see.
@@ -208,7 +209,7 @@ impl Sink for Members {
     }
 
     fn number(&mut self, name: &str, number: u64) {
-        self.raw(name, itoa::Buffer::new().format(number));
+        self.raw(name, number.format_into(&mut NumBuffer::new()));
     }
 
     fn bytes(&mut self, name: &str, bytes: &[u8]) {
