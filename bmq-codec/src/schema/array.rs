@@ -1,7 +1,7 @@
 //! Arrays of schema messages.
 
 use super::SEQUENCE;
-use super::ber::{CONTAINER, END, Element, INDEFINITE, Reader, Scope};
+use super::ber::{Element, Reader, Scope, Sink};
 use super::part::Part;
 use super::shape::Shape;
 use codec_common::Field;
@@ -176,9 +176,9 @@ impl<'a, T: Part<'a>> Part<'a> for Array<'a, T> {
         self.0 = Items::Encoded { bytes, number, len };
     }
 
-    fn put(&self, tag: u8, out: &mut dyn FnMut(&[u8])) {
-        out(&[tag | CONTAINER, INDEFINITE]);
+    fn put(&self, tag: u8, out: &mut dyn Sink) {
+        out.open(tag);
         self.iter().for_each(|item| item.put(SEQUENCE, out));
-        out(&END);
+        out.close();
     }
 }

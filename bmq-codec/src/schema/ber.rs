@@ -425,6 +425,39 @@ impl<'a> Check<'a, '_, '_> {
     }
 }
 
+/// Receives the elements of a message, to write them in BER or JSON.
+pub trait Sink {
+    /// Starts an element that contains other elements.
+    fn open(&mut self, tag: u8);
+    /// Ends the innermost of those.
+    fn close(&mut self);
+    /// Receives an integer or a value of an enumeration.
+    fn integer(&mut self, tag: u8, number: i128);
+    /// Receives any other value, with its contents in BER.
+    fn value(&mut self, tag: u8, contents: &[u8]);
+}
+
+/// Passes elements to a function, as pieces of BER.
+pub(super) struct Writer<'o>(pub(super) &'o mut dyn FnMut(&[u8]));
+
+impl Sink for Writer<'_> {
+    fn open(&mut self, tag: u8) {
+        (self.0)(&[tag | CONTAINER, INDEFINITE]);
+    }
+
+    fn close(&mut self) {
+        (self.0)(&END);
+    }
+
+    fn integer(&mut self, tag: u8, number: i128) {
+        put_integer(tag, number, self.0);
+    }
+
+    fn value(&mut self, tag: u8, contents: &[u8]) {
+        put(tag, contents, self.0);
+    }
+}
+
 /// Writes an element that contains a value.
 pub(super) fn put(tag: u8, contents: &[u8], out: &mut dyn FnMut(&[u8])) {
     match u8::try_from(contents.len()) {

@@ -1,6 +1,6 @@
 //! The trait of all types of the schema, and its implementations for simple types.
 
-use super::ber::{self, Element, Reader};
+use super::ber::{Element, Reader, Sink};
 use super::shape::Shape;
 use super::text::Text;
 use codec_common::Secret;
@@ -21,7 +21,7 @@ pub trait Part<'a>: Copy + PartialEq + fmt::Debug {
 
     /// Writes an element with this tag.
     #[doc(hidden)]
-    fn put(&self, tag: u8, out: &mut dyn FnMut(&[u8]));
+    fn put(&self, tag: u8, out: &mut dyn Sink);
 }
 
 macro_rules! integers {
@@ -36,8 +36,8 @@ macro_rules! integers {
                 *self = number.last_chunk().map_or(0, |low| Self::from_be_bytes(*low));
             }
 
-            fn put(&self, tag: u8, out: &mut dyn FnMut(&[u8])) {
-                ber::put_integer(tag, (*self).into(), out);
+            fn put(&self, tag: u8, out: &mut dyn Sink) {
+                out.integer(tag, (*self).into());
             }
         }
     )*};
@@ -58,8 +58,8 @@ impl<'a> Part<'a> for bool {
         *self = reader.contents(element).iter().any(|octet| *octet != 0);
     }
 
-    fn put(&self, tag: u8, out: &mut dyn FnMut(&[u8])) {
-        ber::put(tag, &[u8::from(*self)], out);
+    fn put(&self, tag: u8, out: &mut dyn Sink) {
+        out.value(tag, &[u8::from(*self)]);
     }
 }
 
@@ -71,8 +71,8 @@ impl<'a> Part<'a> for Text<'a> {
         *self = Self::from_bytes(reader.contents(element));
     }
 
-    fn put(&self, tag: u8, out: &mut dyn FnMut(&[u8])) {
-        ber::put(tag, self.as_bytes(), out);
+    fn put(&self, tag: u8, out: &mut dyn Sink) {
+        out.value(tag, self.as_bytes());
     }
 }
 
@@ -84,8 +84,8 @@ impl<'a> Part<'a> for &'a [u8] {
         *self = reader.contents(element);
     }
 
-    fn put(&self, tag: u8, out: &mut dyn FnMut(&[u8])) {
-        ber::put(tag, self, out);
+    fn put(&self, tag: u8, out: &mut dyn Sink) {
+        out.value(tag, self);
     }
 }
 
@@ -97,7 +97,7 @@ impl<'a> Part<'a> for Secret<&'a [u8]> {
         self.0.read(reader, element);
     }
 
-    fn put(&self, tag: u8, out: &mut dyn FnMut(&[u8])) {
+    fn put(&self, tag: u8, out: &mut dyn Sink) {
         self.0.put(tag, out);
     }
 }
@@ -110,7 +110,7 @@ impl<'a, T: Part<'a>> Part<'a> for Option<T> {
         self.insert(T::MISSING).read(reader, element);
     }
 
-    fn put(&self, tag: u8, out: &mut dyn FnMut(&[u8])) {
+    fn put(&self, tag: u8, out: &mut dyn Sink) {
         if let Some(value) = self {
             value.put(tag, out);
         }

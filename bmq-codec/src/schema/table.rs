@@ -118,10 +118,10 @@ macro_rules! envelope {
                 });
             }
 
-            fn put(&self, tag: u8, out: &mut dyn FnMut(&[u8])) {
-                out(&[tag | CONTAINER, INDEFINITE]);
+            fn put(&self, tag: u8, out: &mut dyn Sink) {
+                out.open(tag);
                 $(self.$field.put(MEMBER | $id, out);)*
-                out(&END);
+                out.close();
             }
         }
 
@@ -175,12 +175,12 @@ macro_rules! selections {
             }
 
             /// Writes the element around the selection.
-            fn put_selection(&self, tag: u8, out: &mut dyn FnMut(&[u8])) {
-                out(&[tag | CONTAINER, INDEFINITE]);
+            fn put_selection(&self, tag: u8, out: &mut dyn Sink) {
+                out.open(tag);
                 match self {
                     $(Self::$variant(value) => value.put(MEMBER | $id, out),)*
                 }
-                out(&END);
+                out.close();
             }
         }
 
@@ -217,7 +217,7 @@ macro_rules! choice {
                 self.select(reader, element);
             }
 
-            fn put(&self, tag: u8, out: &mut dyn FnMut(&[u8])) {
+            fn put(&self, tag: u8, out: &mut dyn Sink) {
                 self.put_selection(tag, out);
             }
         }
@@ -255,10 +255,10 @@ macro_rules! holder {
                 });
             }
 
-            fn put(&self, tag: u8, out: &mut dyn FnMut(&[u8])) {
-                out(&[tag | CONTAINER, INDEFINITE]);
+            fn put(&self, tag: u8, out: &mut dyn Sink) {
+                out.open(tag);
                 self.put_selection(MEMBER, out);
-                out(&END);
+                out.close();
             }
         }
 
@@ -297,7 +297,7 @@ macro_rules! enumeration {
                 self.0.read(reader, element);
             }
 
-            fn put(&self, tag: u8, out: &mut dyn FnMut(&[u8])) {
+            fn put(&self, tag: u8, out: &mut dyn Sink) {
                 self.0.put(tag, out);
             }
         }
@@ -307,7 +307,7 @@ macro_rules! enumeration {
 /// Names that the declarations use.
 pub(super) use {
     super::Schema,
-    super::ber::{CONTAINER, END, Element, INDEFINITE, MEMBER, Reader},
+    super::ber::{Element, MEMBER, Reader, Sink},
     super::part::Part,
     super::shape::{Member, Shape},
     at, choice, default, enumeration, envelope, holder, members, message, schema, selections, sequence,

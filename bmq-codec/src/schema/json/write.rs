@@ -1,125 +1,69 @@
-//! Converts BER to JSON.
+//! Writes a message as JSON.
 
 use super::Style;
-use crate::schema::ber;
-use crate::schema::shape::{Member, Shape};
-use alloc::string::String;
+use crate::schema::ber::Sink;
+use crate::schema::shape::Shape;
+use alloc::{string::String, vec::Vec};
 use base64::{Engine, engine::general_purpose::STANDARD};
+use codec_common::invariant::certain;
 use codec_common::{EncodeError, EncodeReason, FieldRef};
-use core::fmt::{self, Write as _};
+use core::fmt::{self, NumBuffer, Write as _};
 
-/// Converts a message from valid BER to JSON. The order of the members does not change.
+/// Writes the elements of a message as JSON, in their order. Its shape has their names and types.
 pub(in crate::schema) struct Writer {
     pub(in crate::schema) out: String,
     style: Style,
     /// The first value that JSON cannot represent.
     pub(in crate::schema) error: Option<EncodeError>,
+    message: Place,
+    /// The containers around the next element.
+    open: Vec<Place>,
+}
+
+/// An element that has begun.
+#[derive(Clone, Copy)]
+struct Place {
+    shape: &'static Shape,
+    at: FieldRef,
+    /// The length of the output before its comma and its name.
+    start: usize,
 }
 
 impl Writer {
-    pub(in crate::schema) const fn new(style: Style) -> Self {
-        Self { out: String::new(), style, error: None }
+    /// Creates a writer for a message that has this length in BER.
+    pub(in crate::schema) fn new(shape: &'static Shape, at: FieldRef, ber_len: usize, style: Style) -> Self {
+        // This is enough for the names in most messages.
+        let out = String::with_capacity(ber_len.saturating_add(256));
+        Self { out, style, error: None, message: Place { shape, at, start: 0 }, open: Vec::with_capacity(8) }
     }
 
-    pub(in crate::schema) fn message(&mut self, shape: &'static Shape, ber: &[u8], at: FieldRef) {
-        let mut reader = ber::Reader::new(ber, 0, usize::MAX);
-        if let Ok(element) = reader.element(at) {
-            self.value(shape, &mut reader, &element, at);
-        }
-    }
-
-    fn value<'a>(
-        &mut self,
-        shape: &'static Shape,
-        reader: &mut ber::Reader<'a>,
-        element: &ber::Element<'a>,
-        at: FieldRef,
-    ) {
-        match shape {
-            Shape::Optional(shape) => self.value(shape, reader, element, at),
-            Shape::Array(item) => {
-                let start = self.out.len();
-                reader.elements(element, &mut |reader, element| {
-                    self.out.push(if self.out.len() == start { '[' } else { ',' });
-                    self.value(item, reader, element, at);
-                });
-                self.out.push_str(if self.out.len() == start { "[]" } else { "]" });
-            }
+    /// Writes the comma and the name before an element.
+    #[inline]
+    fn begin(&mut self, tag: u8) -> Place {
+        let start = self.out.len();
+        let Some(&outer) = self.open.last() else { return self.message };
+        let (shape, at, name) = match outer.shape {
             Shape::Sequence { members, .. } | Shape::Choice { selections: members, .. } => {
-                self.out.push('{');
-                self.members(members, reader, element);
-                self.out.push('}');
+                let member = members.iter().find(|member| member.id == tag & 0x1F);
+                debug_assert!(member.is_some(), "the shape and the elements come from one table");
+                let Some(member) = member else { return outer };
+                (member.shape, &member.field, Some(member.name()))
             }
-            Shape::Integer { signed: true, .. } => self.write(format_args!("{}", reader.integer(element))),
-            Shape::Integer { octets, .. } => {
-                let number = reader.integer(element).cast_unsigned();
-                let number = if *octets == 4 { number & u64::from(u32::MAX) } else { number };
-                self.write(format_args!("{number}"));
-            }
-            Shape::Enumeration { values, .. } => {
-                let number = reader.integer(element);
-                match values.iter().find(|(_, value)| i64::from(*value) == number) {
-                    Some((name, _)) => self.text(name),
-                    None => self.write(format_args!("{number}")),
-                }
-            }
-            Shape::Bool => {
-                let is_true = reader.contents(element).iter().any(|octet| *octet != 0);
-                self.write(format_args!("{is_true}"));
-            }
-            Shape::Text => {
-                let text = reader.contents(element);
-                match core::str::from_utf8(text) {
-                    Ok(text) => self.text(text),
-                    Err(_) => {
-                        if self.style == Style::Wire {
-                            self.error.get_or_insert(EncodeError::new(EncodeReason::Utf8, at));
-                        }
-                        self.out.push_str("{\"hex\":");
-                        self.hex(text);
-                        self.out.push('}');
-                    }
-                }
-            }
-            Shape::Secret if self.style == Style::Shown => {
-                self.write(format_args!("{{\"redacted\":{}}}", reader.contents(element).len()));
-            }
-            Shape::Binary | Shape::Secret => {
-                let octets = reader.contents(element);
-                if self.style == Style::Wire {
-                    self.text(&STANDARD.encode(octets));
-                } else {
-                    self.hex(octets);
-                }
-            }
-        }
-    }
-
-    fn members<'a>(
-        &mut self,
-        members: &'static [Member],
-        reader: &mut ber::Reader<'a>,
-        element: &ber::Element<'a>,
-    ) {
-        reader.elements(element, &mut |reader, element| {
-            let Some(member) = members.iter().find(|member| u32::from(member.id) == element.number) else {
-                return reader.skip(element);
-            };
-            if let Shape::Choice { selections, .. } = member.shape {
-                return self.members(selections, reader, element);
-            }
-            let start = self.out.len();
-            if !self.out.ends_with('{') {
+            Shape::Array(item) => (*item, outer.at, None),
+            _ => return outer,
+        };
+        // JSON has no member for a choice: its selection is in the object of the sequence.
+        if !matches!(shape, Shape::Choice { .. }) {
+            if !matches!(self.out.as_bytes(), [.., b'{' | b'[']) {
                 self.out.push(',');
             }
-            self.text(member.name());
-            self.out.push(':');
-            self.value(member.shape, reader, element, &member.field);
-            // Empty arrays are left out.
-            if self.out.ends_with(":[]") {
-                self.out.truncate(start);
+            if let Some(name) = name {
+                self.plain(name);
+                self.out.push(':');
             }
-        });
+        }
+        let shape = if let Shape::Optional(inner) = shape { *inner } else { shape };
+        Place { shape, at, start }
     }
 
     fn write(&mut self, text: fmt::Arguments<'_>) {
@@ -127,20 +71,34 @@ impl Writer {
         let _ = self.out.write_fmt(text);
     }
 
-    fn text(&mut self, text: &str) {
+    /// Writes a name of the schema, which needs no escapes.
+    #[inline]
+    fn plain(&mut self, name: &str) {
         self.out.push('"');
-        for char in text.chars() {
-            match char {
-                '"' | '\\' | '/' => self.out.extend(['\\', char]),
+        self.out.push_str(name);
+        self.out.push('"');
+    }
+
+    fn text(&mut self, mut text: &str) {
+        self.out.push('"');
+        while let Some(len) = text.bytes().position(|byte| matches!(byte, b'"' | b'\\' | b'/' | ..b' ')) {
+            let (plain, rest) = certain(text.split_at_checked(len));
+            self.out.push_str(plain);
+            let mut chars = rest.chars();
+            match certain(chars.next()) {
+                '"' => self.out.push_str("\\\""),
+                '\\' => self.out.push_str("\\\\"),
+                '/' => self.out.push_str("\\/"),
                 '\x08' => self.out.push_str("\\b"),
                 '\x0C' => self.out.push_str("\\f"),
                 '\n' => self.out.push_str("\\n"),
                 '\r' => self.out.push_str("\\r"),
                 '\t' => self.out.push_str("\\t"),
-                '\0'..='\x1F' => self.write(format_args!("\\u{:04x}", u32::from(char))),
-                _ => self.out.push(char),
+                char => self.write(format_args!("\\u{:04x}", u32::from(char))),
             }
+            text = chars.as_str();
         }
+        self.out.push_str(text);
         self.out.push('"');
     }
 
@@ -148,5 +106,65 @@ impl Writer {
         self.out.push('"');
         octets.iter().for_each(|octet| self.write(format_args!("{octet:02x}")));
         self.out.push('"');
+    }
+}
+
+impl Sink for Writer {
+    fn open(&mut self, tag: u8) {
+        let place = self.begin(tag);
+        match place.shape {
+            Shape::Choice { .. } => {}
+            Shape::Array(_) => self.out.push('['),
+            _ => self.out.push('{'),
+        }
+        self.open.push(place);
+    }
+
+    fn close(&mut self) {
+        let Some(place) = self.open.pop() else { return };
+        match place.shape {
+            Shape::Choice { .. } => {}
+            // Empty arrays are left out.
+            Shape::Array(_) if self.out.ends_with('[') => self.out.truncate(place.start),
+            Shape::Array(_) => self.out.push(']'),
+            _ => self.out.push('}'),
+        }
+    }
+
+    fn integer(&mut self, tag: u8, number: i128) {
+        if let Shape::Enumeration { values, .. } = self.begin(tag).shape
+            && let Some((name, _)) = values.iter().find(|(_, value)| i128::from(*value) == number)
+        {
+            return self.plain(name);
+        }
+        if number < 0 {
+            self.out.push('-');
+        }
+        // No type of the schema has more than 64 bits.
+        let magnitude = certain(u64::try_from(number.unsigned_abs()).ok());
+        self.out.push_str(magnitude.format_into(&mut NumBuffer::new()));
+    }
+
+    fn value(&mut self, tag: u8, contents: &[u8]) {
+        let place = self.begin(tag);
+        match place.shape {
+            Shape::Bool => self.out.push_str(if matches!(contents, [0]) { "false" } else { "true" }),
+            Shape::Text => match core::str::from_utf8(contents) {
+                Ok(text) => self.text(text),
+                Err(_) => {
+                    if self.style == Style::Wire {
+                        self.error.get_or_insert(EncodeError::new(EncodeReason::Utf8, place.at));
+                    }
+                    self.out.push_str("{\"hex\":");
+                    self.hex(contents);
+                    self.out.push('}');
+                }
+            },
+            Shape::Secret if self.style == Style::Shown => {
+                self.write(format_args!("{{\"redacted\":{}}}", contents.len()));
+            }
+            _ if self.style == Style::Wire => self.text(&STANDARD.encode(contents)),
+            _ => self.hex(contents),
+        }
     }
 }

@@ -104,7 +104,7 @@ macro_rules! flags {
                 self.0.read(reader, element);
             }
 
-            fn put(&self, tag: u8, out: &mut dyn FnMut(&[u8])) {
+            fn put(&self, tag: u8, out: &mut dyn Sink) {
                 self.0.put(tag, out);
             }
         }
