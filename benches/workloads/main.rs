@@ -5,6 +5,7 @@ mod bridge;
 mod counts;
 mod driver;
 mod fila;
+mod job;
 mod link;
 mod long;
 mod meter;
@@ -29,6 +30,7 @@ fn workloads(sizes: &'static [usize]) -> Table {
     add(&[bmq::codec::rows, fila::codec::rows, mx::codec::rows], Some(0));
     add(&[bmq::session::rows, fila::session::rows], Some(0));
     add(&[mx::session::rows], Some(2));
+    add(&[bmq::job::rows, fila::job::rows, mx::job::rows], None);
     add(&[bmq::session::growth, fila::session::growth, mx::session::growth, bridge::rows], None);
     table
 }

@@ -54,4 +54,5 @@ fn stored(payload: &[u8]) -> PutMessage<'static> {
 }
 
 pub mod codec;
+pub mod job;
 pub mod session;

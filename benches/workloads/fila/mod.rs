@@ -37,4 +37,5 @@ macro_rules! message {
 }
 
 pub mod codec;
+pub mod job;
 pub mod session;

@@ -51,4 +51,5 @@ fn text_of(message: Payload) -> &'static [u8] {
 }
 
 pub mod codec;
+pub mod job;
 pub mod session;

@@ -111,6 +111,12 @@ impl Side for Bare {
 }
 
 pub fn pair(pending: usize) -> Pair {
+    let (output, broker) = logged_in(pending);
+    [Box::new(Client { output }), broker]
+}
+
+/// Returns a client, and a broker that has not answered its last `pending` commands.
+pub fn logged_in(pending: usize) -> (Driver<client::Output>, Box<dyn Side>) {
     let (username, password) = ("ada".into(), "test".into());
     let settings = client::Settings { username, password, max_concurrent: 20_000, ..Default::default() };
     let output = Driver::new(client::connect(settings, NOW));
@@ -122,7 +128,7 @@ pub fn pair(pending: usize) -> Pair {
     let mut broker = Broker { output, backlog: Backlog(pending, [].into()) };
     client.send(pending, &payload(100));
     settle(&mut client, &mut broker, &mut Meter::default());
-    [Box::new(client), Box::new(broker)]
+    (client.output, Box::new(broker))
 }
 
 pub fn rows(table: &mut Table) {
