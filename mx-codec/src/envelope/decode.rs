@@ -72,7 +72,9 @@ fn error_object<'a>(scanner: &mut Scanner<'a>, members: &mut ErrorMembers<'a>) -
     let start = scanner.index();
     scanner.open(1)?;
     let mut first = true;
-    while let Some(Member { name, value }) = scanner.member(first, 2)? {
+    let mut member = Member::EMPTY;
+    while scanner.member(first, 2, &mut member)? {
+        let Member { name, value } = member;
         first = false;
         if let Some(own) = OwnInError::of(&name) {
             let index = scanner.index().saturating_sub(value.as_str().len());

@@ -20,10 +20,13 @@ mod raw;
 #[cfg(feature = "alloc")]
 mod raw_buf;
 mod scan;
+mod shortcut;
 pub(crate) mod steps;
 mod text;
 #[cfg(feature = "serde")]
 mod typed;
+#[cfg(feature = "serde")]
+mod watch;
 
 #[cfg(test)]
 mod tests;

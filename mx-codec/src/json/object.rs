@@ -54,6 +54,7 @@ impl<'a> Object<'a> {
     pub fn members(&self) -> Members<'a> {
         // The text was scanned before, so this cannot fail.
         let mut scanner = Scanner::new(self.raw.as_str(), usize::MAX, 0, &fields::VALUE);
+        scanner.shortcut = self.raw.shortcut;
         let opened = scanner.open(0);
         debug_assert!(opened.is_ok(), "the depth is unlimited");
         Members { scanner, first: true }
@@ -122,6 +123,11 @@ pub struct Member<'a> {
     pub value: Raw<'a>,
 }
 
+impl Member<'_> {
+    /// A place for the scanner to fill.
+    pub(crate) const EMPTY: Self = Self { name: Text::new(""), value: Raw::NULL };
+}
+
 /// The members of an [`Object`], in order.
 #[derive(Clone)]
 pub struct Members<'a> {
@@ -129,14 +135,22 @@ pub struct Members<'a> {
     first: bool,
 }
 
+impl<'a> Members<'a> {
+    /// Writes the next member to `member`, or returns false.
+    #[inline]
+    pub(super) fn next_into(&mut self, member: &mut Member<'a>) -> bool {
+        let first = core::mem::take(&mut self.first);
+        matches!(self.scanner.member(first, 1, member), Ok(true))
+    }
+}
+
 impl<'a> Iterator for Members<'a> {
     type Item = Member<'a>;
 
     #[inline]
     fn next(&mut self) -> Option<Member<'a>> {
-        let member = self.scanner.member(self.first, 1).ok()?;
-        self.first = false;
-        member
+        let mut member = Member::EMPTY;
+        self.next_into(&mut member).then_some(member)
     }
 }
 

@@ -5,8 +5,8 @@ use codec_common::IS_MICROCONTROLLER;
 use codec_common::invariant::{certain, lossless};
 
 /// The number of words to check one by one before checking whole blocks. Most strings of an envelope are
-/// shorter.
-const WORDS: usize = 4;
+/// shorter, and so is a UUID.
+const WORDS: usize = 5;
 
 /// The length of a block for long strings.
 const BLOCK: usize = 64;
@@ -120,10 +120,11 @@ const fn special(word: u64) -> u64 {
     const fn below(word: u64, bound: u8) -> u64 {
         word.wrapping_sub(repeat(bound))
     }
-    let quote = below(word ^ repeat(b'"'), 1);
+    // After flipping one bit, `"` follows the control characters directly.
+    let quote_or_control = below(word ^ repeat(b'"' ^ 0x20), 0x21);
     let backslash = below(word ^ repeat(b'\\'), 1);
     // Bytes that already had their high bit set are not special.
-    (quote | backslash | below(word, 0x20)) & !word & repeat(0x80)
+    (quote_or_control | backslash) & !word & repeat(0x80)
 }
 
 /// Returns true if a block contains a special byte.

@@ -5,6 +5,7 @@ use core::hash::{Hash, Hasher};
 
 use codec_common::{DecodeError, Limits};
 
+use super::shortcut::Shortcut;
 use super::{Object, Scanner, Text};
 use crate::{fields, limits::LIMITS};
 
@@ -46,12 +47,13 @@ pub struct Raw<'a> {
     kind: Kind,
     /// For a string: true if it contains escapes. For other values: false if the scanner has found no integer beyond 2^53 in it.
     /// Sending only copies the text, so another pass over it would take longer than all the rest.
-    needs_scan: bool,
+    pub(super) needs_scan: bool,
+    pub(super) shortcut: Shortcut,
 }
 
 impl<'a> Raw<'a> {
     /// The value `null`.
-    pub const NULL: Raw<'static> = Raw { text: "null", kind: Kind::Null, needs_scan: false };
+    pub const NULL: Raw<'static> = Raw::scanned("null", Kind::Null, false);
 
     /// Checks that `text` is one JSON value. White space around it is allowed.
     ///
@@ -83,7 +85,7 @@ impl<'a> Raw<'a> {
     /// Does the same as [`of`](Self::of), with what the scanner has found.
     #[inline]
     pub(super) const fn scanned(text: &'a str, kind: Kind, may_have_large_integer: bool) -> Self {
-        Self { text, kind, needs_scan: may_have_large_integer }
+        Self { text, kind, needs_scan: may_have_large_integer, shortcut: Shortcut::NONE }
     }
 
     /// Returns false if the value is known to contain no integer beyond 2^53.
@@ -96,19 +98,35 @@ impl<'a> Raw<'a> {
     /// Creates a string from scanned text, which includes the quotes.
     #[inline]
     pub(crate) const fn of_string(text: &'a str, escaped: bool) -> Self {
-        Self { text, kind: Kind::String, needs_scan: escaped }
+        Self { text, kind: Kind::String, needs_scan: escaped, shortcut: Shortcut::NONE }
+    }
+
+    /// Creates a value from valid text without white space around it. `needs_scan` is false only if the text is known to have no
+    /// escapes, for a string, or no integer beyond 2^53.
+    #[cfg(feature = "serde")]
+    #[inline]
+    pub(super) fn of_valid(text: &'a str, needs_scan: bool) -> Self {
+        let kind = match text.as_bytes() {
+            [b'"', ..] => return Self::of_string(text, needs_scan && text.contains('\\')),
+            [b'{', ..] => Kind::Object,
+            [b'[', ..] => Kind::Array,
+            [b't' | b'f', ..] => Kind::Bool,
+            [b'n', ..] => Kind::Null,
+            _ => Kind::Number,
+        };
+        Self::scanned(text, kind, needs_scan)
     }
 
     /// Returns the value without its text.
     #[cfg(feature = "alloc")]
     pub(crate) const fn shape(&self) -> Raw<'static> {
-        Raw { text: "", kind: self.kind, needs_scan: self.needs_scan }
+        self.with_text("")
     }
 
     /// Returns the value with this text.
     #[cfg(feature = "alloc")]
     pub(crate) const fn with_text<'t>(&self, text: &'t str) -> Raw<'t> {
-        Raw { text, kind: self.kind, needs_scan: self.needs_scan }
+        Raw { text, kind: self.kind, needs_scan: self.needs_scan, shortcut: self.shortcut }
     }
 
     /// Returns the text.

@@ -17,9 +17,9 @@ use super::{Object, Raw};
 /// ```
 #[derive(Clone, PartialEq, Eq, Hash)]
 pub struct RawBuf {
-    text: String,
+    pub(super) text: String,
     /// The value without its text.
-    shape: Raw<'static>,
+    pub(super) shape: Raw<'static>,
 }
 
 impl RawBuf {

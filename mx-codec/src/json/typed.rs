@@ -6,7 +6,8 @@ use serde::{Deserialize, Deserializer, Serialize, Serializer, de, ser};
 use serde_json::value::RawValue;
 
 use super::checked::{Checked, raw_text};
-use super::{Kind, Object, Raw, RawBuf, Text};
+use super::watch::{Findings, Watched};
+use super::{Object, Raw, RawBuf, Text};
 
 /// An error of serde_json: the value and the Rust type do not match.
 pub use serde_json::Error;
@@ -29,10 +30,14 @@ impl<'a> Raw<'a> {
     ///
     /// # Errors
     /// The type does not accept the value, or has more than 127 levels of nesting. Fields of the type `Raw` can have any depth.
+    #[inline]
     pub fn deserialize<T: Deserialize<'a>>(&self) -> Result<T, Error> {
-        // Only serde_json knows the line and column of an error.
-        T::deserialize(Checked { raw: *self, is_split: crate::payload::is_payload })
-            .or_else(|_| serde_json::from_str(self.as_str()))
+        let mut result = T::deserialize(Checked::<true> { raw: *self });
+        if result.is_err() {
+            // Only serde_json knows the line and column of an error.
+            result = serde_json::from_str(self.as_str());
+        }
+        result
     }
 }
 
@@ -49,9 +54,15 @@ impl RawBuf {
     /// NaN and infinities become `null`.
     ///
     /// # Errors
-    /// JSON cannot express the value: for example, a map whose keys are tuples.
+    /// JSON cannot express the value: for example, a map whose keys are tuples. Or a faulty `Serialize` gives invalid JSON.
     pub fn serialize<T: Serialize + ?Sized>(value: &T) -> Result<Self, Error> {
-        Self::new(serde_json::to_string(value)?).map_err(|error| ser::Error::custom(error.to_string()))
+        let findings = Findings::default();
+        let text = serde_json::to_string(&Watched(value, &findings))?;
+        if findings.needs_scan.get() {
+            return Self::new(text).map_err(|error| ser::Error::custom(error.to_string()));
+        }
+        let shape = Raw::of_valid(&text, text.starts_with('"') || findings.has_large_integer.get()).shape();
+        Ok(Self { text, shape })
     }
 }
 
@@ -59,16 +70,7 @@ impl RawBuf {
 impl<'de: 'a, 'a> Deserialize<'de> for Raw<'a> {
     #[inline]
     fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
-        let (text, may_have_large_integer) = raw_text(deserializer)?;
-        let kind = match text.as_bytes() {
-            [b'"', ..] => return Ok(Self::of_string(text, text.contains('\\'))),
-            [b'{', ..] => Kind::Object,
-            [b'[', ..] => Kind::Array,
-            [b't' | b'f', ..] => Kind::Bool,
-            [b'n', ..] => Kind::Null,
-            _ => Kind::Number,
-        };
-        Ok(Self::scanned(text, kind, may_have_large_integer))
+        raw_text(deserializer).map(|(text, needs_scan)| Self::of_valid(text, needs_scan))
     }
 }
 
