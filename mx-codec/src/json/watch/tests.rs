@@ -5,7 +5,7 @@ use alloc::{vec, vec::Vec};
 
 use proptest::prelude::*;
 use proptest::sample::select;
-use serde::ser::{self, Error as _, Serialize, SerializeMap, Serializer};
+use serde::ser::{self, Error as _, Serialize, SerializeMap, SerializeSeq, Serializer};
 
 use crate::json::{RawBuf, has_changing_integer, steps};
 
@@ -149,10 +149,10 @@ fn a_caught_panic_of_an_item_is_an_error() {
     }
     impl Serialize for Catches {
         fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
-            let mut map = serializer.serialize_map(None)?;
+            let mut items = serializer.serialize_seq(None)?;
             let _ =
-                std::panic::catch_unwind(std::panic::AssertUnwindSafe(|| map.serialize_entry("k", &Panics)));
-            map.end()
+                std::panic::catch_unwind(std::panic::AssertUnwindSafe(|| items.serialize_element(&Panics)));
+            items.end()
         }
     }
     assert_eq!(RawBuf::serialize(&Catches).unwrap_err().to_string(), scanned(&Catches).unwrap_err());
