@@ -81,6 +81,54 @@ fn a_message_returns_to_its_queue_until_it_is_delivered_too_often() {
     assert_eq!((&answer["deadLettered"], &answer["destinationQueue"]), (&json!(true), &json!("dead")));
     let [delivery, _] = &second.call("CONSUME", json!({"queueName": "dead"}))[..] else { panic!() };
     assert_eq!((&delivery["deliveryCount"], &delivery["body"]), (&json!(1), &json!("hello")));
+    assert_eq!(delivery["headers"]["x-death"][0]["count"], 3);
+}
+
+/// Lets a message die in the queues `a` and `b`, and returns its headers in `a`, `b` and `c`, without the times.
+fn headers_of_a_dying_message(headers: Value) -> [Value; 3] {
+    let broker = Broker::start();
+    let mut client = Client::logged_in(&broker);
+    client.call("QUEUE_DECLARE", json!({"name": "c"}));
+    for (name, next) in [("b", "c"), ("a", "b")] {
+        client.call("QUEUE_DECLARE", json!({"name": name, "maxDeliveryCount": 1, "deadLetterQueue": next}));
+    }
+    client.call("EXCHANGE_DECLARE", json!({"name": "e", "type": "fanout"}));
+    client.call("BIND", json!({"exchangeName": "e", "queueName": "a"}));
+    client.call("PUBLISH", json!({"exchangeName": "e", "message": "hello", "headers": headers}));
+    ["a", "b", "c"].map(|queue| {
+        let mut delivery = client.call("CONSUME", json!({"queueName": queue})).remove(0);
+        client.call("NACK", json!({"deliveryTag": delivery["deliveryTag"]}));
+        let created_at = delivery["createdAt"].as_str().unwrap().to_owned();
+        let deaths = delivery["headers"].get_mut("x-death").and_then(Value::as_array_mut);
+        for death in deaths.into_iter().flatten().filter_map(Value::as_object_mut) {
+            let time = death.remove("time").unwrap();
+            let time = time.as_str().unwrap();
+            assert!(time.len() == created_at.len() && time.ends_with('Z'), "{time}");
+        }
+        delivery["headers"].take()
+    })
+}
+
+#[test]
+fn a_dead_letter_has_headers_about_its_deaths() {
+    let death = |queue| json!({"queue": queue, "reason": "max-delivery-count", "count": 1});
+    let dead = |history: Value, first, last| {
+        json!({
+            "k": [7], "x-death": history, "x-first-death-queue": first,
+            "x-last-death-queue": last, "x-last-death-reason": "max-delivery-count",
+        })
+    };
+    let once = dead(json!([death("a")]), "a", "a");
+    let twice = dead(json!([death("a"), death("b")]), "a", "b");
+    assert_eq!(headers_of_a_dying_message(json!({"k": [7]})), [json!({"k": [7]}), once.clone(), twice]);
+
+    // A dead letter that is published again keeps its history.
+    let again = headers_of_a_dying_message(dead(json!(["earlier"]), "first", "last"));
+    assert_eq!(again[1], dead(json!(["earlier", death("a")]), "first", "a"));
+    for no_history in [json!([]), json!("text")] {
+        let headers = json!({"k": [7], "x-death": no_history, "x-first-death-queue": null});
+        assert_eq!(headers_of_a_dying_message(headers)[1], once);
+    }
 }
 
 #[test]
