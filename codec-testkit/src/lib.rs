@@ -26,6 +26,8 @@ mod session;
 pub mod simulation;
 #[cfg(feature = "awkward")]
 pub mod specified;
+#[cfg(feature = "awkward")]
+pub mod unconvertible;
 
 #[cfg(all(doctest, feature = "oracles"))]
 #[doc = include_str!("../../fuzz/README.md")]

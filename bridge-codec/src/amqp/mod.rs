@@ -17,6 +17,10 @@ mod properties;
 mod receive;
 #[cfg(feature = "amqp")]
 pub mod sections;
+// The sender of AMQP 0.9.1 reads the sections that RabbitMQ would unpack, and its result must not depend on a feature.
+#[cfg(all(feature = "alloc", not(feature = "amqp")))]
+#[allow(dead_code, unreachable_pub, unused_imports, reason = "only the feature makes the adapter public")]
+pub(crate) mod sections;
 #[cfg(feature = "alloc")]
 mod send;
 #[cfg(feature = "alloc")]

@@ -2,7 +2,7 @@
 
 use super::AmqpId;
 use crate::envelope::Form;
-use crate::{Envelope, Timestamp};
+use crate::{Envelope, Rules, Timestamp};
 
 /// Only senders can tell whether an envelope has these, so they do not count for equality.
 #[derive(Clone, Debug, Default)]
@@ -36,21 +36,25 @@ impl PartialEq for Original {
 }
 
 impl Envelope {
-    /// Returns the id in a header, if it arrived with another type than string.
+    /// Returns the id in a header, if it arrived with another type than string. gobridge's rules keep only its text.
     pub(crate) fn typed_id(&self, name: &str) -> Option<&AmqpId> {
-        match self.headers.entries.get(name)?.form.as_deref()? {
+        match self.headers.entries.get(name)?.form(self.rules)? {
             Form::AmqpId(id) => Some(id),
             _ => None,
         }
     }
 
-    /// Returns the `ttl` that arrived, if the expiry is unchanged.
-    pub(super) fn received_ttl(&self) -> Option<u32> {
+    /// Returns the `ttl` with which a message arrived from AMQP 1.0, in milliseconds, unless its expiry was changed.
+    #[must_use]
+    pub fn received_ttl(&self) -> Option<u32> {
         self.original.ttl.filter(|ttl| self.expires_at == ttl.expiry).map(|ttl| ttl.millis)
     }
 
-    /// Returns the time at which that `ttl` ends.
+    /// Returns the time at which that `ttl` ends. For gobridge's rules, only the expiry counts.
     pub(crate) fn ttl_end(&self) -> Option<Timestamp> {
+        if self.rules == Rules::Gobridge {
+            return None;
+        }
         end_of(self.received_ttl()?, self.original.ttl?.received_at)
     }
 

@@ -4,14 +4,14 @@ use alloc::{string::String, vec::Vec};
 
 use super::Amqp091Message;
 use crate::names::LIFTED;
-use crate::room::{fit, total};
+use crate::room::{fit, fit_by, rank_in_table, total};
 use crate::{AmqpValue, Envelope, Report, Rules};
 
 /// The maximum length of a name or text property, in bytes.
 pub const MAX_SHORT: usize = 255;
 
 /// The longest `expiration` that RabbitMQ accepts: ten years, in milliseconds.
-pub(super) const MAX_EXPIRATION: u64 = 315_360_000_000;
+pub(crate) const MAX_EXPIRATION: u64 = 315_360_000_000;
 
 /// The headers that RabbitMQ reads as further routing keys. It refuses any type but a list.
 pub(crate) const ROUTING_HEADERS: [&str; 2] = ["CC", "BCC"];
@@ -59,22 +59,24 @@ pub(crate) fn room_after_keys(entries: &[(String, AmqpValue)], room: usize) -> O
 
 /// Returns the entries that fit into a table of `room` bytes, and reports the others.
 ///
-/// The default rules keep the keys first, and leave room for RabbitMQ's own headers.
+/// The default rules keep the keys first, and leave room for RabbitMQ's own headers and the `unpacked_len` of each entry.
 pub(crate) fn fit_table(
     envelope: &Envelope,
     entries: Vec<(String, AmqpValue)>,
     room: usize,
+    unpacked_len: fn(&str, &AmqpValue) -> usize,
     report: &mut Report,
 ) -> Vec<(String, AmqpValue)> {
     if envelope.rules == Rules::Gobridge {
         return fit(envelope, entries, room, entry_len, report);
     }
-    let Some(left) = room_after_keys(&entries, room) else {
-        return fit(envelope, entries, room.saturating_sub(RESERVED_BYTES), entry_len, report);
+    let left = room_after_keys(&entries, room);
+    let len = |name: &str, value: &AmqpValue| {
+        let has_its_room = left.is_some() && LIFTED.contains(&name);
+        if has_its_room { 0 } else { total([entry_len(name, value), unpacked_len(name, value)]) }
     };
-    // The keys already have their room.
-    let len = |name: &str, value: &AmqpValue| if LIFTED.contains(&name) { 0 } else { entry_len(name, value) };
-    fit(envelope, entries, left.saturating_sub(RESERVED_BYTES), len, report)
+    let room = left.unwrap_or(room).saturating_sub(RESERVED_BYTES);
+    fit_by(|name| rank_in_table(envelope, name), entries, room, len, report)
 }
 
 /// Returns true if RabbitMQ accepts a value in a table, and has its type.
@@ -95,7 +97,7 @@ pub(super) fn is_field(value: &AmqpValue) -> bool {
 }
 
 /// Returns the encoded length of an entry of a table.
-fn entry_len(name: &str, value: &AmqpValue) -> usize {
+pub(crate) fn entry_len(name: &str, value: &AmqpValue) -> usize {
     total([1, name.len(), value_len(value)])
 }
 

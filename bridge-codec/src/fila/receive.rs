@@ -6,7 +6,7 @@ use super::{FAIRNESS_KEY, FilaDelivery, PREFIX, WEIGHT};
 use crate::envelope::{Header, Role};
 use crate::names::FILA_ATTEMPT_COUNT;
 use crate::own::Incoming;
-use crate::{Envelope, Identity, Mapped, Report, Rules, Timestamp, amqp};
+use crate::{Envelope, HeaderValue, Identity, Mapped, Report, Rules, Timestamp, amqp};
 
 /// Converts a Fila message to an envelope.
 ///
@@ -19,7 +19,7 @@ use crate::{Envelope, Identity, Mapped, Report, Rules, Timestamp, amqp};
 /// | header `gobridge.subject` | subject, no header |
 /// | other `headers` | headers of the same name, the last one of each name. Names that start with `x-bridge.` or `fila.` are left out |
 /// | `queue`, `fairness_key` | headers `fila.queue`, and `fila.fairness-key` unless it is empty. The queue is never the subject |
-/// | `weight`, `redrive_count` | headers `fila.weight`, `fila.redrive-count` (numbers) |
+/// | `weight`, `redrive_count` | headers `fila.weight`, `fila.redrive-count`: signed numbers, or unsigned ones with gobridge's rules |
 /// | headers `fila.fairness-key`, `fila.weight` | the same headers, unless the server has set another value than its default. gobridge's rules leave them out |
 /// | `attempt_count` | header `fila.attempt-count` (number), used to count retries |
 /// | `enqueued_at` | creation time, and header `fila.enqueued-at`. Servers of the deployed layout send 0: then the time in `message_id`, a UUID of version 7. Without either, the creation time is 0 and there is no header |
@@ -50,11 +50,16 @@ impl Rules {
             let role = if delivery.fairness_key == "default" { Role::Note } else { Role::Data };
             headers.insert_as(role, FAIRNESS_KEY, delivery.fairness_key);
         }
+        // An unsigned number goes out as a `ulong` of AMQP 1.0, which gobridge cannot pass on to AMQP 0.9.1.
+        let number = |number: u32| match self {
+            Self::Preserve => HeaderValue::Int(number.into()),
+            Self::Gobridge => HeaderValue::Uint(number.into()),
+        };
         if headers.get(WEIGHT).is_none() {
             let role = if delivery.weight <= 1 { Role::Note } else { Role::Data };
-            headers.insert_as(role, WEIGHT, u64::from(delivery.weight));
+            headers.insert_as(role, WEIGHT, number(delivery.weight));
         }
-        headers.insert_as(Role::Note, "fila.redrive-count", u64::from(delivery.redrive_count));
+        headers.insert_as(Role::Note, "fila.redrive-count", number(delivery.redrive_count));
         headers.insert_as(Role::Note, FILA_ATTEMPT_COUNT, u64::from(delivery.attempt_count));
         let given = Some(delivery.enqueued_at).filter(|time| time.as_millis() != 0);
         let enqueued_at = given.or_else(|| time_of(delivery.message_id));

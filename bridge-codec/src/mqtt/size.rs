@@ -20,8 +20,12 @@ pub fn metadata_len(publish: &MqttPublish) -> usize {
 /// It does not count the properties that an `MqttPacket` adds to the publish, such as `topic_alias`.
 #[must_use]
 pub fn packet_len(publish: &MqttPublish) -> usize {
-    let rest = remaining_len(publish);
-    rest.saturating_add(integer_len(rest)).saturating_add(1)
+    with_fixed_header(remaining_len(publish))
+}
+
+/// Returns the length of a packet that has so many bytes after its fixed header.
+pub(super) fn with_fixed_header(remaining: usize) -> usize {
+    total([1, integer_len(remaining), remaining])
 }
 
 /// Returns the number of bytes after the fixed header.

@@ -83,9 +83,12 @@ fn the_last_header_of_a_repeated_name_is_used() {
 fn the_other_fields_are_headers() {
     let got = fila_to_envelope(delivery(&[])).value;
     assert_eq!(got.headers.text("fila.fairness-key"), Some("f"));
-    for (name, number) in [("fila.weight", 2), ("fila.redrive-count", 1), ("fila.attempt-count", 3)] {
-        assert_eq!(got.headers.get(name), Some(&HeaderValue::Uint(number)));
+    let of_gobridge = Rules::Gobridge.fila_to_envelope(delivery(&[])).value;
+    for (name, number) in [("fila.weight", 2_u8), ("fila.redrive-count", 1)] {
+        assert_eq!(got.headers.get(name), Some(&HeaderValue::Int(number.into())));
+        assert_eq!(of_gobridge.headers.get(name), Some(&HeaderValue::Uint(number.into())));
     }
+    assert_eq!(got.headers.get("fila.attempt-count"), Some(&HeaderValue::Uint(3)));
     assert_eq!(RetryCount::read(&got.headers).count, 3);
     let got = fila_to_envelope(FilaDelivery { fairness_key: String::new(), ..delivery(&[]) }).value;
     assert_eq!(got.headers.get("fila.fairness-key"), None);

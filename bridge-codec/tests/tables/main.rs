@@ -22,6 +22,8 @@ mod mqtt_in;
 mod mqtt_out;
 mod mx;
 mod origins;
+mod outbox;
+mod rabbitmq;
 mod routes;
 mod rules;
 mod sqs_in;

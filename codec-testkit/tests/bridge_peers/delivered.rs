@@ -9,6 +9,7 @@ use bridge_codec::*;
 use codec_testkit::fixtures::to_hex;
 use codec_testkit::peers::mosquitto;
 use codec_testkit::peers::process::{run, script};
+use codec_testkit::unconvertible;
 use serde_json::{Value, json};
 use std::collections::BTreeMap;
 use std::io::Write;
@@ -28,11 +29,32 @@ fn sent<M>(send: impl Fn(&Envelope, Timestamp) -> Result<Mapped<M>, MapError>) -
     messages
 }
 
-/// Returns the largest messages of a sender, and then those of [`sent`].
-fn largest_and_sent<M>(send: impl Fn(&Envelope, Timestamp) -> Result<Mapped<M>, MapError>) -> Vec<M> {
-    let mut messages = largest(SystemTime::now().into(), &send);
-    messages.extend(sent(send));
+/// Returns the largest messages of a sender, those with values that RabbitMQ may not convert, and those of [`sent`].
+fn for_rabbitmq(send: fn(&Envelope, Timestamp) -> Result<Mapped<Value>, MapError>) -> Vec<Value> {
+    let now = SystemTime::now().into();
+    let mut messages = largest(now, send);
+    let cases = [unconvertible::for_amqp(), unconvertible::for_amqp091()].concat();
+    messages.extend(cases.iter().map(|case| send(&case.envelope, now).unwrap().value));
+    let with_id = |id| Envelope::new(Identity::new(id).unwrap(), "p", now);
+    messages.push(send(&with_id(unconvertible::UUID_URN), now).unwrap().value);
+    messages.extend(send(&with_id(unconvertible::FALSE_URN), now).map(|sent| sent.value));
+    messages.extend(sent(|envelope, now| send(&with_keys(envelope), now)));
+    for part in ["ttl", "keys"] {
+        let count = messages.iter().filter(|message| !message["expected"][part].is_null()).count();
+        assert!(count >= 100, "only {count} messages have {part}");
+    }
     messages
+}
+
+/// Adds the missing keys to about half of the envelopes, because an untrusted route has removed most.
+fn with_keys(envelope: &Envelope) -> Envelope {
+    let mut envelope = envelope.clone();
+    for name in names::LIFTED {
+        if envelope.id().len().is_multiple_of(2) && envelope.headers.get(name).is_none() {
+            envelope.headers.insert(name, format!("the {name}"));
+        }
+    }
+    envelope
 }
 
 /// Publishes messages to queues of a type, and returns a description of the first that does not reach each consumer.
@@ -43,31 +65,67 @@ fn undelivered(port: &str, queue_type: &str, consumers: &str, messages: &[Value]
     failed.map(|(message, answer)| format!("{queue_type}: {answer} for {:.4000}", message.to_string()))
 }
 
-/// Returns the messages of AMQP 0.9.1 for a type of queue.
-fn amqp091_messages(queue_type: &str) -> Vec<Value> {
-    let sender = Amqp091Sender { address: Some("k".into()), ..Amqp091Sender::default() };
-    let mut messages = largest_and_sent(|envelope, now| envelope_to_amqp091(envelope, &sender, now));
-    for message in messages.iter_mut().filter(|_| queue_type == "stream") {
-        // An exception that the README lists.
-        message.headers.retain(|(name, value)| !(name.starts_with("x-") && *value == AmqpValue::Null));
-    }
-    messages.iter().map(rabbitmq::show).collect()
+/// Returns the id, the lifetime and the keys that each consumer must get. They come from the envelope, and not from the sender.
+fn expected(envelope: &Envelope, id: Option<String>, now: Timestamp) -> Value {
+    let lives = |millis: i64| !envelope.is_expired(now.plus_millis(millis));
+    // RabbitMQ cannot convert a lifetime of over 32 bits.
+    let longest = (0..32)
+        .rev()
+        .fold(0, |millis, bit| if lives(millis | 1 << bit) { millis | 1 << bit } else { millis });
+    let ttl = (!lives(1 << 32)).then_some(longest);
+    let keys = names::LIFTED.into_iter().filter_map(|name| Some((name, envelope.headers.text(name)?)));
+    let keys: BTreeMap<_, _> = keys.collect();
+    let keys = (!keys.is_empty()).then_some(keys);
+    json!({ "id": id.unwrap_or_else(|| envelope.id().to_string()), "ttl": ttl, "keys": keys })
 }
 
-fn amqp_messages() -> Vec<Value> {
-    let show = |mut message: AmqpMessage| {
-        let properties = message.properties.as_mut().unwrap();
-        // An exception that the README lists.
-        properties.content_type.take_if(|text| text.len() > 255);
-        properties.content_encoding.take_if(|text| text.len() > 255);
-        let Some(AmqpBody::Data(sections)) = &message.body else { panic!("{message:?}") };
-        let body = to_hex(&sections[0]);
-        json!({ "body": body, "sections": to_hex(&AmqpSections::from(message).encode().unwrap()) })
+fn send_amqp091(envelope: &Envelope, now: Timestamp) -> Result<Mapped<Value>, MapError> {
+    let sender = Amqp091Sender { address: Some("k".into()), ..Amqp091Sender::default() };
+    let Mapped { value: message, report } = envelope_to_amqp091(envelope, &sender, now)?;
+    let id = envelope.headers.text("amqp091.message-id").filter(|id| (1..=255).contains(&id.len()));
+    let mut value = rabbitmq::show(&message);
+    value["expected"] = expected(envelope, id.map(String::from), now);
+    // The README says that this sender leaves out keys that exceed the frame.
+    let keys = names::LIFTED.into_iter().filter_map(|name| envelope.headers.text(name));
+    if keys.map(str::len).sum::<usize>() > 128_000 {
+        value["expected"]["keys"] = Value::Null;
+    }
+    Ok(Mapped { value, report })
+}
+
+fn send_amqp(envelope: &Envelope, now: Timestamp) -> Result<Mapped<Value>, MapError> {
+    let Mapped { value: message, report } = envelope_to_amqp(envelope, &AmqpSender::default(), now)?;
+    let id = match envelope.headers.get("amqp10.message-id") {
+        Some(HeaderValue::Text(id)) if !id.is_empty() => Some(id.clone()),
+        Some(HeaderValue::Bytes(id)) => Some(to_hex(id)),
+        Some(HeaderValue::Uint(id)) => Some(id.to_string()),
+        _ => None,
     };
-    largest_and_sent(|envelope, now| envelope_to_amqp(envelope, &AmqpSender::default(), now))
-        .into_iter()
-        .map(show)
-        .collect()
+    let sections = to_hex(&AmqpSections::from(message).encode().unwrap());
+    let expected = expected(envelope, id, now);
+    let value = json!({ "body": to_hex(&envelope.payload), "sections": sections, "expected": expected });
+    Ok(Mapped { value, report })
+}
+
+/// Checks that each consumer notices a sender that drops the id, the expiry or a key.
+fn notices_losses(port: &str, consumers: &str) {
+    let now: Timestamp = SystemTime::now().into();
+    let mut envelope = Envelope::new(Identity::new("m").unwrap(), "p", now);
+    envelope.expires_at = Some(now.plus_seconds(3600));
+    envelope.headers.insert(names::ORDERING_KEY, "g");
+    for (part, place) in
+        [("id", "/properties/message_id"), ("ttl", "/properties/expiration"), ("keys", "/headers")]
+    {
+        let mut message = send_amqp091(&envelope, now).unwrap().value;
+        *message.pointer_mut(place).unwrap() = if part == "keys" { json!({}) } else { Value::Null };
+        for consumer in consumers.split(',') {
+            let failure = undelivered(port, "classic", consumer, &[message.clone()]);
+            assert!(
+                failure.is_some_and(|text| text.contains(&format!("wrong {part}"))),
+                "{consumer}: {part}"
+            );
+        }
+    }
 }
 
 #[test]
@@ -81,10 +139,12 @@ fn by_rabbitmq() {
             writeln!(std::io::stderr(), "{note}").unwrap();
         }
         let consumers = if has_amqp { "0.9.1,1.0" } else { "0.9.1" };
-        let amqp = amqp_messages();
+        notices_losses(port, consumers);
+        let amqp091 = for_rabbitmq(send_amqp091);
+        let amqp = for_rabbitmq(send_amqp);
         let mut failures = Vec::new();
         for queue_type in QUEUE_TYPES {
-            failures.extend(undelivered(port, queue_type, consumers, &amqp091_messages(queue_type)));
+            failures.extend(undelivered(port, queue_type, consumers, &amqp091));
             if has_amqp {
                 failures.extend(undelivered(port, queue_type, consumers, &amqp));
             }
@@ -97,6 +157,24 @@ fn by_rabbitmq() {
 fn publishes(protocol: MqttProtocol) -> Vec<MqttPublish> {
     let sender = MqttSender { protocol, address: Some("out".into()), ..MqttSender::default() };
     sent(|envelope, now| envelope_to_mqtt(envelope, &sender, now))
+}
+
+#[test]
+#[ignore = "needs Mosquitto: cargo xtask test --only peers"]
+fn by_mosquitto_for_topics_that_start_with_a_dollar() {
+    const PUBACK: u8 = 0x40;
+    const NO_SUBSCRIBERS: u8 = 0x10;
+    let broker = mosquitto::broker();
+    let mut client = RawMqtt::connect(broker.port);
+    for topic in
+        ["$SYS", "$SYS/a", "$SYSTEM/a", "$sys/a", "$share", "$shared/a", "$share/g/a", "$aws/a", "a/$SYS"]
+    {
+        let publish = MqttPublish { topic: topic.into(), qos: 1, ..MqttPublish::default() };
+        client.send(&MqttPacket { packet_id: NonZeroU16::new(1), ..publish.into() }.encode().unwrap());
+        let is_accepted = matches!(client.packet()[..], [PUBACK, _, 0, 1, NO_SUBSCRIBERS, ..]);
+        let sender = MqttSender { address: Some(topic.into()), ..MqttSender::default() };
+        assert_eq!(envelope_to_mqtt(&super::envelope(), &sender, super::NOW).is_ok(), is_accepted, "{topic}");
+    }
 }
 
 #[test]

@@ -26,7 +26,9 @@ const FIELDS: &str = "amqp10.message-id amqp10.correlation-id amqp10.content-typ
 
 /// Ordinary names, and those that RabbitMQ reads or writes. It converts a header that starts with `x-` to an annotation.
 const HEADERS: &str = "k å x-k x-å CC BCC x-cc x-death x-first-death-queue x-opt-deaths x-delivery-count x-acquired-count \
-    x-stream-offset x-exchange x-routing-key x-message-id x-correlation-id x-reply-to-topic timestamp_in_ms";
+    x-stream-offset x-exchange x-routing-key x-message-id x-correlation-id x-reply-to-topic timestamp_in_ms \
+    x-stream-filter-value x-basic-delivery-mode x-basic-expiration x-basic-priority x-basic-type x-amqp-1.0-properties \
+    x-amqp-1.0-app-properties x-amqp-1.0-message-annotations x-amqp-1.0-footer";
 
 fn places() -> Vec<String> {
     let names = FIELDS.split(' ').chain(HEADERS.split(' ')).map(String::from);

@@ -3,7 +3,7 @@
 use super::{NOW, awkward_messages, bridged, envelope, new_id};
 use bridge_codec::{
     Amqp091Message, Amqp091Sender, AmqpHeader, AmqpMessage, AmqpReceiver, AmqpSections, AmqpSender,
-    AmqpValue, Envelope, MqttPublish, Route, Rules, amqp091_to_envelope, envelope_to_amqp,
+    AmqpValue, Envelope, MqttPublish, Route, Rules, amqp_to_envelope, amqp091_to_envelope, envelope_to_amqp,
     envelope_to_amqp091, mqtt_to_envelope,
 };
 use codec_testkit::fixtures::to_hex;
@@ -207,8 +207,7 @@ fn rabbitmq_delivers_a_bridged_message_with_the_types_and_the_priority_of_the_or
 fn a_bridged_amqp_1_0_message_expires() {
     let header = Some(AmqpHeader { ttl: Some(200), ..AmqpHeader::default() });
     let original = AmqpMessage { header, ..AmqpMessage::default() };
-    let received =
-        Rules::Gobridge.amqp_to_envelope(original, &AmqpReceiver::default(), NOW, new_id).unwrap().value;
+    let received = amqp_to_envelope(original, &AmqpReceiver::default(), NOW, new_id).unwrap().value;
     let passed_on = envelope_to_amqp(&received, &AmqpSender::default(), NOW).unwrap().value;
     let publish = MqttPublish { message_expiry_interval: Some(1), ..MqttPublish::default() };
     let received = mqtt_to_envelope(publish, &Default::default(), NOW, new_id).unwrap().value;

@@ -4,20 +4,22 @@
 object of standard input: with AMQP 1.0 if it has `sections`, and else with AMQP 0.9.1. It prints "delivered" when all consumers have the
 message. Otherwise it prints what went wrong, and ends.
 
-The consumers look only at the body, because a value that a client library cannot represent is no fault of the broker or the bridge.
-The consumer of AMQP 0.9.1 also fails for a frame over `frame_max`, as rabbitmq-c and amqplib do.
+The consumers compare the body, and the id, the `ttl` and the keys in the object's member `expected`. They look at nothing else, because a
+value that a client library cannot represent is no fault of the broker or the bridge. The consumer of AMQP 0.9.1 also fails for a frame over
+`frame_max`, as rabbitmq-c does.
 """
 
 import json
 import socket
 import sys
 import uuid
-from collections.abc import Callable
+from collections.abc import Callable, Iterator
+from dataclasses import dataclass, field
 from typing import Any
 
 import pika
 from pika.adapters.blocking_connection import BlockingChannel
-from proton import Connection, Delivery, Described, Endpoint, Link, Transport, symbol
+from proton import Connection, Data, Delivery, Described, Endpoint, Link, Transport, symbol
 from rabbitmq_peer import read
 
 PATIENCE_SECONDS = 60
@@ -26,6 +28,87 @@ FRAME_MAX = 131_072
 
 class Undelivered(Exception):
     """The broker has refused a message, or has not delivered it."""
+
+
+@dataclass
+class Received:
+    """The parts of a delivered message that are compared."""
+
+    has_body: bool = False
+    id: Any = None
+    ttl: int | None = None
+    headers: dict[Any, Any] = field(default_factory=dict)
+
+    def id_spellings(self) -> set[str]:
+        """Returns the texts that an envelope can have for the id."""
+        if isinstance(self.id, bytes):
+            return {self.id.hex()}
+        text = str(self.id)
+        if isinstance(self.id, uuid.UUID):
+            return {text, f"urn:uuid:{text}"}
+        return set() if self.id is None else {text, text.removeprefix("urn:uuid:")}
+
+    def compare(self, expected: dict[str, Any]) -> None:
+        if not self.has_body:
+            raise Undelivered("the message is missing")
+        if expected["id"] not in self.id_spellings():
+            raise Undelivered(f"wrong id: {self.id!r:.100}")
+        if expected["ttl"] not in (None, self.ttl):
+            raise Undelivered(f"wrong ttl: {self.ttl}, not {expected['ttl']}")
+        for name, text in (expected["keys"] or {}).items():
+            # RabbitMQ converts a long text to bytes.
+            if self.headers.get(name) not in (text, text.encode()):
+                raise Undelivered(f"wrong keys: {name} is {self.headers.get(name)!r:.100}")
+
+
+def children(data: Data) -> Iterator[None]:
+    """Moves to each item of the current list or map."""
+    data.enter()
+    while data.next() is not None:
+        yield
+    data.exit()
+
+
+def simple(data: Data) -> Any:
+    """Returns the current value if an id, a `ttl` or a key can have its type."""
+    if data.type() == Data.BINARY:
+        return bytes(data.get_binary())
+    return data.get_object() if data.type() in (Data.STRING, Data.UUID, Data.UINT, Data.ULONG) else None
+
+
+def read_sections(sections: bytes, body: bytes) -> Received:
+    """Reads a message of AMQP 1.0 value by value, because Proton's `Message` fails for a name that is not ASCII, for example."""
+    header, annotations, properties, application_properties, footer = 0x70, 0x72, 0x73, 0x74, 0x78
+    received = Received()
+    end = 0
+    while end < len(sections):
+        data = Data()
+        end += data.decode(sections[end:])
+        data.rewind()
+        data.next()
+        data.enter()
+        data.next()
+        descriptor = data.get_ulong()
+        data.next()
+        if descriptor == header:
+            received.ttl = dict(enumerate(simple(data) for _ in children(data))).get(2)
+        elif descriptor == properties:
+            received.id = next((simple(data) for _ in children(data)), None)
+        elif descriptor in (annotations, application_properties):
+            items = [name_or_simple(data) for _ in children(data)]
+            received.headers.update(zip(items[::2], items[1::2], strict=True))
+        elif descriptor != footer:
+            received.has_body = sections[:end].endswith(body)
+    return received
+
+
+def name_or_simple(data: Data) -> Any:
+    if data.type() != Data.SYMBOL:
+        return simple(data)
+    try:
+        return str(data.get_symbol())
+    except UnicodeError:
+        return None
 
 
 def open_channel(port: int) -> BlockingChannel:
@@ -105,7 +188,7 @@ class Consumer10:
             self.link.source.filter.put_dict({offset: Described(offset, "first")})
         self.link.open()
 
-    def has_received(self, body: bytes) -> bool:
+    def receive(self, body: bytes) -> Received:
         self.link.flow(1)
         self.peer.wait(self.link, lambda: self.link.current and not self.link.current.partial)
         delivery = self.link.current
@@ -113,7 +196,7 @@ class Consumer10:
         self.link.advance()
         delivery.update(Delivery.ACCEPTED)
         delivery.settle()
-        return sections.endswith(body)
+        return read_sections(sections, body)
 
 
 class Consumer091:
@@ -124,18 +207,21 @@ class Consumer091:
         arguments = {"x-stream-offset": "first"} if is_stream else None
         self.deliveries = self.channel.consume(queue, arguments=arguments, inactivity_timeout=PATIENCE_SECONDS)
 
-    def has_received(self, body: bytes) -> bool:
+    def receive(self, body: bytes) -> Received:
         method, properties, received = next(self.deliveries)
         if method is not None and not self.is_stream and properties.size > FRAME_MAX // 2:
             # A quorum queue adds a header to a redelivery.
             self.channel.basic_reject(method.delivery_tag, requeue=True)
             method, properties, received = next(self.deliveries)
         if method is None:
-            return False
+            return Received()
         if properties.size > FRAME_MAX:
             raise Undelivered(f"a header frame has {properties.size} bytes")
         self.channel.basic_ack(method.delivery_tag)
-        return bool(received == body)
+        headers = properties.headers or {}
+        # RabbitMQ moves a long or binary id to this header.
+        message_id = headers.get("x-message-id") if properties.message_id is None else properties.message_id
+        return Received(received == body, message_id, properties.expiration and int(properties.expiration), headers)
 
 
 CONSUMERS = {"0.9.1": Consumer091, "1.0": Consumer10}
@@ -158,19 +244,18 @@ def check(port: int, queue_type: str, protocols: list[str], messages: list[dict[
             publisher.publish(message)
             for protocol, consumer in consumers.items():
                 step = f"the consumer of AMQP {protocol}"
-                if not consumer.has_received(bytes.fromhex(message["body"])):
-                    raise Undelivered("the message is missing")
+                consumer.receive(bytes.fromhex(message["body"])).compare(message["expected"])
         except (Undelivered, OSError, pika.exceptions.AMQPError) as error:
             print(json.dumps(f"{step}: {error!r}"))
             return
         print(json.dumps("delivered"))
 
 
-def measure(properties: Any, encoded: bytes, offset: int = 0) -> Any:
-    """Notes the size of the header frame, and decodes nothing: pika would fail for a time after the year 9999, for example."""
+def measure(properties: Any, encoded: bytes, offset: int = 0, decode: Any = pika.BasicProperties.decode) -> Any:
+    """Decodes the properties, and notes the size of their frame."""
     # The frame has 8 bytes of its own, and 12 for class, weight and body size.
     properties.size = 8 + 12 + len(encoded) - offset
-    return properties
+    return decode(properties, encoded, offset)
 
 
 pika.BasicProperties.decode = measure

@@ -37,6 +37,46 @@ fn all_cases_give_the_expected_result() {
     assert_eq!((cases.len(), operations.len()), (151, 12), "{operations:?}");
 }
 
+/// The kinds of differences that the running gobridge has shown, and the start of the entry for each in "Differences from gobridge".
+const LISTED: [(&str, &str); 15] = [
+    ("priority-0", "**A sent message has no `priority`**"),
+    ("number-width", "**Tables of AMQP 0.9.1**"),
+    ("list-or-table-to-amqp", "**Lists and maps** are not sent"),
+    ("table-to-amqp091", "**Tables of AMQP 0.9.1**"),
+    ("ulong-to-amqp091", "**Tables of AMQP 0.9.1**"),
+    ("mqtt-control-character", "**MQTT properties with control characters"),
+    ("sqs-empty-attribute", "**SQS attributes**"),
+    ("sqs-body-not-text", "**An SQS body"),
+    ("over-ten-years", "**Values that RabbitMQ refuses**"),
+    ("expiry-time-0", "**An AMQP `absolute-expiry-time` of 0**"),
+    ("largest-ttl", "**The largest AMQP `ttl`"),
+    ("expiration-0", "**The largest AMQP `ttl`, and a delivered RabbitMQ `expiration` of 0,**"),
+    ("cc", "**A received `CC` or `BCC`**"),
+    ("x-delivery-count", "**RabbitMQ's `x-delivery-count`**"),
+    ("payload-over-256k", "**A received payload has no limit**"),
+];
+
+#[test]
+fn the_results_of_the_running_gobridge_differ_only_as_listed() {
+    let list = include_str!("../../../bridge-codec/src/lib.rs");
+    let cases = parse(read_testdata("gobridge/live.jsonl"));
+    assert_eq!(cases.len(), 25);
+    for mut case in cases {
+        let listed = LISTED.iter().find(|(kind, _)| case["differs"] == *kind);
+        if let Some((_, entry)) = listed {
+            assert!(list.contains(entry), "the list lacks {entry}");
+        }
+        // gobridge's priority has a case of its own, and must not hide the result of another.
+        if case["differs"] != "priority-0"
+            && let Some(Value::Object(header)) = case.pointer_mut("/expect/message/header")
+        {
+            header.retain(|name, value| !(name == "priority" && *value == 0));
+        }
+        let found = differences(&case);
+        assert_eq!(found.is_empty(), listed.is_none(), "{}: {found:#?}", name(&case));
+    }
+}
+
 /// Intended differences from gobridge: the start of the names of their cases, and the reason.
 const ON_PURPOSE: [(&str, &str); 4] = [
     (
