@@ -43,7 +43,7 @@ class Received:
         """Returns the texts that an envelope can have for the id."""
         if isinstance(self.id, bytes):
             return {self.id.hex()}
-        text = str(self.id)
+        text = str(int(self.id) if isinstance(self.id, int) else self.id)
         if isinstance(self.id, uuid.UUID):
             return {text, f"urn:uuid:{text}"}
         return set() if self.id is None else {text, text.removeprefix("urn:uuid:")}
