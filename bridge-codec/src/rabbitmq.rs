@@ -1,4 +1,4 @@
-//! The values that RabbitMQ accepts, but cannot convert for a stream or between AMQP 1.0 and 0.9.1.
+//! The values that RabbitMQ accepts, but cannot convert for a stream or between its protocols.
 //!
 //! For such a value it disconnects the publisher, or each consumer, which blocks the queue. Senders ask these functions under the
 //! default rules. Sources: tests with RabbitMQ 4.2.5, and its files `mc_amqp.erl` and `mc_amqpl.erl`.
@@ -27,12 +27,14 @@ pub(crate) fn is_deliverable(value: &AmqpValue) -> bool {
     }
 }
 
-/// Checks a `content-type` or `content-encoding` of AMQP 1.0, which RabbitMQ copies to a short string of AMQP 0.9.1.
+/// Checks a `content-type` or `content-encoding` of AMQP 1.0 or MQTT, which RabbitMQ copies to a short string of AMQP 0.9.1.
 pub(crate) fn check_content(text: &str) -> Result<(), Why> {
     require(text.len() <= MAX_SHORT, Why::TooLong)
 }
 
-/// Checks a message id or correlation id of AMQP 0.9.1. RabbitMQ converts one that starts with `urn:uuid:` to a UUID.
+/// Checks a message id or correlation id of AMQP 0.9.1, or MQTT's Correlation Data.
+///
+/// RabbitMQ converts one that starts with `urn:uuid:` to a UUID.
 pub(crate) fn check_id(id: &str) -> Result<(), Why> {
     let Some(uuid) = id.strip_prefix("urn:uuid:") else { return Ok(()) };
     let is_grouped = uuid.split('-').map(str::len).eq([8, 4, 4, 4, 12]);
@@ -50,6 +52,15 @@ pub(crate) fn check_header(name: &str, value: &AmqpValue) -> Result<(), Why> {
         Some((section, bytes)) => require(section.is_in(bytes), Why::Undecodable),
         None if name.starts_with("x-") => check_annotation(name, value),
         None => Ok(()),
+    }
+}
+
+/// Checks a user property of MQTT. RabbitMQ gives a stream its text unchanged, and unpacks nothing from it.
+pub(crate) fn check_user_property(name: &str, text: &str) -> Result<(), Why> {
+    if name.starts_with("x-basic-") {
+        check_annotation(name, &AmqpValue::String(text.into()))
+    } else {
+        Ok(())
     }
 }
 

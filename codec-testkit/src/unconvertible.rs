@@ -1,6 +1,6 @@
 //! Headers that RabbitMQ accepts but may fail to convert, each with right and wrong values.
 //!
-//! bridge-codec's tests check which of them a sender leaves out, and the step `peers` gives the results to the real broker.
+//! bridge-codec's tests check which of them a sender leaves out, and the step `peers` gives those for AMQP to the real broker.
 
 use crate::awkward::NOW;
 use bridge_codec::{Envelope, HeaderValue, Identity};
@@ -73,6 +73,26 @@ pub fn for_amqp091() -> Vec<Case> {
         cases("x-amqp-1.0-other", &["any".into()], &[]),
         packed_sections(),
         types(),
+    ]
+    .concat()
+}
+
+/// Returns the cases for the sender of MQTT 5.
+pub fn for_mqtt() -> Vec<Case> {
+    let ids = [UUID_URN.into(), "urn:order:7".into()];
+    [
+        cases("mqtt.content-type", &[long(255)], &[long(256)]),
+        cases("x-bridge.content-type", &[long(255)], &[long(256)]),
+        cases("mqtt.correlation-data", &ids, &[FALSE_URN.into()]),
+        cases("x-bridge.correlation-id", &ids, &[FALSE_URN.into()]),
+        // `urn:uuid:` and a letter, in base64.
+        cases("x-bridge.correlation-data", &["YWJj".into()], &["dXJuOnV1aWQ6eg".into()]),
+        // A user property is always text, and RabbitMQ needs a number.
+        cases("x-basic-priority", &[], &["5".into(), HeaderValue::Int(5)]),
+        cases("x-basic-expiration", &["3600000".into(), HeaderValue::Int(3_600_000)], &["soon".into()]),
+        cases("x-basic-type", &[long(255)], &[long(256)]),
+        cases("x-stream-filter-value", &[long(5000)], &[]),
+        cases("x-amqp-1.0-properties", &["junk".into()], &[]),
     ]
     .concat()
 }

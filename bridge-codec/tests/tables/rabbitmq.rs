@@ -1,4 +1,4 @@
-//! Values that RabbitMQ accepts, but cannot convert. The step `peers` gives the same cases to the real broker.
+//! Values that RabbitMQ accepts, but cannot convert. The step `peers` gives the cases for AMQP to the real broker.
 
 use bridge_codec::*;
 use codec_testkit::unconvertible::{self, Case, FALSE_URN, UUID_URN};
@@ -11,6 +11,10 @@ fn to_amqp091(made: &Envelope) -> Result<Mapped<Amqp091Message>, MapError> {
 
 fn to_amqp(made: &Envelope) -> Result<Mapped<AmqpMessage>, MapError> {
     envelope_to_amqp(made, &AmqpSender::default(), NOW)
+}
+
+fn to_mqtt(made: &Envelope) -> Result<Mapped<MqttPublish>, MapError> {
+    envelope_to_mqtt(made, &MqttSender { address: Some("t".into()), ..MqttSender::default() }, NOW)
 }
 
 /// Returns true if a sender sends the header of a case. Checks that it is reported otherwise.
@@ -40,6 +44,16 @@ fn only_the_harmed_sender_leaves_out_a_wrong_value() {
         assert!(is_sent(&case, Rules::Gobridge, to_amqp091), "{case:?}");
         let is_list = matches!(case.envelope.headers.get(case.name), Some(HeaderValue::List(_)));
         assert_eq!(is_sent(&case, Rules::Preserve, to_amqp), !is_list, "{case:?}");
+    }
+}
+
+#[test]
+fn the_mqtt_sender_leaves_out_what_the_plugin_cannot_convert() {
+    for case in unconvertible::for_mqtt() {
+        assert_eq!(is_sent(&case, Rules::Preserve, to_mqtt), case.is_right, "{case:?}");
+        if case.envelope.headers.text(case.name).is_some() {
+            assert!(is_sent(&case, Rules::Gobridge, to_mqtt), "{case:?}");
+        }
     }
 }
 
