@@ -142,11 +142,14 @@ fn parse_value(line: &Map<String, Value>, text: &str) -> Result<Value, Failure> 
     Ok(parsed.get_mut("message").map(Value::take).unwrap_or_default())
 }
 
-/// Returns true if two values may be spellings of one: digits in both cases, or a name and its number.
+/// Returns true if two values may be spellings of one: digits in both cases, a name and its number, or a number and its digits.
 fn may_be_same(old: &Value, new: &Value) -> bool {
     match (old, new) {
         (Value::String(old), Value::String(new)) => old.eq_ignore_ascii_case(new),
         (Value::String(_), Value::Number(_)) => true,
+        (Value::Number(old), Value::String(new)) => {
+            new.parse::<i128>().is_ok_and(|new| new.to_string() == old.to_string())
+        }
         _ => false,
     }
 }

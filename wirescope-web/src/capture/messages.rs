@@ -24,6 +24,8 @@ pub(super) struct Messages {
     all: Vec<Message>,
     /// The number of messages with each fate, including those that are not kept.
     fates: Vec<(Fate, u64)>,
+    /// The number of those that are `confirmed_so_far`, at the index of their confirmations.
+    confirmed_by: Vec<u64>,
     cost: usize,
     max_memory: usize,
     is_finished: bool,
@@ -37,6 +39,7 @@ impl Messages {
             ledger,
             all: Vec::new(),
             fates: Vec::new(),
+            confirmed_by: Vec::new(),
             cost: 0,
             max_memory: MAX_MEMORY,
             is_finished: false,
@@ -51,6 +54,11 @@ impl Messages {
             match self.fates.iter_mut().find(|(known, _)| *known == fate) {
                 Some((_, count)) => *count += 1,
                 None => self.fates.push((fate, 1)),
+            }
+            if let (Fate::ConfirmedSoFar, Some(confirmations)) = (fate, message.confirmations()) {
+                let index = usize::from(confirmations);
+                self.confirmed_by.resize(self.confirmed_by.len().max(index + 1), 0);
+                self.confirmed_by[index] += 1;
             }
             // People look for the problems, and the ledger completes those last. So they get more room.
             let is_problem = matches!(fate, Fate::Refused | Fate::Unconfirmed | Fate::Rejected);
@@ -169,12 +177,16 @@ impl Capture {
         }
         let mut overview = Map::new();
         overview.insert("fates".into(), fates.into());
+        let mut confirmed_by = Map::new();
+        for (confirmations, count) in
+            messages.confirmed_by.iter().enumerate().filter(|(_, count)| **count > 0)
+        {
+            confirmed_by.insert(confirmations.to_string(), (*count).into());
+        }
+        overview.insert("confirmedBy".into(), confirmed_by.into());
         overview.insert("omitted".into(), (total - messages.all.len() as u64).into());
         if let Some(text) = messages.ledger.too_recent() {
             overview.insert("tooRecent".into(), text.into());
-        }
-        if let Some(text) = messages.ledger.unseen_applications() {
-            overview.insert("unseenApplications".into(), text.into());
         }
         if let Some((first, last)) = self.frames.period() {
             overview
@@ -203,14 +215,15 @@ mod tests {
     }
 
     #[test]
-    fn the_overview_names_fan_out_queues_whose_open_queue_is_missing() {
-        for (file, expected) in [("late-three-queues.pcap", Some(true)), ("confirm-right.pcap", None)] {
+    fn the_overview_counts_fan_out_messages_by_their_confirmations() {
+        for (file, expected) in
+            [("bmq/broker/two-apps-python.pcap", json!({"2": 1})), ("bmq/broker/flow.pcap", json!({}))]
+        {
             let mut capture = Capture::new(r#"{"messages":true}"#).unwrap();
-            capture.feed(&read_testdata(&format!("truth/{file}"))).unwrap();
+            capture.feed(&read_testdata(file)).unwrap();
             capture.finish().unwrap();
             let overview: Value = serde_json::from_str(&capture.overview().unwrap()).unwrap();
-            let note = overview["unseenApplications"].as_str();
-            assert_eq!(note.map(|text| text.contains("queues: queue 0.")), expected, "{file}");
+            assert_eq!(overview["confirmedBy"], expected, "{file}");
         }
     }
 }

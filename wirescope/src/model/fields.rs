@@ -161,7 +161,9 @@ impl<'j> Fields<'j> {
 /// Compares JSON values. A string of digits equals the integer, as in [`number`], and so does its rounded form.
 pub(crate) fn equal(edited: &Value, read: &Value) -> bool {
     match (edited, read) {
-        (Value::String(text), Value::Number(number)) => *text == number.to_string(),
+        (Value::String(text), Value::Number(number)) => {
+            *text == number.to_string() || integer(edited).is_some_and(|edited| Some(edited) == integer(read))
+        }
         (Value::Number(edited), Value::Number(read)) if looks_rounded(edited) == Some(true) => {
             edited.as_f64() == read.as_f64()
         }
@@ -182,17 +184,31 @@ pub(crate) fn looks_rounded(number: &Number) -> Option<bool> {
     is_long.then(|| !float_changes(&number.to_string()))
 }
 
-/// Converts a number or a string of digits to an integer that fits `T`. JavaScript cannot write long integers as numbers.
+/// Returns the integer of a number or a string of digits. JavaScript cannot write long integers as numbers.
+fn integer(value: &Value) -> Option<i128> {
+    let exact = value.as_i64().map(i128::from).or_else(|| value.as_u64().map(i128::from));
+    exact.or_else(|| value.as_str()?.parse().ok())
+}
+
+/// Returns the error for a value that is no integer of the type. `expected` is the reason if it is not too large.
+fn no_integer(value: &Value, expected: &str) -> FieldError {
+    // The parser rounds an integer of more than 64 bits.
+    let number = value.as_f64().or_else(|| integer(value).map(|number| number as f64));
+    let is_too_large = number.is_some_and(|number| number.abs() >= 2_f64.powi(63));
+    FieldError::new("", if is_too_large { "the number does not fit the type" } else { expected })
+}
+
+/// Converts a number or a string of digits to an integer that fits `T`.
 pub(crate) fn number<T: TryFrom<u64>>(value: &Value) -> Result<T, FieldError> {
     let number = value.as_u64().or_else(|| value.as_str()?.parse().ok());
-    let number = number.ok_or_else(|| FieldError::new("", "must be an integer that is not negative"))?;
+    let number = number.ok_or_else(|| no_integer(value, "must be an integer that is not negative"))?;
     T::try_from(number).map_err(|_| FieldError::new("", format!("{number} does not fit")))
 }
 
 /// Does the same as [`number`] for an integer that may be negative.
 pub(crate) fn signed<T: TryFrom<i64>>(value: &Value) -> Result<T, FieldError> {
     let number = value.as_i64().or_else(|| value.as_str()?.parse().ok());
-    let number = number.ok_or_else(|| FieldError::new("", "must be an integer"))?;
+    let number = number.ok_or_else(|| no_integer(value, "must be an integer"))?;
     T::try_from(number).map_err(|_| FieldError::new("", format!("{number} does not fit the type")))
 }
 

@@ -10,6 +10,7 @@ mod direct;
 mod edits;
 mod everyday;
 mod evidence;
+mod fan_out;
 mod fila_layouts;
 mod fila_lines;
 mod fila_operations;

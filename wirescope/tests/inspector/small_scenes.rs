@@ -273,6 +273,18 @@ fn other_ends_of_a_connection_are_no_refusals() {
 }
 
 #[test]
+fn says_that_connections_have_no_data_if_there_are_no_frames() {
+    let flow = codec_testkit::fixtures::read_testdata("bmq/broker/flow.pcap");
+    let start = Scene::new(&mx_job().start);
+    let with_frames = Scene::connect(start.capture, 1);
+    for command in ["messages", "clients", "list"] {
+        let idle = notes(&[command], &flow[..204]);
+        assert!(idle.contains("the capture has 1 connection without data, on port 30114\n"), "{idle}");
+        assert!(!notes(&[command], with_frames.file()).contains("without data"));
+    }
+}
+
+#[test]
 fn the_advice_for_a_missing_answer_names_a_stalled_broker() {
     let Job { start, confirmation, .. } = fila_job();
     let put = [bmq_client("bmq://d/q", "", 1), vec![event("PUT", 1, json!({"payload": "00"}))]].concat();

@@ -23,5 +23,5 @@ fn only_the_fate_of_a_repeated_put_is_wrong() {
     };
     assert_eq!([views, wrong, first_right, first_wrong], [257, 1, 179, 0], "{table}");
     // Without these limits, `unknown` for every message would pass.
-    assert!(right >= 71_500 && excused <= 737, "{table}");
+    assert!(right >= 72_000 && excused <= 311, "{table}");
 }

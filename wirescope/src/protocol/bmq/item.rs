@@ -26,7 +26,9 @@ pub(super) fn reject(RejectMessage { queue_id, guid, sub_queue_id }: RejectMessa
 }
 
 pub(super) fn guid(fields: Fields<'_>, name: &str) -> Result<MessageGuid, FieldError> {
-    fields.text(name)?.parse().map_err(|error: bmq_codec::GuidError| FieldError::new(name, error.to_string()))
+    // The codec reads only upper case, but logs and other tools also write lower case.
+    let digits = fields.text(name)?.to_ascii_uppercase();
+    digits.parse().map_err(|error: bmq_codec::GuidError| FieldError::new(name, error.to_string()))
 }
 
 pub(super) fn to_ack(value: &Value) -> Result<AckMessage, FieldError> {
