@@ -1,7 +1,7 @@
 /** Converts values to JSON by the type of their member. */
 
 import { bytesIn, isBytes, kindOf, textOf } from "./bytes.js";
-import { jsonOf, stringify, toHex } from "./json.js";
+import { isRawJson, jsonOf, stringify, toHex } from "./json.js";
 import { enter, isRecord, MemberError, Names, within, wrongType, type Parent, type Step } from "./members.js";
 
 /**
@@ -88,6 +88,7 @@ function converted(given: unknown, shape: Shape, at: Step, walk: Walk, parent: P
   if (typeof value === "object" && !isUsual && isBytes(value)) return fromBytes(bytesIn(value), shape, walk.isLine);
   if (shape === "bytes" && !walk.isLine) throw wrongType(value, "bytes", "");
   if (typeof value !== "object") return fromPrimitive(value, shape, walk);
+  if (!isUsual && isRawJson(value)) return fromRawJson(value, shape, walk);
   const self = enter(given, parent);
   if (Array.isArray(value)) return fromArray(value, Array.isArray(shape) ? shape[0] : "json", walk, self);
   const members = shape === "anyText" ? HEX_TEXT : shape;
@@ -120,6 +121,12 @@ function fromPrimitive(value: unknown, shape: Shape, walk: Walk): unknown {
   }
   if (typeof value === "bigint" || Object.is(value, -0)) walk.isPlain = false;
   return value;
+}
+
+/** The inspector would write 19.90 as 19.9, unless the number has the form that `parse_line` documents for its digits. */
+function fromRawJson(raw: { rawJSON: string }, shape: Shape, walk: Walk): object {
+  const isSpelt = walk.isLine && shape === "json" && /^[-\d]/.test(raw.rawJSON);
+  return isSpelt ? { "$serde_json::private::Number": raw.rawJSON } : raw;
 }
 
 function fromArray(array: unknown[], shape: Shape, walk: Walk, self: Parent): unknown[] {

@@ -124,9 +124,14 @@ export function jsonOf(value: unknown, key: Step): unknown {
   return typeof toJSON === "function" && toJSON !== withDigits && !isBytes(value) ? toJSON.call(value, String(key)) : value;
 }
 
+/** Returns true for a result of `JSON.rawJSON`. Older browsers have neither function. */
+export function isRawJson(value: object): value is { rawJSON: string } {
+  return (JSON as { isRawJSON?: (value: unknown) => boolean }).isRawJSON?.(value) ?? false;
+}
+
 /**
  * Converts a value to JSON text. Bytes become hexadecimal text. Like in `JSON.stringify`, undefined members are left
- * out, and `toJSON` methods are used.
+ * out, `toJSON` methods of objects are used, and a result of `JSON.rawJSON` is written as its text.
  */
 export function stringify(given: unknown): string {
   return written(given, "", undefined);
@@ -152,6 +157,7 @@ function written(given: unknown, key: Step, parent: Parent | undefined): string 
 
 function composite(value: object, self: Parent): string {
   if (isBytes(value)) return `"${toHex(value)}"`;
+  if (isRawJson(value)) return value.rawJSON;
   if (Array.isArray(value)) return `[${value.map((item, index) => written(item, index, self)).join(",")}]`;
   const members = Object.entries(value).filter(([, member]) => member !== undefined);
   return `{${members.map(([name, member]) => `${JSON.stringify(name)}:${written(member, name, self)}`).join(",")}}`;

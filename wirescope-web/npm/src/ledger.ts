@@ -4,10 +4,10 @@ import type { Json, JsonObject } from "./json.js";
 import type { ProtocolName } from "./types.js";
 
 /**
- * What became of a message. `accepted` means that the broker took it and no delivery was seen. `unknown` means that the
- * input lacks what would decide it.
+ * What became of a message. `accepted` means that the broker took it and no delivery was seen. `confirmed_so_far` means that
+ * each application of a fan-out queue that the input shows has confirmed it. `unknown` means that the input lacks what would decide it.
  */
-export type Fate = "refused" | "accepted" | "confirmed" | "unconfirmed" | "rejected" | "delivered" | "unknown";
+export type Fate = "refused" | "accepted" | "confirmed" | "confirmed_so_far" | "unconfirmed" | "rejected" | "delivered" | "unknown";
 
 /** The client that sent or got a message, and the frame in which it did. */
 export interface Party {
@@ -23,7 +23,7 @@ export interface Party {
 /** One time that an application got a message. */
 export interface DeliveryRow extends Party {
   app?: string;
-  outcome: Exclude<Fate, "refused" | "accepted">;
+  outcome: Exclude<Fate, "refused" | "accepted" | "confirmed_so_far">;
 }
 
 /** A message in one queue. Members that the input does not show are absent or null. */
@@ -35,6 +35,8 @@ export interface MessageRow {
   queueId?: number;
   id: string | null;
   fate: Fate;
+  /** In a fan-out queue: at least this many applications have sent a confirmation. */
+  confirmations?: number;
   exchange?: string;
   routingKey?: string;
   producer?: Party;
@@ -97,12 +99,12 @@ export interface ClientRow {
 /** The messages of a capture in numbers. */
 export interface Overview {
   fates: Partial<Record<Fate, number>>;
+  /** The number of messages with the fate `confirmed_so_far`, by their `confirmations`. */
+  confirmedBy: Partial<Record<number, number>>;
   /** The number of messages that count in `fates`, but are not listed because of the limit on memory. */
   omitted: number;
   /** The line of `wirescope clients` about consumers that may have hung after the last packet. Healthy busy captures get it too. */
   tooRecent?: string;
-  /** The text of the note on fan-out queues whose `confirmed` messages may still wait for an application that the capture does not show. */
-  unseenApplications?: string;
   /** For each period of `seconds` from `start` on: the new messages, and the most that were unconfirmed at once. */
   timeline?: { start: string; seconds: number; messages: number[]; unconfirmed: number[] };
 }

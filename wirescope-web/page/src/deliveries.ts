@@ -49,7 +49,7 @@ export function exactFilter(consumer: PlacedConsumer, outcome: Outcome, rows: Me
 
 function inQueue({ queue, queueLabel }: PlacedConsumer): string | undefined {
   const name = queue ?? queueLabel;
-  return name && `queue = ${literal(name)}`;
+  return name === undefined ? undefined : `queue = ${literal(name)}`;
 }
 
 function allOf(tests: (string | false | undefined)[]): string {

@@ -2,7 +2,7 @@
 
 import { toHex, type Capture, type DeliveryRow, type Json, type MessageRow, type Party } from "broker-codecs";
 import type { Fact, MessageDetail } from "./messages";
-import { count, duration, plain, queueName, shorten } from "./text";
+import { count, duration, plain, queueName, shorten, verdict } from "./text";
 import { placeOf } from "./trail";
 
 /** The maximum number of characters of a cell, and of a fact. */
@@ -24,14 +24,15 @@ export function cellsOf(capture: Capture, index: number): string[] {
   const row = capture.message(index);
   const start = new TextDecoder().decode(capture.payload(index)?.subarray(0, 4 * CELL));
   const payload = row.payloadFormat === "binary" ? count(row.size ?? 0, "byte", "bytes") : start.replace(/\s*\n\s*/g, " ");
-  const cells = [row.time?.slice(11, 26), row.queue === null ? queueOf(row) : queueName(row), row.id, row.status, row.fate, deliveriesOf(row), payload];
+  const fate = verdict(row.fate, row.confirmations);
+  const cells = [row.time?.slice(11, 26), row.queue === null ? queueOf(row) : queueName(row), row.id, row.status, fate, deliveriesOf(row), payload];
   return cells.map((cell) => plain(shorten(cell ?? "–", CELL)));
 }
 
 /** Describes the deliveries that a problem may count, or else the one that explains the fate, and counts the others. */
 function deliveriesOf({ deliveries, fate }: MessageRow): string | undefined {
   const troubled = TROUBLES.flatMap((trouble) => deliveries.filter(({ outcome }) => outcome === trouble).reverse());
-  const decisive = deliveries.findLast(({ outcome }) => outcome === fate) ?? deliveries.at(-1);
+  const decisive = deliveries.findLast(({ outcome }) => outcome === (fate === "confirmed_so_far" ? "confirmed" : fate)) ?? deliveries.at(-1);
   if (decisive === undefined) return undefined;
   const named = troubled.length > 0 ? troubled.slice(0, NAMED) : [decisive];
   const texts = named.map((one) => `${one.conn === undefined ? "" : `conn ${one.conn} `}${outcome(one)}`);
@@ -48,7 +49,8 @@ export function detailOf(capture: Capture, index: number): MessageDetail {
   const row = capture.message(index);
   const answered = row.producer?.latency === undefined ? "" : ` after ${duration(row.producer.latency)}`;
   const facts = factsOf([
-    ["Fate", row.fate],
+    ["Fate", verdict(row.fate, row.confirmations)],
+    ["Confirmations", row.confirmations ? `at least ${row.confirmations}` : undefined],
     ["Queue", queueOf(row)],
     ["Exchange", row.exchange],
     ["Routing key", row.routingKey],

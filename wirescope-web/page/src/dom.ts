@@ -24,7 +24,7 @@ export function update(parent: HTMLElement, children: readonly HTMLElement[]): v
   children.forEach((child, at) => {
     const old = parent.children[at];
     // Equal inputs can have different values.
-    const isSame = child instanceof HTMLInputElement ? child === old : child.isEqualNode(old ?? null);
+    const isSame = child.querySelector("input") !== null ? child === old : child.isEqualNode(old ?? null);
     if (old === undefined) parent.append(child);
     else if (!isSame) old.replaceWith(child);
   });

@@ -5,6 +5,7 @@ import type { Client } from "./client";
 import type { Details } from "./details";
 import { byId, download } from "./dom";
 import type { Changed } from "./messages";
+import type { Notes } from "./notes";
 import { say, unsay } from "./status";
 import { count, messageOf } from "./text";
 
@@ -15,7 +16,7 @@ const EXTENSIONS = /(\.(pcap|pcapng|cap|txt|hex|bin))?(\.(gz|zst))?$/i;
 const SHOW_SECRETS = /decode with --show-secrets.*/;
 
 const CREDENTIALS = "The file has the credentials of these frames, also the hidden ones.";
-const SAVED = `Saved. ${CREDENTIALS}`;
+const UNMIXED = "The dump does not tell its connections apart, but the file cannot say so: an unknown fate can be unconfirmed in it.";
 
 export class Edits {
   /** Called when the bytes of a frame have changed. */
@@ -23,7 +24,10 @@ export class Edits {
 
   readonly #client: Client;
   readonly #details: Details;
+  readonly #notes: Notes;
   #name = "";
+  /** What the status line has said about the last file that had all edits. */
+  #saved = "";
   /** The edited frames. Each capture has a set of its own, which tells late answers from current ones. */
   #frames = new Set<number>();
   /** The number of changes so far, and at the last save. */
@@ -32,9 +36,10 @@ export class Edits {
   /** The last edit, which may still be on its way. */
   #applying: Promise<unknown> = Promise.resolve();
 
-  constructor(client: Client, details: Details) {
+  constructor(client: Client, details: Details, notes: Notes) {
     this.#client = client;
     this.#details = details;
+    this.#notes = notes;
     details.tree.onEdit = (path, value) => (this.#applying = this.#edit(path, value));
     details.tree.onCancel = () => details.effects.dismiss();
     byId("revert").onclick = () => void this.#revert();
@@ -105,7 +110,7 @@ export class Edits {
 
   #take(frame: number, changed: Changed): void {
     this.#changes++;
-    unsay(SAVED);
+    unsay(this.#saved);
     this.#frames.clear();
     changed.columns.marks.forEach((marks, index) => {
       if (marks & Mark.EDITED) this.#frames.add(index);
@@ -134,9 +139,11 @@ export class Edits {
       download(blob, `${stem}.${extension}`);
       this.#savedChanges = changes;
       this.#showState();
-      if (this.areUnsaved) say(`The file lacks the edits that were made while it was saved. ${CREDENTIALS}`);
-      else if (this.#details.tree.hasTypedText) say(`The file lacks the value that you have typed in Frames, but not applied. ${CREDENTIALS}`);
-      else say(SAVED);
+      const caveats = this.#notes.hasMixedConnections ? `${UNMIXED} ${CREDENTIALS}` : CREDENTIALS;
+      this.#saved = `Saved. ${caveats}`;
+      if (this.areUnsaved) say(`The file lacks the edits that were made while it was saved. ${caveats}`);
+      else if (this.#details.tree.hasUnappliedText) say(`The file lacks the value that you have typed in Frames, which is not applied. ${caveats}`);
+      else say(this.#saved);
     } catch (error) {
       say(`Cannot save: ${messageOf(error)}`);
     }

@@ -7,7 +7,7 @@ import { byId } from "./dom";
 import type { FrameList } from "./list";
 import type { Found } from "./messages";
 import { say } from "./status";
-import { fromEditable, messageOf, number } from "./text";
+import { caseAdvice, fromEditable, messageOf, number } from "./text";
 
 export class FindBox {
   readonly element = byId<HTMLInputElement>("find");
@@ -68,8 +68,8 @@ export class FindBox {
       if (turn === this.#turn) found ??= await find(new TextEncoder().encode(text));
       if (turn !== this.#turn) return;
       this.element.setAttribute("aria-invalid", String(found === undefined));
-      const advice = !isBytes && /^0x/i.test(text) ? " For bytes, type pairs of hexadecimal digits after 0x." : "";
-      if (found === undefined) return say(`${typed} was not found in the frames shown.${advice}`);
+      const advice = /^0x/i.test(text) ? " For bytes, type pairs of hexadecimal digits after 0x." : caseAdvice(text);
+      if (found === undefined) return say(`${typed} was not found in the frames shown.${isBytes ? "" : advice}`);
       this.#found = found;
       say(`Found in frame ${number(found.frame + 1)}${found.isCompressed ? ", in a compressed payload" : ""}.`);
       if (found.frame === this.#details.frame) this.reveal();

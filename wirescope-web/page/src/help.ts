@@ -11,6 +11,7 @@ const KEYS: readonly (readonly [keys: string, about: string])[] = [
   ["F6 Shift+F6", "go to the next or the previous of them"],
   ["Enter", "from a message to its frames, from a frame to its fields; edit a field"],
   ["e", "edit a field; Enter or Tab applies, Esc leaves"],
+  ["F2", "while you edit bytes: switch between text and hexadecimal digits"],
   ["n N", "next or previous error"],
   ["r", "go to the frame's request or response"],
   ["/", "filter; Enter applies, Esc clears"],
@@ -40,12 +41,14 @@ const FILTERS: readonly (readonly [filter: string, about: string])[] = [
 ];
 
 const MESSAGE_FILTERS: typeof FILTERS = [
-  ["fate = unconfirmed", "also refused, accepted, confirmed, rejected, delivered, unknown"],
+  ["fate = unconfirmed", "also refused, accepted, confirmed, confirmed_so_far, rejected, delivered, unknown"],
+  ["not fate starts with confirmed or confirmations < 2", "what still waits in a fan-out queue with two applications"],
   ["queue = orders and status != SUCCESS", "messages that this queue refused"],
   ["payload.orderId = 1234", "a member of a JSON payload"],
   ['payload contains "hello"', "text in a payload"],
   ["properties.region = eu", "a property or header"],
   ['properties contains "tr-95"', "text in the name or value of any of them"],
+  ["routingKey = order.paid", "MessageX: messages with this routing key; also exchange"],
   ["deliveries[1] exists", "messages that were delivered more than once"],
   ["deliveries.latency > 2s", "messages that a consumer took long to settle"],
   ["conn = 0", "messages that a connection sent or got; also process and address"],

@@ -30,6 +30,11 @@ export class Notes {
     byId("notes").onclick = () => this.show();
   }
 
+  /** True for a dump of socat whose connections cannot be told apart. */
+  get hasMixedConnections(): boolean {
+    return this.all.some(({ note, conn }) => note === "ambiguous" && conn === undefined);
+  }
+
   /** Opens the list. The wanted notes come first, and are marked. */
   show(isWanted: (note: Note) => boolean = () => false): void {
     this.#isWanted = isWanted;

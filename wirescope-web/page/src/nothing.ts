@@ -9,6 +9,9 @@ import { showEmpty } from "./views";
 
 export const TOO_LARGE = "The program wirescope reads larger captures: run “wirescope clients FILE” or “wirescope messages FILE”.";
 
+/** Finds the note on connections without data. */
+const IDLE = /^the capture has \d+ connections? without data/;
+
 /** `failure` is the reason why reading stopped early. */
 export function showNothing(notes: readonly Note[], files: number, failure: string | undefined): void {
   const refusals = notes.filter(({ note }) => note === "unrecognised");
@@ -17,6 +20,8 @@ export function showNothing(notes: readonly Note[], files: number, failure: stri
   const empty = notes.filter(({ text }) => text.endsWith(EMPTY) || text === NO_PACKETS).map(({ shown }) => shown);
   if (empty.length === files && files > 1) return show("The files are empty", empty);
   if (empty.length === files) return show(empty[0] === NO_PACKETS ? "The capture has no packets" : "The file is empty", []);
+  const hasOnlyIdle = notes.every(({ note, text }) => note === "format" || IDLE.test(text));
+  if (hasOnlyIdle && notes.some(({ text }) => IDLE.test(text))) return show("The capture has no data", texts);
   if (options().protocol !== "auto") {
     if (refusals.length === 0) texts.push("A protocol is set in Options. It can be detected instead.");
   } else if (refusals.some(({ mayNeedProtocol }) => mayNeedProtocol)) {

@@ -3,11 +3,11 @@
 import type { ClientRow, Fate, Overview } from "broker-codecs";
 import { cut } from "./cut";
 import { deliveredTo } from "./deliveries";
-import { byId, make } from "./dom";
-import { connection } from "./expression";
+import { byId, make, showText } from "./dom";
+import { confirmedBy, connection } from "./expression";
 import { showGraph } from "./graph";
-import { consumersOf, problemsOf, type Actions, type Consumer, type Place, type Problem, type Summary } from "./problems";
-import { count, duration, number, plain, shorten } from "./text";
+import { consumersOf, explainCounts, problemsOf, type Actions, type Consumer, type Place, type Problem, type Summary } from "./problems";
+import { count, duration, number, plain, shorten, verdict } from "./text";
 
 /** The number of problems of one kind, and of rows of a table, that are listed at first. */
 const PROBLEMS = 5;
@@ -20,7 +20,8 @@ const LONGEST = 240;
 const SHORT = 16;
 
 const FATES: Record<Fate, string> = {
-  confirmed: "All applications that the capture shows have confirmed them",
+  confirmed: "A consumer has confirmed them. In a fan-out queue, the primary has also deleted them.",
+  confirmed_so_far: "At least this many applications of their fan-out queue have confirmed them. If it has more, they may wait for the others.",
   delivered: "They need no confirmation, as in a broadcast",
   accepted: "The broker accepted them, and no delivery was seen. A consumer outside the capture may have got them.",
   unconfirmed: "An application that got them had not settled them when the capture ended",
@@ -76,6 +77,7 @@ export function showOverview(summary: Summary, actions: Actions): void {
   const list = { limit: PROBLEMS, render: itemOf, wrap: (button: HTMLElement) => make("li", "", button) };
   const items = problemsOf(summary, actions).flatMap(({ problems, nouns }) => cut(problems, { ...list, nouns }));
   byId("problems").replaceChildren(...(items.length > 0 ? items : [make("li", "none", "None found.")]));
+  showText("counts", explainCounts(summary));
   showGraph(summary.overview.timeline);
   // The rows with trouble come first.
   const clients = summary.clients.toSorted((a, b) => b.refused + b.refusedRequests - a.refused - a.refusedRequests);
@@ -92,23 +94,17 @@ function itemOf({ text, place, show }: Problem): HTMLElement {
   return make("li", "", button);
 }
 
-function showFates({ fates, omitted, unseenApplications }: Overview, actions: Actions): void {
+function showFates(overview: Overview, actions: Actions): void {
+  const { fates, omitted } = overview;
   const total = Object.values(fates).reduce((sum, messages) => sum + messages, 0);
   const heading = byId("overview-summary");
   heading.textContent = total === 0 ? "No messages in this capture" : `${count(total, "message", "messages")}:`;
   for (const fate of Object.keys(FATES) as Fate[]) {
-    const messages = fates[fate];
-    if (messages === undefined) continue;
-    const button = make("button", `fate ${fate}`, `${number(messages)} ${fate}`);
-    button.title = FATES[fate];
-    button.onclick = () => actions.messages(`fate = ${fate}`);
-    heading.append(" ", button);
-    // This is no problem, because few such captures hide an application.
-    if (fate === "confirmed" && unseenApplications !== undefined) {
-      const link = make("button", "link", "Further applications may wait for some.");
-      link.title = plain(shorten(unseenApplications, 4 * LONGEST));
-      link.onclick = () => actions.notes(({ text }) => text === unseenApplications);
-      heading.append(" ", make("small", "", link));
+    for (const { text, filter } of countsOf(overview, fate)) {
+      const button = make("button", `fate ${fate}`, text);
+      button.title = FATES[fate];
+      button.onclick = () => actions.messages(filter);
+      heading.append(" ", button);
     }
   }
   if (fates.unknown) {
@@ -118,6 +114,16 @@ function showFates({ fates, omitted, unseenApplications }: Overview, actions: Ac
   }
   const rest = `The list and the graph lack ${number(omitted)} of them, because of the limit on memory; “wirescope messages” lists all.`;
   if (omitted > 0) heading.append(" ", make("small", "", rest));
+}
+
+/** Returns the counts of a fate as the last line of the program has them, each with the filter for its messages. */
+function countsOf(overview: Overview, fate: Fate): { text: string; filter: string }[] {
+  const messages = overview.fates[fate];
+  if (messages === undefined) return [];
+  if (fate !== "confirmed_so_far") return [{ text: `${number(messages)} ${fate}`, filter: `fate = ${fate}` }];
+  return Object.entries(overview.confirmedBy).map(([confirmations, some = 0]) => {
+    return { text: `${number(some)} ${verdict(fate, Number(confirmations))}`, filter: confirmedBy(Number(confirmations)) };
+  });
 }
 
 function processOf({ process, pid, host, isBroker }: ClientRow): string {

@@ -147,6 +147,17 @@ export function problemsOf({ overview: { fates, tooRecent }, clients, malformed,
   ];
 }
 
+/** Says why the consumers are stuck with another number of messages than have the fate `unconfirmed`, if they are. */
+export function explainCounts({ overview: { fates }, clients }: Summary): string | undefined {
+  const stuck = clients.flatMap(({ consumers }) => consumers).reduce((sum, { stuck = 0 }) => sum + stuck, 0);
+  const unconfirmed = fates.unconfirmed ?? 0;
+  if (stuck === 0 || stuck === unconfirmed) return undefined;
+  const counts = `These problems count ${count(stuck, "stuck delivery", "stuck deliveries")}, and the fates ${count(unconfirmed, "unconfirmed message", "unconfirmed messages")}.`;
+  if (stuck < unconfirmed) return `${counts} A recent delivery is not stuck yet.`;
+  const unknown = fates.unknown ? " Its fate is unknown if one may have done so outside the capture." : "";
+  return `${counts} They differ because a message can be delivered several times, and another consumer can settle it.${unknown}`;
+}
+
 const capitalised = (text: string): string => text.charAt(0).toUpperCase() + text.slice(1);
 
 function describeLosses(losses: readonly Note[]): string {

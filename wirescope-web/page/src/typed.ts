@@ -1,7 +1,10 @@
-/** Members with bytes in the editor, which takes text or hexadecimal digits for them. */
+/** Members with bytes in the editor, which takes them in one of two forms. It never guesses the form: `22` is valid in both. */
 
 import { fromHex, toHex, type Json, type JsonObject, type Path } from "broker-codecs";
-import { BYTES, count } from "./text";
+import { BYTES, count, fromEditable, toEditable } from "./text";
+
+/** How the editor shows bytes, and how it reads what is typed. */
+export type Form = "text" | "hex";
 
 /** Returns true if a line has bytes at this path, and no text of an application with the same name. */
 export function hasBytes(line: JsonObject, path: Path): boolean {
@@ -21,25 +24,31 @@ export function textIn(hex: string, longest = Infinity): string | undefined {
   return /[^\P{Cc}\t\n\r]|\uFFFD/u.test(text) ? undefined : text;
 }
 
-/** Returns bytes as text in quotes, or as their digits if they are not text. */
-export function toTyped(hex: string): string {
-  const text = textIn(hex);
-  return text === undefined ? hex : `"${text}"`;
+/** Returns hexadecimal bytes as the editor shows them, or undefined if they are wanted as text and are not UTF-8. */
+export function toTyped(hex: string, form: Form): string | undefined {
+  if (form === "hex") return hex;
+  try {
+    return toEditable(new TextDecoder("utf-8", { fatal: true, ignoreBOM: true }).decode(fromHex(hex)));
+  } catch {
+    return undefined;
+  }
 }
 
-/** Returns the digits of what was typed. An odd number of digits stays, so that it is refused and not taken as text. */
-export function fromTyped(typed: string): string {
-  return digitsOf(typed) ?? toHex(new TextEncoder().encode(typed.replace(/^"(.*)"$/s, "$1")));
+/** Returns the digits of what was typed. Wrong digits stay, so that the encoder refuses them. */
+export function fromTyped(typed: string, form: Form): string {
+  if (form === "text") return toHex(new TextEncoder().encode(fromEditable(typed)));
+  return typed.replace(/^\s*0x|\s/g, "").toLowerCase();
 }
 
-/** Says how `fromTyped` reads a text, because a word such as `cafe` consists of digits. */
-export function describeTyped(typed: string): string {
-  const digits = fromTyped(typed).length;
-  if (digitsOf(typed) === undefined) return `Text of ${count(digits / 2, "byte", "bytes")}. You can also type hexadecimal digits.`;
-  return `${count(digits, "hexadecimal digit", "hexadecimal digits")}. Put them in quotes to mean text.`;
+/** Returns true for pairs of hexadecimal digits. */
+export function isHex(digits: string): boolean {
+  return digits.length % 2 === 0 && !/[^0-9a-f]/.test(digits);
 }
 
-function digitsOf(typed: string): string | undefined {
-  const digits = typed.replace(/^0x/, "").replace(/\s/g, "");
-  return /^[0-9a-f]*$/i.test(digits) ? digits.toLowerCase() : undefined;
+/** Says how `fromTyped` reads a text. */
+export function describeTyped(typed: string, form: Form): string {
+  const digits = fromTyped(typed, form);
+  const bytes = count(digits.length / 2, "byte", "bytes");
+  if (form === "text") return `Text of ${bytes}. F2 switches to hexadecimal digits.`;
+  return `${isHex(digits) ? `Hexadecimal digits of ${bytes}` : "Each byte needs two hexadecimal digits"}. F2 switches to text.`;
 }

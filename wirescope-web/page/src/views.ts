@@ -139,7 +139,11 @@ export function focusFilter(): void {
   if (currentView() === "overview") enterView("messages");
   const current = currentView();
   const id = current && VIEWS[current].filter;
-  if (id !== undefined) byId(id).focus();
+  if (id === undefined) return;
+  const box = byId<HTMLInputElement>(id);
+  box.focus();
+  // The next text replaces the last one, as in the search of a browser.
+  box.select();
 }
 
 export function listenForViews(rememberPlace: Remember): void {

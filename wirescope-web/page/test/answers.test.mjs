@@ -22,25 +22,74 @@ test("the reason for unknown fates is one click from the overview", async () => 
   }
 });
 
-test("the note on fan-out queues is next to the count of confirmed messages, and is no problem", async () => {
-  const line = (type, dir, more) => {
-    return { protocol: "bmq", type, conn: 0, dir, time: "2001-01-01T00:00:00Z", message: { messages: [{ queueId: 7, guid: GUID, ...more }] } };
+test("the overview has a link for each number of confirmations", async () => {
+  const line = (conn, type, dir, guid, more) => {
+    return { protocol: "bmq", type, conn, dir, time: "2001-01-01T00:00:00Z", message: { messages: [{ queueId: 7, guid: guid.repeat(16), ...more }] } };
   };
-  const confirm = (subQueueId) => encode([line("PUSH", "s2c", { payload: "61" }), line("CONFIRM", "c2s", { subQueueId })]);
-  for (const input of [confirm(1), data("truth/late-three-queues.pcap")]) {
-    await pick(page, "late", input);
-    await shows("#overview-summary .confirmed + small", "Further applications may wait");
-    assert.doesNotMatch(await page.textContent("#problems"), /further applications/i);
-    await browser.shot("fan-out");
-    await page.click("#overview-summary .confirmed + small button");
-    await shows("#note-list li:first-child", /^further applications may wait .* fan-out queues: queue \d/);
-    await page.keyboard.press("Escape");
+  const work = (conn, guid) => [line(conn, "PUSH", "s2c", guid, { payload: "61" }), line(conn, "CONFIRM", "c2s", guid, { subQueueId: 1 })];
+  await pick(page, "fan-out", encode([work(0, "41"), work(1, "41"), work(0, "42"), work(0, "43")].flat()));
+  await shows("#overview-summary", /^3 messages: 2 confirmed by 1 1 confirmed by 2$/);
+  await browser.shot("fan-out");
+  for (const [messages, fate] of [[2, "confirmed by 1"], [1, "confirmed by 2"]]) {
+    await page.click("#view-overview");
+    await page.getByRole("button", { name: `${messages} ${fate}` }).click();
+    await shows("#message-shown", `${messages} of 3 shown`);
+    await shows("#message-0 .fate", fate);
+    await shows('#message-facts dt:text-is("Fate") + dd', fate);
   }
-  for (const input of [confirm(0), data("bmq/broker/two-apps.pcap"), STALLED]) {
-    await pick(page, "other", input);
-    await shows("#overview-summary", "confirmed");
-    assert.doesNotMatch(await page.textContent("#overview-summary"), /applications/);
+  await browser.shot("fan-out-messages");
+  for (const [text, messages] of [["confirmed by 1", 2], ["confirmed by", 3], ["confirmed by 3", 0], ["confirmed", 3]]) {
+    await setFilter("#message-filter", text);
+    await page.click("#message-filter-search");
+    await shows("#message-shown", new RegExp(`^${messages} of 3 shown`));
   }
+});
+
+test("a capture whose connections have no data says so", async () => {
+  await pick(page, "start.pcap", data("bmq/broker/flow.pcap").subarray(0, 204));
+  await shows("#nothing-title", "The capture has no data");
+  await shows("#nothing-notes", "1 connection without data, on port 30114");
+  await browser.shot("no-data");
+});
+
+test("a consumer of a queue with an empty name leads to its own messages", async () => {
+  await read(page, () => page.click('#sample-list [data-sample="fila-messages.bin"]'));
+  await page.click("#view-overview");
+  const consumer = page.locator("#consumers tbody tr", { has: page.locator("td:first-child:text-is('–')") });
+  await consumer.getByRole("button").click();
+  await shows("#message-shown", /^1 of/);
+});
+
+test("the overview says why stuck deliveries and unconfirmed messages differ in number", async () => {
+  await pick(page, "rolling.pcap.gz", ROLLING);
+  await shows("#counts", /13 stuck deliveries, and the fates 10 unconfirmed messages\..* unknown/);
+  await browser.shot("counts");
+  await pick(page, "flow.pcap", data("bmq/broker/flow.pcap"));
+  await shows("#overview-summary", "4 unconfirmed");
+  assert.ok(await page.isHidden("#counts"));
+});
+
+describe("there is room", () => {
+  test("for a GUID in the Find box, next to a selected payload", async () => {
+    await openFrame("clean.pcap", data("operators/clean.pcap"), 6);
+    await select(`${MESSAGE}/payload`);
+    await page.fill("#find", GUID);
+    await browser.shot("room-find");
+    assert.ok(await page.$eval("#find", ({ scrollWidth, clientWidth }) => scrollWidth <= clientWidth));
+    assert.ok((await page.locator("#place").boundingBox()).width >= 100);
+  });
+
+  test("for deliveries and payloads at a width of 960", async (t) => {
+    const usual = page.viewportSize();
+    t.after(() => page.setViewportSize(usual));
+    await page.setViewportSize({ width: 960, height: 720 });
+    await openMessages("rolling.pcap.gz", ROLLING);
+    await shows("#message-0", /\d/);
+    await browser.shot("room-messages");
+    const widths = await page.$$eval("#message-0 > span", (cells) => cells.map(({ clientWidth }) => clientWidth));
+    // A character has about 7.5 pixels.
+    assert.ok(widths.slice(-2).every((width) => width >= 24 * 7.5), String(widths));
+  });
 });
 
 test("a queue of an exchange that delivers nothing is a problem", async () => {

@@ -5,7 +5,7 @@ import { describe, test } from "node:test";
 import { browser, drawn, page, select, shows } from "./fresh.mjs";
 import { linesOf, read } from "./harness.mjs";
 import { data } from "./steps.mjs";
-import { choose, edit, enqueue, event, holdWorker, MESSAGE, openFrame, put, row, save, startEdit } from "./user.mjs";
+import { choose, edit, enqueue, event, GUID, hex, holdWorker, MESSAGE, openFrame, put, row, save, startEdit } from "./user.mjs";
 
 const LIST = Array.from({ length: 40 }, (_, at) => `v${at}`);
 
@@ -142,6 +142,125 @@ describe("typed text is not lost without a word", () => {
       assert.ok(!(await asks()));
     }
   });
+});
+
+describe("bytes are read only in the form that the switch shows", () => {
+  const PAYLOAD = `${MESSAGE}/payload`;
+  const state = async () => [await page.textContent('#tree .switch [aria-pressed="true"]'), await page.inputValue("#tree input:focus")];
+  const savedPayload = async (frame) => linesOf((await save()).bytes)[frame].message.messages[0].payload;
+
+  test("text that looks like digits stays text", async () => {
+    await openFrame("own.pcapng", data("fila/own-client.pcapng"), 10);
+    for (const text of ["22", "123", "0x22", "68 69", "Zoë"]) {
+      await edit(PAYLOAD, text);
+      assert.equal(await savedPayload(10), hex(text));
+    }
+  });
+
+  test("text has no quotes of its own", async () => {
+    await openFrame("clean.pcap", data("operators/clean.pcap"), 6);
+    await startEdit(PAYLOAD);
+    await page.waitForSelector("#tree input:focus");
+    await page.keyboard.press("End");
+    await page.keyboard.type("1");
+    await browser.shot("edit-text");
+    await page.keyboard.press("Enter");
+    assert.equal(await savedPayload(6), hex("orders 01"));
+    await edit(PAYLOAD, '"a","b"');
+    assert.equal(await savedPayload(6), hex('"a","b"'));
+  });
+
+  test("the switch keeps the bytes, and digits are never text", async () => {
+    for (const frame of [put, enqueue]) {
+      await openFrame("text.bin", frame("a\nb"));
+      await startEdit(PAYLOAD);
+      assert.deepEqual(await state(), ["Text", "a\\u{a}b"]);
+      await shows("#edit-hint", "Text of 3 bytes");
+      await page.click("#tree .switch :text('Hex')");
+      assert.deepEqual(await state(), ["Hex", "610a62"]);
+      await browser.shot("edit-hex");
+      for (const wrong of ["616", "hello"]) {
+        await page.fill("#tree input", wrong);
+        await page.keyboard.press("Enter");
+        await page.waitForSelector("#tree input[aria-invalid]:focus");
+        await shows("#edit-error", "hexadecimal");
+        assert.deepEqual(await state(), ["Hex", wrong]);
+      }
+      await page.keyboard.press("F2");
+      assert.deepEqual(await state(), ["Text", "hello"]);
+      await page.keyboard.press("F2");
+      await page.fill("#tree input", "0x22 FF");
+      await page.keyboard.press("Enter");
+      assert.deepEqual((await save()).bytes, frame([0x22, 0xff]));
+    }
+  });
+
+  test("other bytes open as digits, and only typing replaces them", async () => {
+    await openFrame("binary.bin", enqueue([0x61, 0xff]));
+    await startEdit(PAYLOAD);
+    assert.deepEqual(await state(), ["Hex", "61ff"]);
+    await page.keyboard.press("F2");
+    assert.deepEqual(await state(), ["Text", ""]);
+    await shows("#edit-hint", "not UTF-8");
+    await page.keyboard.press("Enter");
+    await shows("#edit-error", "This does not change the bytes.");
+    await startEdit(PAYLOAD);
+    await page.keyboard.press("F2");
+    await page.keyboard.type("cafe");
+    await page.keyboard.press("Enter");
+    assert.deepEqual((await save()).bytes, enqueue("cafe"));
+  });
+});
+
+test("a GUID may be in lower case, and a number may start with zeros", async () => {
+  const guid = GUID.replace("4A", "4B");
+  await openFrame("put.bin", put("a"));
+  await edit(`${MESSAGE}/guid`, guid.toLowerCase());
+  await edit(`${MESSAGE}/queueId`, "007");
+  assert.deepEqual((await save()).bytes, put("a", { guid, queueId: 7 }));
+  await edit(`${MESSAGE}/queueId`, "007");
+  await shows("#edit-error", "This does not change the bytes.");
+
+  await openFrame("flow.pcap", data("bmq/broker/flow.pcap"));
+  await edit("/message/control/clientIdentity/sessionId", "007");
+  assert.equal(linesOf((await save()).bytes)[0].message.control.clientIdentity.sessionId, 7);
+});
+
+test("an integer that is too large does not fit", async () => {
+  await openFrame("put.bin", put("a", { properties: [{ name: "n", type: "INT64", value: 1 }] }));
+  await edit(`${MESSAGE}/properties/0/value`, String(2n ** 63n));
+  await shows("#edit-error", "does not fit");
+});
+
+test("Save says that the file lacks a refused value", async () => {
+  // The click on Save applies the value, or Enter has tried that before.
+  for (const hasEnter of [false, true]) {
+    await openFrame("put.bin", put("a"));
+    await edit(`${MESSAGE}/payload`, "other");
+    await page.waitForSelector("#edited");
+    await startEdit(`${MESSAGE}/queueId`);
+    await page.fill("#tree input", "abc");
+    if (hasEnter) await page.keyboard.press("Enter").then(() => page.waitForSelector("#tree input[aria-invalid]"));
+    await page.click("#save");
+    await shows("#status", /^The file lacks the value that you have typed/);
+    await page.press("#tree input", "Escape");
+    await save();
+  }
+});
+
+test("Save says that fates can change if a dump mixes its connections", async () => {
+  const transfer = (bytes, from) => {
+    return `> 2026/01/01 12:00:00.000000200  length=${bytes.length} from=${from} to=${from + bytes.length - 1}\n${hex(bytes).replace(/../g, " $&")}\n`;
+  };
+  const frame = put("a");
+  // After two starts, the third transfer could continue either connection.
+  for (const [offsets, isMixed] of [[[0, 0, frame.length], true], [[0, frame.length], false]]) {
+    await openFrame("socat.txt", Buffer.from(offsets.map((from) => transfer(frame, from)).join("")));
+    await edit(`${MESSAGE}/queueId`, "2");
+    await save();
+    assert.equal(/an unknown fate can be unconfirmed/.test(await page.textContent("#status")), isMixed);
+    if (isMixed) await browser.shot("saved-mixed");
+  }
 });
 
 test("Tab applies an edit, and so does a click on Save", async () => {

@@ -233,26 +233,7 @@ describe("an edit", () => {
     }
   });
 
-  test("of bytes takes text, or digits with spaces", async () => {
-    const message = (payload) => ({ messages: [{ queue: "q", headers: [], payload }] });
-    const enqueue = (text) => Buffer.from(fila.encode({ type: "Enqueue", opcode: "0x10", request_id: 1, message: message(hex(text)) }));
-    for (const frame of [put, enqueue]) {
-      await openFrame("text.bin", frame("two\nlines"));
-      await startEdit(`${MESSAGE}/payload`);
-      assert.equal(await page.inputValue("#tree input"), '"two\\u{a}lines"');
-      await shows("#edit-hint", "Text of 9 bytes");
-      await shots("text");
-      await page.waitForSelector("#tree input:focus");
-      await page.keyboard.press("Escape");
-      await edit(`${MESSAGE}/payload`, "616");
-      await shows("#edit-error", "hexadecimal");
-      await page.waitForSelector("#tree input:focus");
-      await page.keyboard.press("Escape");
-      for (const [typed, text] of [['{"to":"Zoë"}', '{"to":"Zoë"}'], ['"cafe"', "cafe"], ["68 69", "hi"]]) {
-        await edit(`${MESSAGE}/payload`, typed);
-        assert.deepEqual((await save()).bytes, frame(text));
-      }
-    }
+  test("of a text that looks like digits takes text", async () => {
     // These members have text, although others with their names have bytes.
     await openFrame("event.bin", event("E", { body: "61" }));
     await edit("/message/payload/body", "hello");

@@ -577,7 +577,7 @@ test("saves an edited packet capture as a packet capture", async () => {
   await shows(frame);
   await field("/message/messages/0/payload");
   await page.keyboard.press("e");
-  await page.fill("#tree input", "00".repeat(3000));
+  await page.fill("#tree input", "x".repeat(3000));
   await page.keyboard.press("Enter");
   await page.waitForSelector("#edited:not([hidden])");
   const download = page.waitForEvent("download");
@@ -589,7 +589,7 @@ test("saves an edited packet capture as a packet capture", async () => {
   after.forEach((line, at) => {
     if (at !== frame) assert.deepEqual(told(line), told(before[at]), `frame ${at}`);
   });
-  assert.equal(after[frame].message.messages[0].payload, "00".repeat(3000));
+  assert.equal(after[frame].message.messages[0].payload, "78".repeat(3000));
   await page.click("#revert");
   await page.waitForSelector("#edited", { state: "hidden" });
 });

@@ -98,6 +98,47 @@ test("Messages finds the other texts of the rows and the details", async () => {
   }
 });
 
+test("the box keeps the text of a search, and the next search replaces it", async () => {
+  const deploy = gunzipSync(data("truth/runs/deploy.pcap.gz"));
+  await openMessages("deploy.pcap", deploy);
+  for (const text of ["c-919", "c-676"]) {
+    await page.keyboard.press("/");
+    await page.keyboard.type(text);
+    await page.keyboard.press("Enter");
+    await page.waitForSelector("#message-filter-search:focus");
+    await page.keyboard.press("Enter");
+    await shows("#payload", text);
+    await shows("#message-shown", /^\d of/);
+    assert.equal(await page.inputValue("#message-filter"), text);
+  }
+  // The search survives Enter, and a visit to another view.
+  await page.press("#message-filter", "Enter");
+  await page.click("#view-overview");
+  await page.click("#overview-summary .confirmed");
+  await shows("#message-shown", /^\d{3} of/);
+  await page.evaluate(() => history.go(-2));
+  await shows("#message-shown", /^\d of/);
+  assert.equal(await page.inputValue("#message-filter"), "c-676");
+  assert.ok(await page.isHidden("#message-filter-failure"));
+});
+
+test("a search without results names the letter case", async () => {
+  await openMessages("stalled-mx.pcap", STALLED);
+  assert.equal(await search("TR-95"), 0);
+  await shows("#message-none", /^No message contains “TR-95”\. .*upper case/);
+  await browser.shot("search-case");
+  assert.equal(await search("9-9-9"), 0);
+  await shows("#message-none", /^No message contains “9-9-9”\.$/);
+  await page.click("#view-frames");
+  assert.match(await find("TR-95"), /was not found.*upper case/);
+});
+
+test("the error for an unknown field names those of MessageX", async () => {
+  await openMessages("stalled-mx.pcap", STALLED);
+  await setFilter("#message-filter", "key = order.paid");
+  await shows("#message-filter-error", "exchange, routingKey");
+});
+
 test("Find sees JSON as the filters do", async () => {
   const json = String.raw`{"city": "K\u00f6ln", "path":"a\/b", "n" : 1}`;
   const frameOfText = (text) => command("PUBLISH", { payloadText: text });

@@ -116,7 +116,8 @@ export class Writer {
 
   /** Appends bytes after their length. */
   bytes(value: unknown, prefix: number, at: Step): void {
-    const bytes = value instanceof Uint8Array ? value : viewOf(value, "bytes", at);
+    // An array whose buffer was transferred looks empty.
+    const bytes = value instanceof Uint8Array && value.length > 0 ? value : viewOf(value, "bytes", at);
     if (prefix > 0) this.#count(bytes.length, prefix, "bytes", at);
     const start = this.room(bytes.length);
     if (bytes.length > 0) this.#instance.input.set(bytes, start);
@@ -194,7 +195,11 @@ export class Writer {
 }
 
 function viewOf(value: unknown, expected: string, at: Step): Uint8Array {
-  if (isBytes(value)) return bytesIn(value);
   if (typeof value === "string") throw new MemberError(at, "must be bytes; use new TextEncoder().encode(text)");
-  throw wrongType(value, expected, at);
+  if (!isBytes(value)) throw wrongType(value, expected, at);
+  try {
+    return bytesIn(value);
+  } catch {
+    throw new MemberError(at, "its buffer was transferred; pass a copy");
+  }
 }

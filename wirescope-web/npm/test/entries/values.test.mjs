@@ -317,3 +317,45 @@ test("Fila splits a message that is longer than the peer accepts", () => {
   assert.deepEqual(lines.map(({ length }) => length), [68, 68, 68, 58]);
   assert.deepEqual(lines.at(-1).message, inspector.fila.decode(fila.encode(frame))[0].message);
 });
+
+test("raw JSON is written as its text", () => {
+  const message = { price: JSON.rawJSON("19.90"), all: [JSON.rawJSON("1e2"), JSON.rawJSON("null"), JSON.rawJSON('"a"')] };
+  const text = JSON.stringify(message);
+  const line = { type: "COMMAND", message: { version: 1, command: "PUBLISH", requestId: "1", payload: { message } } };
+  assert.equal(stringify(message), text);
+  // A bigint selects the package's own writer.
+  for (const bytes of [publish(message), publish([message, 1n]), inspector.mx.encode(line)]) {
+    assert.ok(Buffer.from(bytes).includes(text), String(Buffer.from(bytes)));
+  }
+  assert.deepEqual(control({ rId: JSON.rawJSON("1"), disconnect: {} }), control({ rId: 1, disconnect: {} }));
+});
+
+test("an object with the member rawJSON stays an object, also where JSON.isRawJSON is missing", (t) => {
+  const check = () => {
+    const message = Object.assign(Object.create(null), { rawJSON: "19.90" });
+    assert.equal(stringify(message), '{"rawJSON":"19.90"}');
+    assert.deepEqual(first(mx, publish(message)).payload.message, { rawJSON: "19.90" });
+  };
+  check();
+  t.mock.property(JSON, "isRawJSON", undefined);
+  check();
+});
+
+test("BigInt.prototype.toJSON is ignored", (t) => {
+  BigInt.prototype.toJSON = () => "text";
+  t.after(() => delete BigInt.prototype.toJSON);
+  assert.equal(first(mx, publish({ n: 7n })).payload.message.n, 7);
+  assert.equal(stringify([7n]), "[7]");
+});
+
+test("bytes whose buffer was transferred are refused, and empty ones are not", () => {
+  for (const viewOf of [(buffer) => new Uint8Array(buffer), (buffer) => new DataView(buffer), (buffer) => buffer]) {
+    const buffer = new ArrayBuffer(4);
+    const gone = viewOf(buffer);
+    buffer.transfer();
+    for (const encode of [() => enqueue({ payload: gone }), () => enqueue({ queue: gone }), () => put({ payload: gone }), () => property("BINARY", gone)]) {
+      assert.throws(encode, /messages\[0\]\.\S+: its buffer was transferred/);
+    }
+    assert.equal(first(fila, enqueue({ payload: viewOf(new ArrayBuffer(0)) })).messages[0].payload.length, 0);
+  }
+});
