@@ -82,7 +82,8 @@ export class Editor {
       // Tab applies the edit, so the switch has a key instead.
       button.tabIndex = -1;
       button.title = `Edit the bytes as ${form === "text" ? "text" : "hexadecimal digits"} (F2)`;
-      button.onclick = () => this.#switchTo(form);
+      // The switch takes the place of the button Edit, and would get the second half of a double click on it.
+      button.onclick = ({ detail }) => (detail > 1 ? this.input.focus() : this.#switchTo(form));
       this.#buttons.set(form, button);
     }
     const group = make("span", "switch", ...this.#buttons.values());

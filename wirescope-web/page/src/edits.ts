@@ -16,7 +16,7 @@ const EXTENSIONS = /(\.(pcap|pcapng|cap|txt|hex|bin))?(\.(gz|zst))?$/i;
 const SHOW_SECRETS = /decode with --show-secrets.*/;
 
 const CREDENTIALS = "The file has the credentials of these frames, also the hidden ones.";
-const UNMIXED = "The dump does not tell its connections apart, but the file cannot say so: an unknown fate can be unconfirmed in it.";
+const UNMIXED = "The file lacks the note that the dump mixes its connections, so a fate can change from unknown to unconfirmed.";
 
 export class Edits {
   /** Called when the bytes of a frame have changed. */

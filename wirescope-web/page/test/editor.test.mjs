@@ -195,6 +195,18 @@ describe("bytes are read only in the form that the switch shows", () => {
     }
   });
 
+  test("a double click on Edit does not reach the switch", async () => {
+    await openFrame("text.bin", put("a"));
+    await select(PAYLOAD);
+    await page.hover("#tree .row.selected .pen");
+    for (const clickCount of [1, 2]) {
+      await page.mouse.down({ clickCount });
+      await page.mouse.up({ clickCount });
+      await drawn();
+    }
+    assert.deepEqual(await state(), ["Text", "a"]);
+  });
+
   test("other bytes open as digits, and only typing replaces them", async () => {
     await openFrame("binary.bin", enqueue([0x61, 0xff]));
     await startEdit(PAYLOAD);
@@ -221,9 +233,9 @@ test("a GUID may be in lower case, and a number may start with zeros", async () 
   await edit(`${MESSAGE}/queueId`, "007");
   await shows("#edit-error", "This does not change the bytes.");
 
-  await openFrame("flow.pcap", data("bmq/broker/flow.pcap"));
-  await edit("/message/control/clientIdentity/sessionId", "007");
-  assert.equal(linesOf((await save()).bytes)[0].message.control.clientIdentity.sessionId, 7);
+  await openFrame("event.bin", event("E", { n: 1 }));
+  await edit("/message/payload/n", "007");
+  assert.deepEqual((await save()).bytes, event("E", { n: 7 }));
 });
 
 test("an integer that is too large does not fit", async () => {
@@ -258,7 +270,7 @@ test("Save says that fates can change if a dump mixes its connections", async ()
     await openFrame("socat.txt", Buffer.from(offsets.map((from) => transfer(frame, from)).join("")));
     await edit(`${MESSAGE}/queueId`, "2");
     await save();
-    assert.equal(/an unknown fate can be unconfirmed/.test(await page.textContent("#status")), isMixed);
+    assert.equal(/can change from unknown to unconfirmed/.test(await page.textContent("#status")), isMixed);
     if (isMixed) await browser.shot("saved-mixed");
   }
 });

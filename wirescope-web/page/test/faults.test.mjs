@@ -11,7 +11,7 @@ import { linesOf, pick, read, textOf } from "./harness.mjs";
 import { data, drop, encode, PNG, printed, tar } from "./steps.mjs";
 import { choose, edit, event, GUID, hex, MESSAGE, openFrame, put, row, save, setFilter, startEdit } from "./user.mjs";
 
-const { bmq, fila, mx } = await load();
+const { bmq, mx } = await load();
 const FLOW = data("bmq/broker/flow.pcap");
 
 const heartbeat = (conn) => ({ protocol: "bmq", type: "HEARTBEAT_REQ", message: {}, conn, dir: "c2s", time: "2001-01-01T00:00:00Z" });
