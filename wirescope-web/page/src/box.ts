@@ -70,17 +70,22 @@ export class FilterBox {
 
   /** Shows an error with a button that searches for the text, or no error. */
   showError(error: string): void {
-    const text = this.text.trim().replace(/^"([^"]+)"$/, "$1");
     const button = this.#part("filter-search");
     this.#input.setAttribute("aria-invalid", String(error !== ""));
     this.#part("list").classList.toggle("unfiltered", error !== "");
     this.#part("filter-failure").hidden = error === "";
     this.#part("filter-error").textContent = error;
     button.hidden = error === "";
-    button.textContent = `Search for “${shorten(text, 40)}”`;
-    button.onclick = () => this.onSearch(text);
+    button.textContent = `Search for “${shorten(this.#wanted, 40)}”`;
+    // More may be typed before the click.
+    button.onclick = () => this.onSearch(this.#wanted);
     // Enter has moved the focus to the list. Unless the text looks like a condition, another Enter starts the search.
     if (error !== "" && document.activeElement === this.#part("list")) (CONDITION.test(this.text) ? this.#input : button).focus();
+  }
+
+  /** The text to search for, without its quotes and outer spaces. */
+  get #wanted(): string {
+    return this.text.trim().replace(/^"([^"]+)"$/, "$1");
   }
 
   #part<E extends HTMLElement>(name: string): E {

@@ -87,6 +87,8 @@ export class Editor {
       this.#buttons.set(form, button);
     }
     const group = make("span", "switch", ...this.#buttons.values());
+    // The input keeps the focus, because only it handles Enter and Esc.
+    group.onmousedown = (event) => event.preventDefault();
     group.setAttribute("role", "group");
     group.setAttribute("aria-label", "Form of the bytes");
     this.element.append(group);

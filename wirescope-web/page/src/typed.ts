@@ -37,7 +37,7 @@ export function toTyped(hex: string, form: Form): string | undefined {
 /** Returns the digits of what was typed. Wrong digits stay, so that the encoder refuses them. */
 export function fromTyped(typed: string, form: Form): string {
   if (form === "text") return toHex(new TextEncoder().encode(fromEditable(typed)));
-  return typed.replace(/^\s*0x|\s/g, "").toLowerCase();
+  return typed.toLowerCase().replace(/^\s*0x|\s/g, "");
 }
 
 /** Returns true for pairs of hexadecimal digits. */

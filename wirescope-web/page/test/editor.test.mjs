@@ -207,6 +207,26 @@ describe("bytes are read only in the form that the switch shows", () => {
     assert.deepEqual(await state(), ["Text", "a"]);
   });
 
+  test("a press on the switch that is given up leaves the keys to the field", async () => {
+    await openFrame("text.bin", put("a"));
+    await startEdit(PAYLOAD);
+    await page.hover("#tree .switch :text('Hex')");
+    await page.mouse.down();
+    await page.mouse.move(0, 0);
+    await page.mouse.up();
+    await page.keyboard.press("Escape");
+    await drawn();
+    assert.equal(await page.locator("#tree input").count(), 0);
+  });
+
+  test("digits may start with 0X", async () => {
+    await openFrame("binary.bin", enqueue([0xff]));
+    await edit(PAYLOAD, "0XFE");
+    await shows("#edited, #edit-error", /./);
+    assert.ok(await page.isVisible("#edited"));
+    assert.deepEqual((await save()).bytes, enqueue([0xfe]));
+  });
+
   test("other bytes open as digits, and only typing replaces them", async () => {
     await openFrame("binary.bin", enqueue([0x61, 0xff]));
     await startEdit(PAYLOAD);

@@ -122,6 +122,21 @@ test("the box keeps the text of a search, and the next search replaces it", asyn
   assert.ok(await page.isHidden("#message-filter-failure"));
 });
 
+test("a search is for the text in the box, even if its button still has an earlier one", async () => {
+  await openMessages("stalled-mx.pcap", STALLED);
+  await setFilter("#message-filter", "9-9");
+  await shows("#message-filter-search", "9-9");
+  // The click comes before the pause after the last key has ended.
+  await page.evaluate(() => {
+    const box = document.getElementById("message-filter");
+    box.value = "9-9-9";
+    box.dispatchEvent(new Event("input"));
+    document.getElementById("message-filter-search").click();
+  });
+  await shows("#message-shown", /^\d+ of/);
+  assert.equal(await page.textContent("#message-none"), "No message contains “9-9-9”.");
+});
+
 test("a search without results names the letter case", async () => {
   await openMessages("stalled-mx.pcap", STALLED);
   assert.equal(await search("TR-95"), 0);
