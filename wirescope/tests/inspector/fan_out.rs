@@ -91,6 +91,21 @@ fn a_confirmation_after_close_queue_proves_no_further_application() {
 }
 
 #[test]
+fn a_late_confirmation_is_noticed_despite_a_later_close_or_a_missing_delivery() {
+    let (close, confirm) = (on(2, close_queue(1, true)), on(2, fan_out_confirm(1)));
+    let closes_again = vec![on(2, push(1)), close.clone(), confirm.clone(), close.clone()];
+    let counts = [
+        [put(1).to_vec(), work(1, 1), closes_again, work(3, 1)].concat(),
+        // Connection 2 got the message before the capture.
+        [work(1, 1), vec![close.clone()], work(3, 1), vec![confirm]].concat(),
+        // A close before the delivery, or after the confirmation, casts no doubt.
+        [put(1).to_vec(), work(1, 1), vec![close.clone()], work(2, 1), vec![close], work(3, 1)].concat(),
+    ]
+    .map(|frames| rows(&["-"], &late(&frames))[0]["confirmations"].clone());
+    assert_eq!(counts, [2, 2, 3]);
+}
+
+#[test]
 fn a_confirmation_that_may_be_lost_with_its_connection_proves_no_further_application() {
     let frames = with_other_application(&[work(2, 1), [work(2, 2), work(3, 2)].concat(), work(3, 3)]);
     assert_eq!(counted(&late_with_end(&frames, 2)), "3 confirmed by 2");
