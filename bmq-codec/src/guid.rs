@@ -3,7 +3,7 @@
 use core::fmt;
 use core::str::FromStr;
 
-/// The GUID of a message (docs/blazingmq-wire-format.md#s13.1): 16 bytes. Its text form is 32 upper-case hexadecimal digits.
+/// The GUID of a message (docs/protocols/blazingmq.md#s13.1): 16 bytes. Its text form is 32 upper-case hexadecimal digits.
 ///
 /// ```
 /// use bmq_codec::MessageGuid;

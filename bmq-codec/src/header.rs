@@ -5,7 +5,7 @@ use codec_common::invariant::lossless;
 use codec_common::{Field, FieldRef};
 use core::ops::Range;
 
-/// Declares a header in the order of its bits, as the diagrams in `docs/blazingmq-wire-format.md` show it.
+/// Declares a header in the order of its bits, as the diagrams in `docs/protocols/blazingmq.md` show it.
 ///
 /// A row has the width of a field in bits, its constant and its name, and for an enumeration its type. The first row of
 /// each word starts with the offset of the word in bytes. `_` stands for bits that are 0 and that receivers ignore. The

@@ -1,4 +1,4 @@
-//! ACK, CONFIRM and REJECT events (docs/blazingmq-wire-format.md#s7): one header, then messages of equal length.
+//! ACK, CONFIRM and REJECT events (docs/protocols/blazingmq.md#s7): one header, then messages of equal length.
 
 use crate::event::EventType;
 use crate::guid::MessageGuid;
@@ -10,7 +10,7 @@ use core::fmt;
 use core::marker::PhantomData;
 
 open_enum! {
-    /// The result of a PUT (docs/blazingmq-wire-format.md#s7.4): 4 bits. Other values mean the same as UNKNOWN.
+    /// The result of a PUT (docs/protocols/blazingmq.md#s7.4): 4 bits. Other values mean the same as UNKNOWN.
     AckStatus: u8 {
         /// The broker accepted the message.
         SUCCESS = 0,
@@ -27,7 +27,7 @@ open_enum! {
     }
 }
 
-/// An acknowledgement of a PUT message (docs/blazingmq-wire-format.md#s7.2).
+/// An acknowledgement of a PUT message (docs/protocols/blazingmq.md#s7.2).
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub struct AckMessage {
     /// Four bits that are 0.
@@ -149,12 +149,12 @@ macro_rules! confirm_or_reject {
 }
 
 confirm_or_reject! {
-    /// A confirmation: the consumer has processed the message (docs/blazingmq-wire-format.md#s7.3).
+    /// A confirmation: the consumer has processed the message (docs/protocols/blazingmq.md#s7.3).
     ConfirmMessage "ConfirmMessage" CONFIRM
 }
 
 confirm_or_reject! {
-    /// A rejection: the consumer could not process the message (docs/blazingmq-wire-format.md#s7.3). Proxies send it to
+    /// A rejection: the consumer could not process the message (docs/protocols/blazingmq.md#s7.3). Proxies send it to
     /// brokers.
     RejectMessage "RejectMessage" REJECT
 }

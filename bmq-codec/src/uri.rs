@@ -1,4 +1,4 @@
-//! Queue URIs (docs/blazingmq-wire-format.md#s13.2).
+//! Queue URIs (docs/protocols/blazingmq.md#s13.2).
 //!
 //! ```text
 //! bmq://  domain  [ .~ tier ]  /  queue  [ ?id= appId ]

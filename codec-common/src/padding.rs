@@ -1,6 +1,6 @@
 //! Padding to whole words of 4 bytes: `n` bytes with the value `n`, from 1 to 4.
 //!
-//! BlazingMQ pads this way (`docs/blazingmq-wire-format.md#s3.4`).
+//! BlazingMQ pads this way (`docs/protocols/blazingmq.md#s3.4`).
 
 use crate::{DecodeError, FieldRef, Reason};
 

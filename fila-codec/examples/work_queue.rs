@@ -6,7 +6,7 @@
 //! cargo run -p fila-codec --example client -- 127.0.0.1:5555 orders # in another terminal
 //! ```
 //!
-//! It trusts its clients, and checks no API key. For strangers, see `docs/untrusted-clients.md` in the repository.
+//! It trusts its clients, and checks no API key. For strangers, see `docs/reference/untrusted-clients.md` in the repository.
 //!
 //! A copy in your own project needs these dependencies:
 //!

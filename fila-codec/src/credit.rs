@@ -1,4 +1,4 @@
-//! Credit. Section 13.5 of `docs/fila-wire-format.md` explains it.
+//! Credit. Section 13.5 of `docs/protocols/fila.md` explains it.
 
 /// The number of messages that a subscription may still receive. Both sides can keep one.
 ///

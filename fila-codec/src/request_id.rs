@@ -1,4 +1,4 @@
-//! Request ids. Section 13.6 of `docs/fila-wire-format.md` lists the ranges.
+//! Request ids. Section 13.6 of `docs/protocols/fila.md` lists the ranges.
 
 use crate::opcode::Opcode;
 use crate::wire::field;

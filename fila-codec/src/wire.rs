@@ -1,4 +1,4 @@
-//! How values are encoded. Section 5 of `docs/fila-wire-format.md` lists the types.
+//! How values are encoded. Section 5 of `docs/protocols/fila.md` lists the types.
 //!
 //! [`records!`], [`open_enum!`] and [`open_flags!`] declare types as the specification's tables do. Their encoding follows from the
 //! declaration.

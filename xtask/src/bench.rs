@@ -12,7 +12,7 @@ use crate::workspace::Workspace;
 pub(crate) struct Args {
     /// Run only the workloads of the codecs and sessions whose names match this regular expression
     filter: Option<String>,
-    /// Update the rows and the plot of docs/performance.md
+    /// Update the rows and the plot of docs/project/performance.md
     #[arg(long, conflicts_with = "filter")]
     record: bool,
     /// Record the results of the last run, without a new one

@@ -1,4 +1,4 @@
-//! The step `guide`: builds the crate of `docs/embedding.md` outside the workspace, and runs its commands.
+//! The step `guide`: builds the crate of `docs/reference/embedding.md` outside the workspace, and runs its commands.
 
 use std::fs;
 use std::io::{BufRead, BufReader, Lines};
@@ -14,7 +14,7 @@ use crate::readme::{Block, blocks};
 use crate::workspace::Workspace;
 
 /// The guide.
-pub(crate) const PAGE: &str = "docs/embedding.md";
+pub(crate) const PAGE: &str = "docs/reference/embedding.md";
 
 /// The address in the commands of the guide.
 const ADDRESS: &str = "127.0.0.1:30114";

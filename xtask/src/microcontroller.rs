@@ -13,7 +13,7 @@ const PACKAGES: &str = "-p codec-common -p bmq-codec -p fila-codec -p mx-codec -
 
 /// The tests that fail because a microcontroller reads only 256 bytes at a time.
 const LEFT_OUT: &[&str] = &[
-    // After a late turn, a timeout overtakes bytes that have arrived. docs/devices.md states that limit.
+    // After a late turn, a timeout overtakes bytes that have arrived. docs/reference/devices.md states that limit.
     "bmq::a_server_takes_its_events_after_one_read_even_after_a_stall",
     "bmq::a_stall_between_a_read_and_its_events_costs_no_result",
     "bmq::a_write_does_not_end_the_reads_after_a_stall",

@@ -1,4 +1,4 @@
-//! Copies the results of the benchmarks to the rows that `docs/performance.md` lists, and plots their ratios.
+//! Copies the results of the benchmarks to the rows that `docs/project/performance.md` lists, and plots their ratios.
 
 use std::fs;
 
@@ -15,7 +15,7 @@ pub(crate) fn write(ws: &Workspace, table: &str) -> Result<()> {
     let cpu = cpu.lines().find_map(|line| line.strip_prefix("model name")?.split(':').nth(1));
     let compiler = ws.cmd("rustc --version").output()?;
     let machine = format!("{} with {}.", cpu.unwrap_or(std::env::consts::ARCH).trim(), compiler.trim());
-    let path = ws.root.join("docs/performance.md");
+    let path = ws.root.join("docs/project/performance.md");
     let document = update(&fs::read_to_string(&path)?, table, &machine)?;
     fs::write(ws.root.join("docs/pictures/performance.svg"), plot(&document)?)?;
     Ok(fs::write(path, document)?)

@@ -24,7 +24,7 @@ open_enum! {
     }
 }
 
-/// The body of a CLUSTER_STATE event (docs/blazingmq-wire-format.md#s15.4): a record of the ledger.
+/// The body of a CLUSTER_STATE event (docs/protocols/blazingmq.md#s15.4): a record of the ledger.
 ///
 /// After the header follow a [`ClusterMessage`] in BER, its padding, and a CRC32-C of all bytes before it.
 #[derive(Clone, Copy, PartialEq, Eq)]

@@ -1,4 +1,4 @@
-//! The journal records that storage messages carry (docs/blazingmq-wire-format.md#s15.1).
+//! The journal records that storage messages carry (docs/protocols/blazingmq.md#s15.1).
 
 use super::StorageMessage;
 use crate::schema::{SyncPoint, Text};

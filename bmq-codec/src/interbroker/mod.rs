@@ -1,4 +1,4 @@
-//! Events between brokers (docs/blazingmq-wire-format.md#s15).
+//! Events between brokers (docs/protocols/blazingmq.md#s15).
 //!
 //! | event | body |
 //! |---|---|

@@ -2,7 +2,7 @@
 
 use codec_common::DecodeError;
 
-/// The body of a REPLICATION_RECEIPT event (docs/blazingmq-wire-format.md#s15.3): a replica has all messages of its primary
+/// The body of a REPLICATION_RECEIPT event (docs/protocols/blazingmq.md#s15.3): a replica has all messages of its primary
 /// up to this one.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash)]
 pub struct ReplicationReceipt {

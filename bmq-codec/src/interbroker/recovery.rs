@@ -21,7 +21,7 @@ open_enum! {
     }
 }
 
-/// A chunk of a file, in a RECOVERY event (docs/blazingmq-wire-format.md#s15.2).
+/// A chunk of a file, in a RECOVERY event (docs/protocols/blazingmq.md#s15.2).
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub struct RecoveryMessage<'a>(Raw<'a>);
 

@@ -35,7 +35,7 @@ open_flags! {
     }
 }
 
-/// A message of a STORAGE or PARTITION_SYNC event (docs/blazingmq-wire-format.md#s15.1).
+/// A message of a STORAGE or PARTITION_SYNC event (docs/protocols/blazingmq.md#s15.1).
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub struct StorageMessage<'a>(Raw<'a>);
 

@@ -2,7 +2,7 @@
 
 use core::fmt;
 
-/// How often the broker will still try to deliver the message (docs/blazingmq-wire-format.md#s5.5).
+/// How often the broker will still try to deliver the message (docs/protocols/blazingmq.md#s5.5).
 ///
 /// Bit 7 means "unlimited", bit 6 "potentially poisonous", bits 5 to 0 are the counter.
 #[derive(Clone, Copy, PartialEq, Eq, Hash)]

@@ -1,4 +1,4 @@
-//! The options of a message (docs/blazingmq-wire-format.md#s5).
+//! The options of a message (docs/protocols/blazingmq.md#s5).
 
 mod infos;
 mod write;

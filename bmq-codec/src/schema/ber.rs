@@ -1,4 +1,4 @@
-//! Elements in BER: reading, checking and writing (`docs/blazingmq-wire-format.md#s9`).
+//! Elements in BER: reading, checking and writing (`docs/protocols/blazingmq.md#s9`).
 //!
 //! A message is checked once, by its shape. Reading it afterwards cannot fail, which keeps the code of each type small.
 

@@ -1,4 +1,4 @@
-//! JSON, written and converted to BER by the shape of a message (`docs/blazingmq-wire-format.md#s10`).
+//! JSON, written and converted to BER by the shape of a message (`docs/protocols/blazingmq.md#s10`).
 
 mod read;
 mod write;

@@ -1,4 +1,4 @@
-//! Unusual bytes, which are accepted or refused as the table in `docs/strictness.md` says.
+//! Unusual bytes, which are accepted or refused as the table in `docs/protocols/strictness.md` says.
 
 use crate::outcome::read;
 use bmq_codec::Strictness::{Lenient, Official};

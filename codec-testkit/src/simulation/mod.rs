@@ -1,7 +1,7 @@
 //! Each side of a session alone, with a scripted peer on the bare codec.
 //!
 //! A function `run` reads calls, frames, times and lost connections from any bytes, and panics if the session
-//! breaks a law of `docs/sessions.md`. Property tests and the fuzz targets `session_*` call it.
+//! breaks a law of `docs/reference/sessions.md`. Property tests and the fuzz targets `session_*` call it.
 
 #[cfg(any(feature = "bmq", feature = "fila", feature = "mx"))]
 pub mod trace;

@@ -1,4 +1,4 @@
-//! The memory that one client can make a server's connection take. `docs/untrusted-clients.md` has the figures.
+//! The memory that one client can make a server's connection take. `docs/reference/untrusted-clients.md` has the figures.
 //!
 //! They are the highest peaks that an allocator counted on x86-64 while a client filled the limits, sent the longest frames, and
 //! then stopped reading. The server answered PUTs and Fila's batches at once, and kept other requests up to the limit. Its refusals
@@ -55,7 +55,7 @@ fn slow_an_untrusted_messagex_client_takes_at_most_50_mib() {
 }
 
 #[test]
-#[ignore = "takes gigabytes: docs/untrusted-clients.md has the command"]
+#[ignore = "takes gigabytes: docs/reference/untrusted-clients.md has the command"]
 fn table() {
     // The test runner prints a line after a minute, which must not end up between the rows.
     let mut table =

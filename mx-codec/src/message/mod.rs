@@ -1,4 +1,4 @@
-//! The three types of messages, as `docs/messagex-wire-format.md#messages` describes them.
+//! The three types of messages, as `docs/protocols/messagex.md#messages` describes them.
 //!
 //! Decoding an [`Envelope`](crate::Envelope) gives one of them. [Encoding](crate::Encode) writes the canonical form, which
 //! is that of the real broker and its SDKs: compact, members in a fixed order, no unnecessary escapes.

@@ -64,7 +64,7 @@ fn object(text: &str) -> Raw<'_> {
 
 #[test]
 fn the_example_session_of_the_wire_format_is_correct() {
-    let path = Path::new(env!("CARGO_MANIFEST_DIR")).join("../docs/messagex-wire-format.md");
+    let path = Path::new(env!("CARGO_MANIFEST_DIR")).join("../docs/protocols/messagex.md");
     let page = std::fs::read_to_string(path).unwrap();
     let frames = page.lines().filter_map(|line| {
         let (length, text) =

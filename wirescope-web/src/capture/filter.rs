@@ -7,7 +7,7 @@ use wasm_bindgen::prelude::wasm_bindgen;
 use wirescope::Line;
 use wirescope::filter::Filter;
 
-/// A filter in the language of the option `--where` (docs/filters.md).
+/// A filter in the language of the option `--where` (docs/inspector/filters.md).
 #[wasm_bindgen]
 #[derive(Debug)]
 pub struct Test(Filter, Sieve);

@@ -12,7 +12,7 @@ use serde_json::Value;
 /// Declares the struct of the options. Each field has the [`Form`] of its type, unless `with` names a function that reads it.
 macro_rules! options {
     ($($visibility:vis $name:ident: $type:ty $(, with $read:expr)?;)+) => {
-        /// The options of `docs/mapping.md`.
+        /// The options of `docs/inspector/mapping.md`.
         #[derive(Clone, Debug, Default)]
         pub(super) struct Options {
             $($visibility $name: $type,)+
@@ -101,7 +101,7 @@ pub(super) enum Ttl {
     Remaining,
 }
 
-/// Settings for receiver, route and sender. `docs/mapping.md` lists them.
+/// Settings for receiver, route and sender. `docs/inspector/mapping.md` lists them.
 #[derive(Clone, Debug)]
 pub struct Settings {
     pub(super) options: Options,

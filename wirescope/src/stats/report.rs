@@ -1,4 +1,4 @@
-//! Statistics as JSON. `docs/stats.md` describes the members.
+//! Statistics as JSON. `docs/inspector/stats.md` describes the members.
 
 use super::queue::Row;
 use super::{Connection, Extent, Kind, Period, Spread, Stats};

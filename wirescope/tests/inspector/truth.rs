@@ -13,7 +13,7 @@ fn only_the_fate_of_a_repeated_put_is_wrong() {
         .output()
         .unwrap();
     let table = String::from_utf8(done.stdout).unwrap();
-    // The broker had this message before the view begins. `docs/messages.md` names this exception.
+    // The broker had this message before the view begins. `docs/inspector/messages.md` names this exception.
     let exception = "rolling-late-start-01: 40005e00000442a2b035a2062b5a91a2";
     assert!(table.starts_with(exception), "{table}{}", String::from_utf8_lossy(&done.stderr));
     let total = table.lines().find_map(|line| line.strip_prefix("all ")).unwrap();

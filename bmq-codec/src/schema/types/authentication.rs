@@ -1,4 +1,4 @@
-//! Authentication (`docs/blazingmq-wire-format.md#s8.5`).
+//! Authentication (`docs/protocols/blazingmq.md#s8.5`).
 
 use super::Status;
 use crate::schema::Text;

@@ -1,4 +1,4 @@
-//! Messages between the nodes of a cluster (`docs/blazingmq-wire-format.md#s15.6`).
+//! Messages between the nodes of a cluster (`docs/protocols/blazingmq.md#s15.6`).
 
 use super::{
     PartitionMessage, PartitionSyncDataQuery, PartitionSyncDataQueryResponse, PartitionSyncDataQueryStatus,

@@ -1,4 +1,4 @@
-//! Requests and responses after the negotiation (`docs/blazingmq-wire-format.md#s8.3`).
+//! Requests and responses after the negotiation (`docs/protocols/blazingmq.md#s8.3`).
 
 use super::{
     CloseQueue, CloseQueueResponse, ClusterMessage, ConfigureQueueStream, ConfigureQueueStreamResponse,

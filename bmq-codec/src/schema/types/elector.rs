@@ -1,4 +1,4 @@
-//! Leader election (`docs/blazingmq-wire-format.md#s15.5`).
+//! Leader election (`docs/protocols/blazingmq.md#s15.5`).
 
 use crate::schema::table::*;
 

@@ -1,4 +1,4 @@
-//! Negotiation (`docs/blazingmq-wire-format.md#s8.4`).
+//! Negotiation (`docs/protocols/blazingmq.md#s8.4`).
 
 use super::Status;
 use crate::schema::Text;

@@ -1,4 +1,4 @@
-//! Messages about the storage of partitions (`docs/blazingmq-wire-format.md#s15.6`).
+//! Messages about the storage of partitions (`docs/protocols/blazingmq.md#s15.6`).
 
 use super::Status;
 use crate::schema::table::*;

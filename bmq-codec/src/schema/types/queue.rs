@@ -1,4 +1,4 @@
-//! Opening and closing queues (`docs/blazingmq-wire-format.md#s8.6`).
+//! Opening and closing queues (`docs/protocols/blazingmq.md#s8.6`).
 
 use crate::schema::Text;
 use crate::schema::table::*;

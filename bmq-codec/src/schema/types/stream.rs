@@ -1,4 +1,4 @@
-//! Configuring consumers (`docs/blazingmq-wire-format.md#s8.7`).
+//! Configuring consumers (`docs/protocols/blazingmq.md#s8.7`).
 
 use super::SubQueueIdInfo;
 use crate::schema::table::*;

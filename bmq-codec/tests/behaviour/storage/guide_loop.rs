@@ -1,4 +1,4 @@
-//! A copy of the loop under "Back pressure" in `docs/embedding.md`.
+//! A copy of the loop under "Back pressure" in `docs/reference/embedding.md`.
 
 use std::error::Error;
 use std::time::Instant;

@@ -1,5 +1,5 @@
 //! A client and a server, each with a `Connection`. It makes the calls of both sides in any order, on a network with
-//! short and late writes, and checks the laws of `docs/sessions.md`.
+//! short and late writes, and checks the laws of `docs/reference/sessions.md`.
 //!
 //! The test `connection` also uses [`world`] for its scripted cases.
 #![allow(missing_docs, reason = "only that test uses the parts")]

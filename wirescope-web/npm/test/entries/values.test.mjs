@@ -153,7 +153,7 @@ test("the getters of an application's objects are not called", () => {
 });
 
 test("each documented member of a MessageX payload may be inherited", () => {
-  const text = readFileSync(new URL("../../../../docs/messagex-wire-format.md", import.meta.url), "utf8");
+  const text = readFileSync(new URL("../../../../docs/protocols/messagex.md", import.meta.url), "utf8");
   const tables = text.match(/^\| (payload |answer )?member \| type \|.*\n(\|.*\n)+/gm).join("");
   const payload = Object.fromEntries(Array.from(tables.matchAll(/^\| `(\w+)`/gm), ([, name]) => [name, 1]));
   assert.ok("queueName" in payload && "createdAt" in payload);

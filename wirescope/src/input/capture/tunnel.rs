@@ -1,6 +1,6 @@
 //! Finds the IP packet in a tunnel. All functions return `None` for a truncated header.
 //!
-//! `docs/captures.md` lists the supported ones.
+//! `docs/inspector/captures.md` lists the supported ones.
 
 use super::link::{self, Layer, Network, number};
 use super::skipped::Skipped;

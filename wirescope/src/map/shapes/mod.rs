@@ -1,4 +1,4 @@
-//! Messages and envelopes as JSON, in the forms that `docs/mapping.md` defines.
+//! Messages and envelopes as JSON, in the forms that `docs/inspector/mapping.md` defines.
 
 #[macro_use]
 mod form;

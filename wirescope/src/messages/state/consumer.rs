@@ -1,7 +1,7 @@
 //! Measures a consumer: its unconfirmed messages over time, and how long its window was full.
 //!
 //! A message is *overdue* if it has waited much longer than the slowest confirmation of its consumer took, or else of its
-//! queue. So a busy worker with a large window is not stuck. `docs/messages.md` has the times.
+//! queue. So a busy worker with a large window is not stuck. `docs/inspector/messages.md` has the times.
 //!
 //! `clients` lists the consumers in this order:
 //!
