@@ -76,5 +76,7 @@ async fn after_an_orderly_end_the_stored_messages_are_acknowledged_and_the_other
 #[test]
 fn the_guide_shows_this_loop() {
     let (_, code) = include_str!("guide_loop.rs").split_once("\n\n").unwrap();
-    assert!(include_str!("../../../../docs/reference/embedding.md").contains(&code.replace("pub(super)", "pub")));
+    assert!(
+        include_str!("../../../../docs/reference/embedding.md").contains(&code.replace("pub(super)", "pub"))
+    );
 }
