@@ -1,0 +1,1 @@
+//! A gateway from BlazingMQ to Fila.
