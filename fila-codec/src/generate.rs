@@ -1,7 +1,7 @@
 //! Random valid messages (feature `arbitrary`), for fuzzing, property tests and fixtures.
 //!
 //! [`AnyMessage`] implements `Arbitrary`, which tests a decoder. To test the handler of a server, use [`AnyMessage::request`].
-//! `fuzz/README.md` in the repository has the recipe.
+//! `docs/guide/6-testing.md` in the repository has the recipe.
 //!
 //! ```
 //! use fila_codec::Frame;

@@ -1,4 +1,5 @@
-//! A law: whatever a limit counts comes back. Each test repeats trouble and recovery more often than its limit allows.
+//! A law: finished or failed work no longer counts towards a limit.
+//! Each test repeats trouble and recovery more often than its limit allows.
 
 use bmq_tokio::{Client, Credentials, Error, Options, Producer, State, Subscription};
 use tokio::time::{Instant, sleep, timeout};

@@ -1,4 +1,5 @@
-//! Two laws for a client with its server: whatever a limit counts comes back, and a long message keeps the high bits of its length.
+//! Two laws for a client with its server: finished or failed work no longer counts towards a limit,
+//! and a long message keeps the high bits of its length.
 
 use codec_common::session::{Session, SessionLimits};
 

@@ -58,7 +58,7 @@ const LISTED: [(&str, &str); 15] = [
 
 #[test]
 fn the_results_of_the_running_gobridge_differ_only_as_listed() {
-    let list = include_str!("../../../bridge-codec/src/lib.rs");
+    let list = include_str!("../../../bridge-codec/src/manual.md");
     let cases = parse(read_testdata("gobridge/live.jsonl"));
     assert_eq!(cases.len(), 25);
     for mut case in cases {

@@ -1,4 +1,4 @@
-//! A law: whatever a limit of the reassembler counts comes back when its operation ends.
+//! A law: an operation that has ended no longer counts towards the reassembler's limits.
 
 use fila_codec::{LIMITS, Reassembler};
 

@@ -1,4 +1,4 @@
-// Runs the examples of the README, and compares the results with their comments.
+// Runs the examples of the README and the manual, and compares the results with their comments.
 
 import assert from "node:assert/strict";
 import { spawn } from "node:child_process";
@@ -12,7 +12,9 @@ import { fileURLToPath } from "node:url";
 process.chdir(fileURLToPath(new URL("../../..", import.meta.url)));
 
 // The step `upgrade` passes the README of the last release.
-const text = readFileSync(process.env.NPM_README ?? new URL("../README.md", import.meta.url), "utf8");
+const pages = ["../README.md", "../MANUAL.md"].map((name) => new URL(name, import.meta.url));
+const files = process.env.NPM_README ? [process.env.NPM_README] : pages;
+const text = files.map((file) => readFileSync(file, "utf8")).join("\n");
 const examples = [...text.matchAll(/^```js\n([\s\S]*?)^```$/gm)].map(([, code]) => code);
 
 /** Starts mini-broker on a free port, and tells it to the client. */

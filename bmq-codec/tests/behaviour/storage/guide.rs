@@ -1,4 +1,4 @@
-//! The guide's loop with a storage task.
+//! The loop with a storage task, from `docs/reference/embedding.md#back-pressure`.
 
 use std::time::Instant;
 

@@ -1,4 +1,4 @@
-//! The README's stream decoder, with recordings of the real server and its clients.
+//! The stream decoder of `src/manual.md`, with recordings of the real server and its clients.
 
 use std::cell::RefCell;
 
@@ -34,9 +34,9 @@ fn message_type(line: &str) -> &str {
 }
 
 #[test]
-fn the_readme_shows_this_decoder() {
+fn the_manual_shows_this_decoder() {
     let block = format!("```rust\n{}```", include_str!("decoder.rs"));
-    assert!(include_str!("../../../README.md").contains(&block), "copy the README's decoder to decoder.rs");
+    assert!(include_str!("../../../src/manual.md").contains(&block), "copy its decoder to decoder.rs");
 }
 
 #[test]

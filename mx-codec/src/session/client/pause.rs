@@ -11,7 +11,7 @@ impl Output {
     /// would bring another message. A `CONSUME` during the pause is sent and then cancelled, so it can bring one.
     /// Your own `CANCEL` of a paused consumer ends it, although the broker responds `ERR_CONSUMER_NOT_FOUND`.
     ///
-    /// To [end cleanly](super#ending-cleanly), pause first. A pause [can cost one delivery](crate#traps-of-the-broker), so
+    /// To [end cleanly](super#ending-cleanly), pause first. A pause [can cost one delivery](crate::manual#traps-of-the-broker), so
     /// declare queues with a `maxDeliveryCount` of at least 2.
     ///
     /// [`pause_reading`](Self::pause_reading) is different: it leaves the consumers alone and stops all reading, also of
