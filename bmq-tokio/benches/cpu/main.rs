@@ -49,7 +49,10 @@ const TIMES: &[[&str; 3]] = &[
     ["consume 1 MiB : socket", "one consume n=96 size=1048576 window=32", "socket"],
     ["round trip : bare session", "one echo n=2000", "bare"],
     ["round trip, 100 in flight : bare session", "one echo n=50000 window=100", "bare"],
+    ["round trip : official Python client", "one echo n=2000", "python"],
     ["round trip, 100 in flight : official Python client", "one echo n=10000 window=100", "python"],
+    ["round trip of 64 KiB, 10 in flight : official Python client", "one echo n=1000 size=65536 window=10", "python"],
+    ["round trip of 1 MiB : official Python client", "one echo n=64 size=1048576", "python"],
     ["round trip, 1,000 waiting clones : 1", "one workers n=2000 tasks=1000", "one workers n=2000"],
     ["produce, 100 tasks : 1", "one produce n=50000 tasks=100", "one produce n=50000 window=100"],
     ["produce, 10,000 queues : 10", "one produce n=50000 window=1000 queues=10000", "one produce n=50000 window=1000 queues=10"],
@@ -208,6 +211,8 @@ fn measure(program: &OsStr, client: &str, work: Work) -> Result<Figures> {
             &address,
             &work.uri(0),
             &work.rounds().to_string(),
+            &work.window.to_string(),
+            &work.size.to_string(),
         ]));
     }
     if work.task == Task::Consume {

@@ -1,4 +1,4 @@
-"""Round trips with the official client. Prints its CPU time. Usage: official.py HOST:PORT URI BATCHES"""
+"""Round trips with the official client. Prints its CPU time. Usage: official.py HOST:PORT URI BATCHES IN_FLIGHT SIZE"""
 
 import queue
 import sys
@@ -6,8 +6,9 @@ import time
 
 import blazingmq  # type: ignore[import-not-found]
 
-PAYLOAD = b"1" * 100
-IN_FLIGHT = 100
+address, uri, batches = sys.argv[1:4]
+IN_FLIGHT = int(sys.argv[4])
+PAYLOAD = b"1" * int(sys.argv[5])
 
 results: queue.SimpleQueue[bool] = queue.SimpleQueue()
 
@@ -21,7 +22,6 @@ def on_message(message: blazingmq.Message, handle: blazingmq.MessageHandle) -> N
     results.put(message.data == PAYLOAD)
 
 
-address, uri, batches = sys.argv[1:]
 with blazingmq.Session(lambda _: None, on_message=on_message, broker=f"tcp://{address}") as session:
     session.open_queue(uri, read=True, write=True)
     start = time.process_time()
