@@ -7,6 +7,7 @@ use anyhow::{Context, Result, ensure};
 use tempfile::TempDir;
 
 use crate::command::Cmd;
+use crate::links;
 use crate::workspace::Workspace;
 
 /// The small program. It prints `hello`.
@@ -71,12 +72,10 @@ fn check_files(ws: &Workspace, package: &Path) -> Result<()> {
         );
     }
     let readme = fs::read_to_string(package.join("README.md")).context("README.md")?;
-    for link in readme.split("](").skip(1).filter_map(|rest| rest.split([')', '#']).next()) {
-        let is_inside = !link.starts_with("..") && package.join(link).exists();
-        ensure!(
-            is_inside || link.starts_with("https://"),
-            "the README links to {link}, which is not packaged"
-        );
+    for link in links::links(&readme) {
+        let (file, _) = links::split(&link);
+        let is_inside = !file.starts_with("..") && package.join(file).exists();
+        ensure!(is_inside, "the README links to {link}, which is not packaged");
     }
     Ok(())
 }

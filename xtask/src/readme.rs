@@ -3,10 +3,9 @@
 use std::fs;
 use std::path::Path;
 
-use anyhow::{Context, Result, bail, ensure};
+use anyhow::{Context, Result, ensure};
 
 use crate::command::Cmd;
-use crate::packages::write;
 use crate::workspace::Workspace;
 use crate::{pictures, steps};
 
@@ -31,7 +30,7 @@ pub(crate) struct Block {
 }
 
 /// Runs every `sh` block. The output must match the next block if it is a `text` block. Rust blocks are
-/// documentation tests of the crates, except the one that [`check_codecs`] runs.
+/// documentation tests of the crates.
 pub(crate) fn check(ws: &Workspace) -> Result<()> {
     let command = format!("\n{}\n", steps::TESTS);
     for name in ["README.md", ".ci/run"] {
@@ -55,20 +54,14 @@ pub(crate) fn check(ws: &Workspace) -> Result<()> {
         }
     }
     check_pages(ws, &programs)?;
-    pictures::check(ws, &programs.join("wirescope"))?;
-    check_codecs(ws)
+    pictures::check(ws, &programs.join("wirescope"))
 }
 
 /// Runs each block of wirescope commands in `docs` whose output follows it directly.
 fn check_pages(ws: &Workspace, programs: &Path) -> Result<()> {
     let mut count = 0;
-    for entry in fs::read_dir(ws.root.join("docs"))? {
-        let path = entry?.path();
-        if path.extension().is_none_or(|extension| extension != "md") {
-            continue;
-        }
-        let page = path.display();
-        for pair in blocks(&fs::read_to_string(&path)?).windows(2) {
+    for page in ws.files("docs/*.md")? {
+        for pair in blocks(&fs::read_to_string(ws.root.join(&page))?).windows(2) {
             let (commands, shown) = (&pair[0].text, &pair[1]);
             let runs_wirescope = pair[0].language == "sh" && commands.contains("wirescope ");
             let is_output = !shown.follows_text && matches!(&*shown.language, "text" | "json");
@@ -103,40 +96,6 @@ fn abbreviates(shown: &str, printed: &str) -> bool {
     let Some((start, shown)) = shown.split_once('…') else { return shown == printed };
     let Some(rest) = printed.strip_prefix(start) else { return false };
     (0..=rest.len()).filter_map(|skipped| rest.get(skipped..)).any(|rest| abbreviates(shown, rest))
-}
-
-/// Builds the README's program for the three codecs with the shown dependencies, and compares its output.
-///
-/// The README's documentation tests belong to bmq-tokio, which has only one of the codecs. So they ignore this block.
-fn check_codecs(ws: &Workspace) -> Result<()> {
-    let blocks = blocks(&fs::read_to_string(ws.root.join("README.md"))?);
-    let example = blocks.windows(3).find(|example| example[1].language == "rust,ignore");
-    let Some([manifest, program, shown]) = example else {
-        bail!("README.md has no program for the codecs between its dependencies and its output");
-    };
-
-    let mut dependencies = manifest.text.clone();
-    for name in ["bmq-codec", "fila-codec", "mx-codec"] {
-        let git = format!(r#"{name} = {{ git = "file:///path/to/broker-codecs""#);
-        ensure!(dependencies.contains(&git), "the dependencies in README.md lack `{git}`");
-        dependencies = dependencies.replace(&git, &format!("{name} = {{ path = {:?}", ws.root.join(name)));
-    }
-    let folder = tempfile::tempdir()?;
-    let package = "[package]\nname = 'readme'\nedition = '2024'\n[lints.rust]\nwarnings = 'deny'\n";
-    write(&folder.path().join("Cargo.toml"), &format!("{package}{dependencies}"))?;
-    write(&folder.path().join("src/main.rs"), &program.text)?;
-    // A new release of a dependency must not fail this step.
-    fs::copy(ws.root.join("Cargo.lock"), folder.path().join("Cargo.lock"))?;
-
-    // The steps `guide` and `packages` build most of the same dependencies, with these settings.
-    let printed = Cmd::new("cargo run")
-        .dir(folder.path())
-        .hidden_env("CARGO_TARGET_DIR", ws.target.join("packages"))
-        .hidden_env("CARGO_PROFILE_DEV_DEBUG", "false")
-        .hidden_env("CARGO_INCREMENTAL", "0")
-        .output()?;
-    ensure!(printed == shown.text, "README.md does not show the output of its program:\n{printed}");
-    Ok(())
 }
 
 /// Returns a shell that runs `script` in the root of the repository. The folder `programs` is first in `PATH`.

@@ -17,6 +17,9 @@ use crate::{guide, steps, toolchain, web};
 /// The commit of the last release.
 const RELEASE: &str = "115113318c7d107e7ce7c4c4ba8b6ca7c7268b3f";
 
+/// The guide of the last release.
+const GUIDE: &str = "docs/embedding.md";
+
 /// Prepares each script. wirescope must end with `STATUS`, and its proxy would wait for a client.
 /// An example that runs until a signal gets one after `STOP` seconds. If it has no handler, `terminated` checks that it ran until then.
 /// The manual's `--immediate-mode` is a flag of tcpdump.
@@ -131,15 +134,17 @@ impl Release {
     /// Runs the programs in one file of the release. Returns their names and results.
     fn run(&self, ws: &Workspace, file: &str, prelude: &str) -> Result<Vec<(String, Result<()>)>> {
         let is_example = file.contains("examples/") && file.ends_with(".rs") && !file.contains("tests/");
-        let is_page = file.ends_with("README.md") || file.starts_with("docs/") && file.ends_with(".md");
+        let is_page = ["README.md", "src/manual.md", "MANUAL.md"].iter().any(|end| file.ends_with(end))
+            || file.starts_with("docs/") && file.ends_with(".md");
         if !is_example && !is_page {
             return Ok(Vec::new());
         }
         let text = ws.cmd("git show").arg(format!("{RELEASE}:{file}")).output()?;
-        let today = fs::read_to_string(ws.root.join(file)).unwrap_or_default();
+        let path = ws.root.join(file);
+        let read = |path: &Path| fs::read_to_string(path).unwrap_or_default();
         let shell = |script: &str| self.shell(ws, &format!("{prelude}{script}")).output().map(drop);
         if is_example {
-            if text == today {
+            if text == read(&path) {
                 return Ok(Vec::new());
             }
             let mut cmd = self.shell(ws, &format!("{prelude}{}", script(file)?));
@@ -149,6 +154,10 @@ impl Release {
             return Ok(vec![(file.into(), cmd.output().map(drop))]);
         }
 
+        // Other steps also run a block that has moved from a README to its manual.
+        let today = read(&path)
+            + &read(&path.with_file_name("src/manual.md"))
+            + &read(&path.with_file_name("MANUAL.md"));
         let mut results = Vec::new();
         let mut scripts = 0;
         let mut shows_wirescope = false;
@@ -167,8 +176,8 @@ impl Release {
                     results.push((name, web::run_example(ws, &self.0.join(file), scripts)));
                 }
                 // The blocks of the guide are one crate.
-                Some("rust") if is_changed && file == guide::PAGE => {
-                    results.push((file.into(), guide::run(ws, &text)));
+                Some("rust") if is_changed && file == GUIDE => {
+                    results.push((file.into(), guide::check_release(ws, &text, &self.target())));
                     break;
                 }
                 Some("rust") if is_changed => {
@@ -189,10 +198,14 @@ impl Release {
         Ok(results)
     }
 
+    /// Returns the folder for the builds. Cargo would take the release's programs for today's if they shared one.
+    fn target(&self) -> PathBuf {
+        self.0.with_file_name("target")
+    }
+
     /// Returns a shell that runs a script among the files of the release.
     fn shell(&self, ws: &Workspace, script: &str) -> Cmd {
-        // Cargo would take the release's examples for today's if they shared a folder.
-        let target = self.0.with_file_name("target");
+        let target = self.target();
         crate::readme::shell(ws, &ws.target.join("debug"), script)
             .dir(&self.0)
             .hidden_env("EXAMPLES", target.join("debug/examples"))

@@ -78,6 +78,12 @@ impl Workspace {
         self.manifest["workspace"]["package"]["rust-version"].as_str().context("no workspace rust-version")
     }
 
+    /// Returns the files that git knows and that match a pattern, sorted.
+    pub(crate) fn files(&self, pattern: &str) -> Result<Vec<String>> {
+        let files = self.cmd("git ls-files -z").arg(pattern).output()?;
+        Ok(files.split_terminator('\0').map(str::to_owned).collect())
+    }
+
     /// Writes the files of a commit into a folder.
     pub(crate) fn extract(&self, commit: &str, folder: &Path) -> Result<()> {
         let archive = folder.with_extension("tar");

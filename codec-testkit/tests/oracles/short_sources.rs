@@ -119,7 +119,7 @@ fn any_source_gives_a_request_and_gets_shorter() {
         with_short_sources(|source| {
             let len = source.len();
             request(source);
-            // Otherwise the recipe in `fuzz/README.md` would never end.
+            // Otherwise the recipe in `docs/guide/6-testing.md` would never end.
             assert!(source.len() < len.max(1));
         });
     }

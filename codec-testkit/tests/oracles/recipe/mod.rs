@@ -1,4 +1,4 @@
-//! The recipe in `fuzz/README.md`, and the share of its messages that reach the handler. `--nocapture` prints the counts.
+//! The recipe in `docs/guide/6-testing.md`, and the share of its messages that reach the handler. `--nocapture` prints the counts.
 
 use std::collections::BTreeMap;
 use std::fmt::Debug;
@@ -23,7 +23,7 @@ fn count(event: &impl Debug, counts: &mut Counts) {
     *counts.entry(text.split('(').next().unwrap().into()).or_default() += 1;
 }
 
-/// Runs a recipe with the README's inputs. `messages` draws a request as the recipe does, and returns its number of messages.
+/// Runs a recipe with the guide's inputs. `messages` draws a request as the recipe does, and returns its number of messages.
 ///
 /// Returns the kinds of events that have come from generated messages.
 fn assert_half_arrive(
@@ -55,9 +55,9 @@ fn assert_half_arrive(
 }
 
 #[test]
-fn the_readme_shows_this_recipe() {
-    let readme = include_str!("../../../../fuzz/README.md");
-    assert!(readme.contains(include_str!("fuzz.rs")), "copy the README's recipe to fuzz.rs");
+fn the_guide_shows_this_recipe() {
+    let guide = include_str!("../../../../docs/guide/6-testing.md");
+    assert!(guide.contains(include_str!("fuzz.rs")), "copy the guide's recipe to fuzz.rs");
 }
 
 #[test]
