@@ -16,6 +16,8 @@ use crate::toolchain::{self, BARE_METAL, CORE, CORTEX_M0};
 use crate::workspace::{FIRMWARE, Workspace};
 
 /// A program, and the most bytes that it may use. The heap has a fixed size, so a program that needs more fails.
+///
+/// Each budget of flash leaves room for the bytes that the program gains with rustup's prebuilt `core`, as users build it.
 struct Budget {
     /// The name of the program.
     program: &'static str,
@@ -31,55 +33,55 @@ struct Budget {
 
 /// The programs in the package `checks`.
 const CHECKS: [Budget; 9] = [
-    Budget { program: "empty", about: "an empty program", flash: 1_500, flash_m4: 2_000, stack: 100 },
+    Budget { program: "empty", about: "an empty program", flash: 1_380, flash_m4: 2_000, stack: 100 },
     Budget {
         program: "bmq-whole-put",
         about: "BlazingMQ: a PUT, without a stream",
-        flash: 17_500,
-        flash_m4: 19_000,
+        flash: 17_040,
+        flash_m4: 18_440,
         stack: 1_000,
     },
-    Budget { program: "bmq-put", about: "BlazingMQ: a PUT", flash: 20_000, flash_m4: 20_000, stack: 1_100 },
+    Budget { program: "bmq-put", about: "BlazingMQ: a PUT", flash: 19_320, flash_m4: 19_180, stack: 1_100 },
     Budget {
         program: "bmq-control",
         about: "BlazingMQ: control messages",
-        flash: 61_000,
-        flash_m4: 63_000,
+        flash: 59_720,
+        flash_m4: 61_250,
         stack: 5_200,
     },
     Budget {
         program: "bmq-expression",
         about: "BlazingMQ: `Expression::parse`",
-        flash: 10_500,
-        flash_m4: 11_500,
+        flash: 10_090,
+        flash_m4: 10_950,
         stack: 5_000,
     },
     Budget {
         program: "fila-enqueue",
         about: "Fila: an Enqueue",
-        flash: 11_000,
-        flash_m4: 11_000,
+        flash: 10_310,
+        flash_m4: 10_120,
         stack: 900,
     },
     Budget {
         program: "fila-validate",
         about: "Fila: `validate` of a Consume",
-        flash: 8_500,
-        flash_m4: 9_000,
+        flash: 7_930,
+        flash_m4: 8_290,
         stack: 2_500,
     },
     Budget {
         program: "mx-command",
         about: "MessageX: a command",
-        flash: 22_000,
-        flash_m4: 22_000,
+        flash: 21_100,
+        flash_m4: 20_900,
         stack: 5_000,
     },
     Budget {
         program: "bmq-silent-client",
         about: "the BlazingMQ client, unconnected and without texts of errors",
-        flash: 230_000,
-        flash_m4: 220_000,
+        flash: 228_190,
+        flash_m4: 217_280,
         stack: 7_000,
     },
 ];
@@ -88,8 +90,8 @@ const CHECKS: [Budget; 9] = [
 const CLIENT: Budget = Budget {
     program: "firmware",
     about: "the BlazingMQ client",
-    flash: 256 * 1024,
-    flash_m4: 245_000,
+    flash: 260_404,
+    flash_m4: 242_540,
     stack: 10 * 1024,
 };
 
