@@ -3,9 +3,10 @@
 use std::fs;
 use std::path::Path;
 
-use anyhow::{Context, Result, ensure};
+use anyhow::{Context, Result, bail, ensure};
 
 use crate::command::Cmd;
+use crate::packages::write;
 use crate::workspace::Workspace;
 use crate::{pictures, steps};
 
@@ -30,7 +31,7 @@ pub(crate) struct Block {
 }
 
 /// Runs every `sh` block. The output must match the next block if it is a `text` block. Rust blocks are
-/// documentation tests of the crates.
+/// documentation tests of the crates, and [`check_program`] also runs the main one as a user would.
 pub(crate) fn check(ws: &Workspace) -> Result<()> {
     let command = format!("\n{}\n", steps::TESTS);
     for name in ["README.md", ".ci/run"] {
@@ -54,7 +55,8 @@ pub(crate) fn check(ws: &Workspace) -> Result<()> {
         }
     }
     check_pages(ws, &programs)?;
-    pictures::check(ws, &programs.join("wirescope"))
+    pictures::check(ws, &programs.join("wirescope"))?;
+    check_program(ws)
 }
 
 /// Runs each block of wirescope commands in `docs` whose output follows it directly.
@@ -96,6 +98,35 @@ fn abbreviates(shown: &str, printed: &str) -> bool {
     let Some((start, shown)) = shown.split_once('…') else { return shown == printed };
     let Some(rest) = printed.strip_prefix(start) else { return false };
     (0..=rest.len()).filter_map(|skipped| rest.get(skipped..)).any(|rest| abbreviates(shown, rest))
+}
+
+/// Builds the README's program with the shown dependencies, and compares its output.
+fn check_program(ws: &Workspace) -> Result<()> {
+    let blocks = blocks(&fs::read_to_string(ws.root.join("README.md"))?);
+    let example = blocks.windows(3).find(|example| example[1].language == "rust");
+    let Some([manifest, program, shown]) = example else {
+        bail!("README.md has no program between its dependencies and its output");
+    };
+
+    let git = r#"git = "file:///path/to/broker-codecs""#;
+    ensure!(manifest.text.contains(git), "the dependencies in README.md lack `{git}`");
+    let dependencies = manifest.text.replace(git, &format!("path = {:?}", ws.root.join("bmq-codec")));
+    let folder = tempfile::tempdir()?;
+    let package = "[package]\nname = 'readme'\nedition = '2024'\n[lints.rust]\nwarnings = 'deny'\n";
+    write(&folder.path().join("Cargo.toml"), &format!("{package}{dependencies}"))?;
+    write(&folder.path().join("src/main.rs"), &program.text)?;
+    // A new release of a dependency must not fail this step.
+    fs::copy(ws.root.join("Cargo.lock"), folder.path().join("Cargo.lock"))?;
+
+    // The steps `guide` and `packages` build most of the same dependencies, with these settings.
+    let printed = Cmd::new("cargo run")
+        .dir(folder.path())
+        .hidden_env("CARGO_TARGET_DIR", ws.target.join("packages"))
+        .hidden_env("CARGO_PROFILE_DEV_DEBUG", "false")
+        .hidden_env("CARGO_INCREMENTAL", "0")
+        .output()?;
+    ensure!(printed == shown.text, "README.md does not show the output of its program:\n{printed}");
+    Ok(())
 }
 
 /// Returns a shell that runs `script` in the root of the repository. The folder `programs` is first in `PATH`.

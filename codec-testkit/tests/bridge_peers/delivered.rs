@@ -85,7 +85,7 @@ fn send_amqp091(envelope: &Envelope, now: Timestamp) -> Result<Mapped<Value>, Ma
     let id = envelope.headers.text("amqp091.message-id").filter(|id| (1..=255).contains(&id.len()));
     let mut value = rabbitmq::show(&message);
     value["expected"] = expected(envelope, id.map(String::from), now);
-    // The README says that this sender leaves out keys that exceed the frame.
+    // bridge-codec's manual says that this sender leaves out keys that exceed the frame.
     let keys = names::LIFTED.into_iter().filter_map(|name| envelope.headers.text(name));
     if keys.map(str::len).sum::<usize>() > 128_000 {
         value["expected"]["keys"] = Value::Null;
