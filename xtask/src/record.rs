@@ -14,7 +14,8 @@ pub(crate) fn write(ws: &Workspace, table: &str) -> Result<()> {
     let cpu = fs::read_to_string("/proc/cpuinfo").unwrap_or_default();
     let cpu = cpu.lines().find_map(|line| line.strip_prefix("model name")?.split(':').nth(1));
     let compiler = ws.cmd("rustc --version").output()?;
-    let machine = format!("{} with {}.", cpu.unwrap_or(std::env::consts::ARCH).trim(), compiler.trim());
+    let cpu = cpu.unwrap_or(std::env::consts::ARCH).trim();
+    let machine = format!("{cpu} with {}, at version {}.", compiler.trim(), env!("CARGO_PKG_VERSION"));
     let path = ws.root.join("docs/project/performance.md");
     let document = update(&fs::read_to_string(&path)?, table, &machine)?;
     fs::write(ws.root.join("docs/pictures/performance.svg"), plot(&document)?)?;
