@@ -170,3 +170,17 @@ test("Enter in an unchanged filter keeps the messages, so the next Enter leads t
   assert.equal(await page.evaluate(() => document.activeElement.id), "list");
   await release();
 });
+
+test("Enter leads to the frames at once, also when the filter has selected the same message again", async () => {
+  await pick(page, "poison.pcap", data("bmq/broker/poison.pcap"));
+  await page.click("#view-messages");
+  await shows("#message-facts", "Delivery 3");
+  const release = await holdWorker("message");
+  await page.fill("#message-filter", "deliveries[1] exists");
+  await page.press("#message-filter", "Enter");
+  await page.waitForFunction(() => document.querySelector("#message-shown").textContent === "1 of 1 shown");
+  await page.keyboard.press("Enter");
+  const focused = await page.evaluate(() => document.activeElement.id);
+  await release();
+  assert.equal(focused, "list");
+});

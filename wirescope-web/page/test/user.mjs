@@ -63,18 +63,19 @@ export async function openMessages(name, bytes) {
   await page.waitForSelector("#message-detail");
 }
 
-/** Keeps the requests to the worker back, as a long capture would. Returns a function that sends them. */
-export async function holdWorker() {
-  await page.evaluate(() => {
+/** Keeps all requests to the worker back, or those with a name, as a long capture would. Returns a function that sends them. */
+export async function holdWorker(name) {
+  await page.evaluate((name) => {
     const { postMessage } = Worker.prototype;
     const held = [];
     Worker.prototype.postMessage = function (request) {
-      held.push([this, request]);
+      if (name === undefined || request.name === name) held.push([this, request]);
+      else postMessage.call(this, request);
     };
     window.release = () => {
       Worker.prototype.postMessage = postMessage;
       for (const [worker, request] of held) worker.postMessage(request);
     };
-  });
+  }, name);
   return () => page.evaluate(() => window.release());
 }
