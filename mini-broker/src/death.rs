@@ -1,6 +1,6 @@
 //! The headers with which MessageX tells the history of a dead letter.
 
-use anyhow::Result;
+use anyhow::{Context, Result};
 use bridge_codec::Timestamp;
 use mx_codec::json::{Kind, Object, RawBuf};
 use serde_json::json;
@@ -47,10 +47,16 @@ pub fn headers_after(deaths: &[Death], headers: Object<'_>) -> Result<Option<Raw
         json!(last.queue).to_string(),
         json!(REASON).to_string(),
     ];
-    // The other values are copied as text, because a parser would round their numbers.
-    let others = headers.members().filter(|member| !NAMES.iter().any(|name| member.name == **name));
-    let mut members: Vec<_> =
-        others.map(|member| format!("{}:{}", json!(member.name.to_cow()), member.value.as_str())).collect();
+    // The other members are copied as text, because a parser would round their numbers, and replace half a surrogate pair.
+    let mut members = Vec::new();
+    let mut rest = headers.as_str();
+    for member in headers.members() {
+        let end = rest.substr_range(member.value.as_str()).context("a header is outside of its object")?.end;
+        if !NAMES.iter().any(|name| member.name == **name) {
+            members.push(rest[..end].trim_start_matches(|char| char != '"').to_owned());
+        }
+        rest = &rest[end..];
+    }
     members.extend(NAMES.iter().zip(values).map(|(name, value)| format!("\"{name}\":{value}")));
     Ok(Some(RawBuf::new(format!("{{{}}}", members.join(",")))?))
 }

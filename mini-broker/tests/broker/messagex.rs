@@ -132,6 +132,57 @@ fn a_dead_letter_has_headers_about_its_deaths() {
 }
 
 #[test]
+fn a_dead_letter_keeps_the_text_of_its_other_headers() {
+    let broker = Broker::start();
+    let mut client = Client::logged_in(&broker);
+    client.call("QUEUE_DECLARE", json!({"name": "b"}));
+    client.call("QUEUE_DECLARE", json!({"name": "a", "maxDeliveryCount": 1, "deadLetterQueue": "b"}));
+    client.call("EXCHANGE_DECLARE", json!({"name": "e", "type": "fanout"}));
+    client.call("BIND", json!({"exchangeName": "e", "queueName": "a"}));
+    let command = |name, payload| {
+        format!(r#"{{"version":1,"type":"COMMAND","command":"{name}","requestId":"1","payload":{payload}}}"#)
+    };
+    let headers = r#"{ "\ud800":10.0 , "x-last-death-queue":"old","\"":"}"}"#;
+    client.send(&command("PUBLISH", format!(r#"{{"exchangeName":"e","message":1,"headers":{headers}}}"#)));
+    let delivery = client.send(&command("CONSUME", r#"{"queueName":"a"}"#.into())).remove(0);
+    // serde_json refuses half a surrogate pair.
+    let delivery = content(&delivery.replace(r"\ud800", ""));
+    client.call("NACK", json!({"deliveryTag": delivery["deliveryTag"]}));
+    let dead = client.send(&command("CONSUME", r#"{"queueName":"b"}"#.into())).remove(0);
+    assert!(dead.contains(r#""headers":{"\ud800":10.0,"\"":"}","x-death":[{"#), "{dead}");
+}
+
+#[test]
+fn a_dead_letter_without_room_for_its_history_arrives_without_it() {
+    let broker = Broker::start();
+    let mut client = Client::logged_in(&broker);
+    // With these names, each death takes over 300 of the 4,096 bytes that the longest message leaves.
+    let names: Vec<_> = (0..14).map(|number| format!("{number:0>255}")).collect();
+    client.call("QUEUE_DECLARE", json!({"name": names[13]}));
+    for pair in names.windows(2).rev() {
+        client.call(
+            "QUEUE_DECLARE",
+            json!({"name": pair[0], "maxDeliveryCount": 1, "deadLetterQueue": pair[1]}),
+        );
+    }
+    client.call("EXCHANGE_DECLARE", json!({"name": "e", "type": "fanout"}));
+    client.call("BIND", json!({"exchangeName": "e", "queueName": names[0]}));
+    let body = "x".repeat(mx_codec::session::MAX_PUBLISH - 100);
+    client.call("PUBLISH", json!({"exchangeName": "e", "message": body, "headers": {"k": 7}}));
+
+    let mut headers = Vec::new();
+    for name in &names {
+        let mut delivery = client.call("CONSUME", json!({"queueName": name})).remove(0);
+        assert!(delivery["body"] == body.as_str(), "no delivery after {} deaths", headers.len());
+        client.call("CANCEL", json!({"consumerTag": delivery["consumerTag"]}));
+        client.call("NACK", json!({"deliveryTag": delivery["deliveryTag"]}));
+        headers.push(delivery["headers"].take());
+    }
+    assert_eq!(headers[1]["x-death"][0]["count"], 1);
+    assert_eq!(headers[13], json!({"k": 7}));
+}
+
+#[test]
 fn an_idle_worker_gets_the_job_that_another_rejects() {
     let broker = Broker::start();
     let mut rejecting = Client::logged_in(&broker);
