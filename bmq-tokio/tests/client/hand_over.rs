@@ -1,0 +1,68 @@
+//! The last drop on a real socket that has stopped moving. Only Linux and Android keep its send buffer short.
+#![cfg(any(target_os = "android", target_os = "linux"))]
+
+use std::io::{self, Read};
+use std::net::{TcpListener, TcpStream};
+use std::sync::mpsc::{Sender, channel};
+use std::thread;
+
+use bmq_tokio::{Options, State};
+
+use crate::process::{arguments, run_again};
+use crate::scripted::{A, SECOND};
+use crate::threads::{block_until, broker, without_tokio};
+
+/// Starts a relay that passes the login and the start of a message on, and the rest only when the sender is dropped.
+fn pausing_relay(broker: &str) -> (String, Sender<()>) {
+    let listener = TcpListener::bind("127.0.0.1:0").unwrap();
+    let address = listener.local_addr().unwrap().to_string();
+    let broker = TcpStream::connect(broker).unwrap();
+    let (pause, paused) = channel();
+    thread::spawn(move || {
+        let (client, _) = listener.accept().unwrap();
+        thread::scope(|scope| {
+            scope.spawn(|| io::copy(&mut &broker, &mut &client));
+            io::copy(&mut (&client).take(10_000), &mut &broker).unwrap();
+            let _ = paused.recv();
+            let _ = io::copy(&mut &client, &mut &broker);
+        });
+    });
+    (address, pause)
+}
+
+#[test]
+fn a_long_message_arrives_after_the_exit_although_the_last_drop_has_given_up() {
+    if let Some((address, uri)) = arguments() {
+        let producer =
+            without_tokio(async { bmq_tokio::connect(address).await?.producer(&uri).await }).unwrap();
+        drop(producer.try_post(&[], vec![7; 600_000]).unwrap());
+        drop(producer);
+        std::process::exit(0);
+    }
+    let (_runtime, broker, address) = broker();
+    let (address, pause) = pausing_relay(&address);
+    let errors = String::from_utf8(run_again(&address, A).stderr).unwrap();
+    assert!(errors.contains("unfinished work: 1 sends"), "{errors}");
+    drop(pause);
+    block_until(|| broker.state().queue(A).stored.len() == 1);
+}
+
+#[test]
+fn the_last_drop_does_not_wait_for_more_than_the_system_takes_and_the_client_continues() {
+    let (_runtime, broker, address) = broker();
+    let (address, pause) = pausing_relay(&address);
+    let client = without_tokio(Options::new().close_timeout(SECOND * 120).connect(address)).unwrap();
+    let producer = without_tokio(client.producer(A)).unwrap();
+    let payloads = ["a", "b", "c"].map(|text| text.repeat(6 << 20));
+    for payload in &payloads {
+        drop(producer.try_post(&[], payload.clone()).unwrap());
+    }
+    let state = client.state();
+    drop((client, producer));
+    assert!(matches!(*state.borrow(), State::Connected), "the drop has waited for the end of the connection");
+
+    drop(pause);
+    block_until(|| matches!(*state.borrow(), State::Closed(_)));
+    assert!(broker.state().queue(A).payloads() == payloads);
+    assert_eq!(broker.state().connections.len(), 1);
+}
