@@ -30,16 +30,17 @@ fn pausing_relay(broker: &str) -> (String, Sender<()>) {
     (address, pause)
 }
 
-#[test]
-fn a_long_message_arrives_after_the_exit_although_the_last_drop_has_given_up() {
+/// Runs a program that posts a long message and exits during the relay's pause, and checks that the message arrives.
+fn assert_arrives_after_the_exit(options: Options) {
     if let Some((address, uri)) = arguments() {
-        let producer =
-            without_tokio(async { bmq_tokio::connect(address).await?.producer(&uri).await }).unwrap();
+        let producer = without_tokio(async { options.connect(address).await?.producer(&uri).await }).unwrap();
         drop(producer.try_post(&[], vec![7; 600_000]).unwrap());
         drop(producer);
         std::process::exit(0);
     }
     let (_runtime, broker, address) = broker();
+    // Any byte for the closed socket would reset the connection.
+    broker.change(|state| state.heartbeat_interval = Some(SECOND * 3600));
     let (address, pause) = pausing_relay(&address);
     let errors = String::from_utf8(run_again(&address, A).stderr).unwrap();
     assert!(errors.contains("unfinished work: 1 sends"), "{errors}");
@@ -48,8 +49,19 @@ fn a_long_message_arrives_after_the_exit_although_the_last_drop_has_given_up() {
 }
 
 #[test]
+fn a_long_message_arrives_after_the_exit_although_the_last_drop_has_given_up() {
+    assert_arrives_after_the_exit(Options::new());
+}
+
+#[test]
+fn a_long_message_arrives_after_the_exit_although_the_close_timeout_has_ended_the_drop() {
+    assert_arrives_after_the_exit(Options::new().close_timeout(SECOND * 9 / 5));
+}
+
+#[test]
 fn the_last_drop_does_not_wait_for_more_than_the_system_takes_and_the_client_continues() {
     let (_runtime, broker, address) = broker();
+    broker.change(|state| state.heartbeat_interval = Some(SECOND * 3600));
     let (address, pause) = pausing_relay(&address);
     let client = without_tokio(Options::new().close_timeout(SECOND * 120).connect(address)).unwrap();
     let producer = without_tokio(client.producer(A)).unwrap();
