@@ -116,7 +116,7 @@ async fn only_progress_keeps_a_client_on_its_node() {
         broker.change(|state| state.queue(B).is_broadcast = true);
         broker.change(|state| state.queue(A).deduplication = (answer == "expiry").then_some(SECOND * 10));
         let client = broker.connect(unproven()).await.unwrap();
-        let (producer, consumer) = client.open(A).await.unwrap();
+        let (producer, consumer) = client.open_with(A, &[Subscription::default()]).await.unwrap();
         let (broadcast, _listener) = client.open(B).await.unwrap();
         // Only a leader also delivers broadcasts. A long one arrives in pieces.
         broker.change(|state| state.silence_leader(usize::from(answer != "long broadcast")));

@@ -207,6 +207,21 @@ fn reading_and_writing_open_and_close_separately() {
 }
 
 #[test]
+fn a_client_with_the_most_open_queues_can_still_add_a_reader() {
+    let broker = Broker::start();
+    let mut client = Client::connect(&broker, "priority");
+    let mut open = |queue_id: u32, flags| {
+        let mut parameters = client.parameters(0, flags);
+        parameters["qId"] = queue_id.into();
+        client.request("openQueue", json!({"handleParameters": parameters}))
+    };
+    let accepted = open(0, WRITE);
+    assert!((1..10_000).all(|queue_id| open(queue_id, WRITE) == accepted));
+    assert_eq!(open(10_000, WRITE), "E_REFUSED");
+    assert_eq!(open(0, READ), accepted);
+}
+
+#[test]
 fn an_invalid_expression_matches_everything() {
     let broker = Broker::start();
     let mut client = Client::connect(&broker, "priority");

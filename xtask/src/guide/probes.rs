@@ -46,7 +46,7 @@ fn main() -> Result<(), Box<dyn std::error::Error>> {
 }
 "#;
 
-/// Stores a message, opens its queue again as bmq-tokio's `open` does, and only then asks for the message.
+/// Stores a message, opens its queue for reading without a subscription, which sends a window of 0, and only then asks for the message.
 pub(super) const LATE: &str = r#"
 use bmq_codec::schema::QueueFlags;
 use bmq_codec::session::client::{self, ClientEvent};
@@ -65,7 +65,7 @@ fn main() -> Result<(), Box<dyn std::error::Error>> {
         while let Some((event, session)) = connection.next_event() {
             match event? {
                 ClientEvent::Ack(_) => session.close(producer)?,
-                ClientEvent::Closed(_) => _ = session.open(uri, QueueFlags::READ | QueueFlags::WRITE, &[])?,
+                ClientEvent::Closed(_) => _ = session.open(uri, QueueFlags::READ, &[])?,
                 ClientEvent::Opened(queue, _) if queue != producer => {
                     println!("subscribing");
                     session.configure(queue, &[Subscription::default()])?;

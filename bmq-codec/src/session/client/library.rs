@@ -3,6 +3,7 @@
 use super::state::Link;
 use super::{Output, Unconfirmed};
 use crate::PushMessage;
+use crate::schema::QueueFlags;
 use crate::session::Handle;
 use bytes::Bytes;
 use core::time::Duration;
@@ -68,6 +69,19 @@ impl Output {
     /// answer to the login to the session `delay` after it arrived, as when you [leave a node](Self::leave_node).
     pub fn renew_earlier(&mut self, delay: Duration) {
         self.channel.renews_at = self.channel.renews_at.map(|at| at.saturating_sub(delay));
+    }
+
+    /// Returns true if a queue has `READ`. One that was [opened for writing alone](Self::open) has it once the broker has added it.
+    #[must_use]
+    pub fn is_reader(&self, handle: Handle) -> bool {
+        self.queues.get(handle).is_some_and(|queue| queue.open_flags.contains(QueueFlags::READ))
+    }
+
+    /// Returns true while a further open of a queue is unanswered: one that adds `READ`, or an application of a fan-out queue.
+    /// The official broker can crash if the connection ends meanwhile, so [`disconnect`](Self::disconnect) waits for it.
+    #[must_use]
+    pub fn is_opening_known_queue(&self) -> bool {
+        self.queues.is_opening_known_id()
     }
 
     /// Returns true if the broker has answered [`disconnect`](Self::disconnect), so that it has read all confirmations.
