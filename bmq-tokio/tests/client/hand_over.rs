@@ -1,4 +1,4 @@
-//! The last drop on a real socket that has stopped moving. Only Linux and Android keep its send buffer short.
+//! The end of a client on a real socket that has stopped moving. Only Linux and Android keep its send buffer short.
 #![cfg(any(target_os = "android", target_os = "linux"))]
 
 use std::io::{self, Read};
@@ -6,7 +6,7 @@ use std::net::{TcpListener, TcpStream};
 use std::sync::mpsc::{Sender, channel};
 use std::thread;
 
-use bmq_tokio::{Options, State};
+use bmq_tokio::{Client, Options, State};
 
 use crate::process::{arguments, run_again};
 use crate::scripted::{A, SECOND};
@@ -30,12 +30,14 @@ fn pausing_relay(broker: &str) -> (String, Sender<()>) {
     (address, pause)
 }
 
-/// Runs a program that posts a long message and exits during the relay's pause, and checks that the message arrives.
-fn assert_arrives_after_the_exit(options: Options) {
+/// Runs a program that posts a long message, ends its client and exits during the relay's pause. The message must arrive.
+/// Returns the program's standard error.
+fn assert_arrives_after_the_exit(options: Options, end: fn(&Client)) -> String {
     if let Some((address, uri)) = arguments() {
-        let producer = without_tokio(async { options.connect(address).await?.producer(&uri).await }).unwrap();
-        drop(producer.try_post(&[], vec![7; 600_000]).unwrap());
-        drop(producer);
+        let client = without_tokio(options.connect(address)).unwrap();
+        drop(without_tokio(client.producer(&uri)).unwrap().try_post(&[], vec![7; 600_000]).unwrap());
+        end(&client);
+        drop(client);
         std::process::exit(0);
     }
     let (_runtime, broker, address) = broker();
@@ -43,19 +45,33 @@ fn assert_arrives_after_the_exit(options: Options) {
     broker.change(|state| state.heartbeat_interval = Some(SECOND * 3600));
     let (address, pause) = pausing_relay(&address);
     let errors = String::from_utf8(run_again(&address, A).stderr).unwrap();
-    assert!(errors.contains("unfinished work: 1 sends"), "{errors}");
     drop(pause);
     block_until(|| broker.state().queue(A).stored.len() == 1);
+    errors
 }
 
 #[test]
 fn a_long_message_arrives_after_the_exit_although_the_last_drop_has_given_up() {
-    assert_arrives_after_the_exit(Options::new());
+    let errors = assert_arrives_after_the_exit(Options::new(), |_| {});
+    assert!(errors.contains("unfinished work: 1 sends"), "{errors}");
 }
 
 #[test]
 fn a_long_message_arrives_after_the_exit_although_the_close_timeout_has_ended_the_drop() {
-    assert_arrives_after_the_exit(Options::new().close_timeout(SECOND * 9 / 5));
+    let errors = assert_arrives_after_the_exit(Options::new().close_timeout(SECOND * 9 / 5), |_| {});
+    assert!(errors.contains("unfinished work: 1 sends"), "{errors}");
+}
+
+#[test]
+fn a_long_message_arrives_after_the_exit_although_a_drain_has_given_up() {
+    let drain = |client: &Client| assert!(without_tokio(client.drain()).is_err());
+    assert_arrives_after_the_exit(Options::new().close_timeout(SECOND), drain);
+}
+
+#[test]
+fn a_long_message_arrives_after_the_exit_although_a_close_has_given_up() {
+    let close = |client: &Client| assert!(without_tokio(client.close()).is_err());
+    assert_arrives_after_the_exit(Options::new().close_timeout(SECOND), close);
 }
 
 #[test]
