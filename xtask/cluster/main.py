@@ -21,6 +21,7 @@ MESSAGES_A_SECOND = 10
 JOBS = 10
 CALM_SECONDS = 5
 RESULT_SECONDS = 120
+CASES = "cases"
 PROGRAMS = "programs"
 
 
@@ -120,32 +121,35 @@ async def judge(name: str, args: argparse.Namespace, scratch: Path, room: asynci
     return [], [f"{name}: no result in two runs"]
 
 
-async def run_programs(args: argparse.Namespace, folder: Path) -> list[str]:
-    """Runs the random programs in a healthy cluster, and returns the faults."""
-    cluster = Cluster(args.checkout, args.broker, folder)
+async def run_programs(name: str, args: argparse.Namespace, scratch: Path) -> list[str]:
+    """Runs the aimed cases or the random programs in a healthy cluster, and returns the faults."""
+    cluster = Cluster(args.checkout, args.broker, scratch / name)
     try:
         await cluster.start()
         nodes = (f"{HOST}:{node.port}" for node in (cluster.leader, cluster.replica))
-        process = await asyncio.create_subprocess_exec(args.programs, *nodes, args.seeds)
+        process = await asyncio.create_subprocess_exec(args.programs, *nodes, args.seeds if name == PROGRAMS else CASES)
         try:
             status = await process.wait()
         finally:
             await kill(process)
-        print(f"{PROGRAMS}: {'failed' if status else 'no fault'} (brokers that ended: {cluster.exits()})", flush=True)
-        return [f"{PROGRAMS}: a program has broken the law"] if status else []
+        found = [f"{name}: a program has broken the law"] if status else []
+        if cluster.has_stopped_node():
+            found.append(f"{name}: a broker has ended")
+        print(f"{name}: {'failed' if found else 'no fault'} (brokers that ended: {cluster.exits()})", flush=True)
+        return found
     except Trouble as trouble:
-        return [f"{PROGRAMS}: no result: {trouble}"]
+        return [f"{name}: no result: {trouble}"]
     finally:
         await cluster.stop()
 
 
 async def run_all(args: argparse.Namespace, scratch: Path) -> list[str]:
     """Prints the table, and returns the faults."""
-    names = dict.fromkeys(args.only or [PROGRAMS, *SCENARIOS])
+    names = dict.fromkeys(args.only or [CASES, PROGRAMS, *SCENARIOS])
     # The programs wait for messages only briefly, so no other cluster may slow them down.
-    found = await run_programs(args, scratch / PROGRAMS) if PROGRAMS in names else []
+    found = [fault for name in names if name not in SCENARIOS for fault in await run_programs(name, args, scratch)]
     room = asyncio.Semaphore(args.clusters)
-    if outcomes := await asyncio.gather(*(judge(name, args, scratch, room) for name in names if name != PROGRAMS)):
+    if outcomes := await asyncio.gather(*(judge(name, args, scratch, room) for name in names if name in SCENARIOS)):
         print(f"\n{table([result for results, _ in outcomes for result in results])}\n")
     return found + [fault for _, more in outcomes for fault in more]
 
@@ -165,7 +169,7 @@ def main() -> None:
     parser = argparse.ArgumentParser(prog="cargo xtask cluster", usage=argparse.SUPPRESS)
     for name in ("checkout", "broker", "client", "programs"):
         parser.add_argument(name, type=Path)
-    parser.add_argument("--only", action="append", choices=[PROGRAMS, *SCENARIOS])
+    parser.add_argument("--only", action="append", choices=[CASES, PROGRAMS, *SCENARIOS])
     parser.add_argument("--seeds", required=True)
     parser.add_argument("--clusters", type=int, required=True)
     args = parser.parse_args()

@@ -20,7 +20,7 @@ pub(crate) struct Args {
     checkout: PathBuf,
     /// The broker that you have built from it, usually bmqbrkr.tsk
     broker: PathBuf,
-    /// Run only this scenario, or `programs`; repeat for several. xtask/cluster/README.md lists them
+    /// Run only this scenario, `cases` or `programs`; repeat for several. xtask/cluster/README.md lists them
     #[arg(long, value_name = "SCENARIO")]
     only: Vec<String>,
     /// The seeds of the random programs

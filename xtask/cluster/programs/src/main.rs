@@ -1,8 +1,9 @@
 //! Runs random programs of bmq-tokio with mini-broker, at a cluster's leader and at a replica.
 //!
-//! The arguments are the addresses of the leader and the replica, and a range of seeds such as `0..300`.
+//! The arguments are the addresses of the leader and the replica, and a range of seeds such as `0..300`, or `cases` for the aimed cases.
 //! `xtask/cluster/README.md` states the law that the programs check.
 
+mod cases;
 mod compare;
 mod generate;
 mod program;
@@ -40,6 +41,10 @@ async fn main() -> Result<ExitCode, Box<dyn Error>> {
     let [leader, replica, seeds] = &arguments[..] else {
         return Err("expected the addresses of the leader and a replica, and a range of seeds".into());
     };
+    if seeds == "cases" {
+        let has_passed = cases::run(leader.parse()?, replica.parse()?).await;
+        return Ok(ExitCode::from(u8::from(!has_passed)));
+    }
     let (first, end) = seeds.split_once("..").ok_or("expected a range of seeds, such as 0..300")?;
     let mini = MiniBroker::start()?;
     let brokers = Brokers { mini: mini.bmq_address(), leader: leader.parse()?, replica: replica.parse()? };

@@ -91,12 +91,12 @@ pub fn number(message: &Message) -> u32 {
 }
 
 /// Polls a call once, and drops it.
-async fn cancel(call: impl Future) -> Outcome {
+pub async fn cancel(call: impl Future) -> Outcome {
     tokio::select! { biased; _ = call => {}, () = async {} => {} }
     Outcome::Ok
 }
 
-async fn until(is_done: impl Fn() -> bool) {
+pub async fn until(is_done: impl Fn() -> bool) {
     while !is_done() {
         sleep(Duration::from_millis(5)).await;
     }
