@@ -99,11 +99,14 @@ async fn consume(client: &Client, work: Work) -> Result<ProcessTime> {
     let receive = |queue| {
         let client = client.clone();
         async move {
-            let mut consumer = client.consumer(&work.uri(queue)).await?;
-            for _ in 0..work.n / work.queues {
-                handle(consumer.receive().await?, work);
-            }
-            Ok(consumer)
+            let consumer = client.consumer(&work.uri(queue)).await?;
+            let take_share = |mut consumer: Consumer| async move {
+                for _ in 0..work.n / work.queues / work.tasks {
+                    handle(consumer.receive().await?, work);
+                }
+                Ok(consumer)
+            };
+            all(vec![consumer; work.tasks].into_iter().map(take_share)).await
         }
     };
     let start = ProcessTime::now();

@@ -55,6 +55,9 @@ const TIMES: &[[&str; 3]] = &[
     ["round trip of 1 MiB : official Python client", "one echo n=64 size=1048576", "python"],
     ["round trip, 1,000 waiting clones : 1", "one workers n=2000 tasks=1000", "one workers n=2000"],
     ["produce, 100 tasks : 1", "one produce n=50000 tasks=100", "one produce n=50000 window=100"],
+    ["produce on two threads, 100 tasks : 1", "spawned produce n=50000 tasks=100", "spawned produce n=50000 window=100"],
+    ["consume, 100 tasks : 1", "one consume n=100000 window=1000 tasks=100", "one consume n=100000 window=1000"],
+    ["consume on two threads, 100 tasks : 1", "spawned consume n=100000 window=1000 tasks=100", "spawned consume n=100000 window=1000"],
     ["produce, 10,000 queues : 10", "one produce n=50000 window=1000 queues=10000", "one produce n=50000 window=1000 queues=10"],
     ["open and close, 10,000 queues : 1,000", "one open n=10000 queues=10000", "one open n=1000 queues=1000"],
 ];
@@ -216,7 +219,7 @@ fn measure(program: &OsStr, client: &str, work: Work) -> Result<Figures> {
         ]));
     }
     if work.task == Task::Consume {
-        ours("one", &address, Work { task: Task::Produce, ..work })?;
+        ours("one", &address, Work { task: Task::Produce, tasks: 1, ..work })?;
     }
     ours(client, &address, work)
 }

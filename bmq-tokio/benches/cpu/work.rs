@@ -10,7 +10,7 @@ pub type Result<T> = std::result::Result<T, Box<dyn std::error::Error + Send + S
 pub enum Task {
     /// Posts a window of messages, waits for their acknowledgements, and repeats.
     Produce,
-    /// Receives and confirms messages that wait in the broker. The window is the default limit of a subscription.
+    /// Receives and confirms messages that wait in the broker. The tasks share a consumer. The window is the default limit of a subscription.
     Consume,
     /// Does both on one queue.
     Echo,

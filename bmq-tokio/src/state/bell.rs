@@ -3,7 +3,6 @@
 //! While the driver has promised a turn (see `pace`), a post or a confirmation only notes that the bell is owed. A call that is about
 //! to wait rings it, so nobody waits for bytes that are held back.
 
-use std::process;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Mutex, MutexGuard, TryLockError};
 
@@ -11,18 +10,13 @@ use tokio::sync::Notify;
 
 use crate::Error;
 
+#[derive(Default)]
 pub(crate) struct Bell {
     rung: Notify,
     /// This only saves time, because the promised turn comes anyway. So it needs no ordering.
     is_owed: AtomicBool,
-    /// The id of the process that has the driver.
-    process: u32,
-}
-
-impl Default for Bell {
-    fn default() -> Self {
-        Self { rung: Notify::new(), is_owed: AtomicBool::new(false), process: process::id() }
-    }
+    /// Notices a fork without a system call, which would cost a quarter of the time of a task that awaits each receipt.
+    fork: forkguard::Guard,
 }
 
 impl Bell {
@@ -48,9 +42,10 @@ impl Bell {
         Ok(())
     }
 
-    /// Fails in the child of a fork, which has no driver. This is a system call, so only calls that would wait make it.
+    /// Fails in the child of a fork, which has no driver.
     pub(crate) fn check_process(&self) -> Result<(), Error> {
-        if self.process == process::id() { Ok(()) } else { Err(Error::Forked) }
+        // A guard reports each fork only once, so ask a copy.
+        if self.fork.clone().detected_fork() { Err(Error::Forked) } else { Ok(()) }
     }
 }
 
