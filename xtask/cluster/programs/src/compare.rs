@@ -6,6 +6,7 @@ use std::fmt;
 use std::iter::zip;
 
 use crate::program::{Call, Program, Step, USERS, Wish};
+use crate::reader::Reader;
 use crate::run::Trace;
 use crate::user::Outcome;
 
@@ -16,6 +17,8 @@ pub enum Verdict {
     Hasty,
     OrderOfRedeliveries,
     SharedWindow,
+    OwnConsumerFirst,
+    IdleReader,
     StopWithExpressions,
     Differs,
     Fault,
@@ -34,6 +37,8 @@ impl fmt::Display for Verdict {
             Self::Hasty => "no pauses, so checked only for hangs and losses",
             Self::OrderOfRedeliveries => "excused: the order of redeliveries",
             Self::SharedWindow => "excused: a replica's consumers share one window",
+            Self::OwnConsumerFirst => "excused: a replica gives a closed worker's jobs to its own consumer",
+            Self::IdleReader => "excused: a replica with an idle reader repeats a closed worker's jobs",
             Self::StopWithExpressions => "excused: the stop with expressions",
             Self::Differs => "FAILED: other results",
             Self::Fault => "FAILED: a hang or a loss",
@@ -55,8 +60,7 @@ pub fn compare(program: &Program, reference: &Trace, real: &Trace, is_at_replica
     if program.is_broadcast() || program.steps.get(index).is_none_or(|step| step.call != Call::Receive) {
         return Verdict::Differs;
     }
-    let has_worked =
-        |(_, outcome): &(&Step, &Outcome)| !matches!(outcome, Outcome::Skipped | Outcome::Failed(_));
+    let has_worked = |(_, outcome): &(&Step, &Outcome)| outcome.has_worked();
     let earlier: Vec<&Step> =
         zip(&program.steps[..index], &real.outcomes).filter(has_worked).map(|(step, _)| step).collect();
     let has_narrow_window = |user: usize| {
@@ -69,6 +73,21 @@ pub fn compare(program: &Program, reference: &Trace, real: &Trace, is_at_replica
         |outcome: &Outcome| is_delivery(outcome) || matches!(outcome, Outcome::Silence | Outcome::Stalled);
     let expected = &reference.outcomes[index];
     let found = &real.outcomes[index];
+    let receiver = program.steps[index].user;
+    let is_missing = is_delivery(expected) && *found == Outcome::Silence;
+    let is_extra = *expected == Outcome::Silence && is_delivery(found);
+    let neighbours = neighbours_of_closed_workers(&program.steps[..index], real, is_at_replica);
+    let has_passed_over = |&(neighbour, readers): &(usize, [Reader; USERS])| {
+        // A client with a lower number has a higher priority.
+        let is_better =
+            |user: usize| user < neighbour && !is_at_replica[user] && readers[user] == Reader::Subscribed;
+        readers[neighbour] == Reader::Subscribed
+            && ((is_missing && is_better(receiver))
+                || (is_extra && receiver == neighbour && (0..USERS).any(is_better)))
+    };
+    let has_kept_copies = |&(neighbour, readers): &(usize, [Reader; USERS])| {
+        readers[neighbour] == Reader::Idle && is_extra && is_at_replica[receiver]
+    };
     if !is_ordinary(expected) || !is_ordinary(found) {
         Verdict::Differs
     } else if is_delivery(expected)
@@ -78,11 +97,33 @@ pub fn compare(program: &Program, reference: &Trace, real: &Trace, is_at_replica
         Verdict::OrderOfRedeliveries
     } else if (0..USERS).any(has_narrow_window) {
         Verdict::SharedWindow
+    } else if neighbours.iter().any(has_passed_over) {
+        Verdict::OwnConsumerFirst
+    } else if neighbours.iter().any(has_kept_copies) {
+        Verdict::IdleReader
     } else if is_delivery(expected) && earlier.iter().any(|step| step.call.wish() == Some(Wish::Even)) {
         Verdict::StopWithExpressions
     } else {
         Verdict::Differs
     }
+}
+
+/// Finds each step in which a reader has left the replica. Returns the other clients there, with all readers of that moment.
+fn neighbours_of_closed_workers(
+    steps: &[Step],
+    real: &Trace,
+    is_at_replica: [bool; USERS],
+) -> Vec<(usize, [Reader; USERS])> {
+    let mut neighbours = Vec::new();
+    let mut before = [Reader::None; USERS];
+    for (&Step { user, call }, &after) in zip(steps, &real.readers) {
+        if is_at_replica[user] && before[user].reads() && (call == Call::Cut || !after[user].reads()) {
+            let others = (0..USERS).filter(|other| *other != user && is_at_replica[*other]);
+            neighbours.extend(others.map(|other| (other, after)));
+        }
+        before = after;
+    }
+    neighbours
 }
 
 /// Returns true if a call can close a queue, whose unconfirmed messages the broker then delivers again.
@@ -105,7 +146,7 @@ mod tests {
             Program { domain: "persistent.priority", is_hasty: false, steps, ..crate::generate::program(0) };
         let trace = |last| Trace {
             outcomes: [vec![Outcome::Ok; calls.len() - 1], vec![last]].concat(),
-            faults: Vec::new(),
+            ..Trace::default()
         };
         compare(&program, &trace(expected), &trace(found), [is_at_replica; USERS])
     }
@@ -133,6 +174,45 @@ mod tests {
         assert_eq!(verdict(&even, Silence, Message(1), false), Verdict::Differs);
     }
 
+    /// Judges a receive after the client 1 has closed at the replica. The client 0 is a subscribed one at the leader.
+    fn after_a_close(
+        neighbour: Reader,
+        is_at_replica: bool,
+        receiver: usize,
+        outcomes: [Outcome; 2],
+    ) -> Verdict {
+        let steps = [(1, Call::ConsumerWith(Wish::All)), (1, Call::Close), (receiver, Call::Receive)];
+        let steps = steps.map(|(user, call)| Step { user, call }).into();
+        let program =
+            Program { domain: "persistent.priority", is_hasty: false, steps, ..crate::generate::program(0) };
+        let [reference, real] = outcomes.map(|last| Trace {
+            outcomes: vec![Outcome::Ok, Outcome::Ok, last],
+            readers: [Reader::Subscribed, Reader::None]
+                .map(|worker| [Reader::Subscribed, worker, neighbour])
+                .into(),
+            faults: Vec::new(),
+        });
+        compare(&program, &reference, &real, [false, true, is_at_replica])
+    }
+
+    #[test]
+    fn the_jobs_of_a_closed_worker_need_another_reader_at_its_replica_for_an_excuse() {
+        use Reader::{Idle, Subscribed, Unused};
+        let missing = || [Message(1), Silence];
+        let extra = || [Silence, Message(1)];
+        assert_eq!(after_a_close(Subscribed, true, 0, missing()), Verdict::OwnConsumerFirst);
+        assert_eq!(after_a_close(Subscribed, true, 2, extra()), Verdict::OwnConsumerFirst);
+        assert_eq!(after_a_close(Subscribed, false, 0, missing()), Verdict::Differs);
+        assert_eq!(after_a_close(Subscribed, true, 0, extra()), Verdict::Differs);
+        assert_eq!(after_a_close(Subscribed, true, 2, missing()), Verdict::Differs);
+
+        assert_eq!(after_a_close(Idle, true, 1, extra()), Verdict::IdleReader);
+        assert_eq!(after_a_close(Idle, false, 1, extra()), Verdict::Differs);
+        assert_eq!(after_a_close(Idle, true, 0, extra()), Verdict::Differs);
+        assert_eq!(after_a_close(Idle, true, 0, missing()), Verdict::Differs);
+        assert_eq!(after_a_close(Unused, true, 1, extra()), Verdict::Differs);
+    }
+
     #[test]
     fn only_a_receive_is_excused() {
         let calls = [Call::OpenWith(Wish::OneAtATime), Call::Configure(Wish::Even), Call::Cut, Call::Send];
@@ -142,7 +222,7 @@ mod tests {
     #[test]
     fn a_fault_fails_even_a_hasty_program() {
         let program = Program { is_hasty: true, ..crate::generate::program(0) };
-        let faulty = Trace { outcomes: Vec::new(), faults: vec!["a call hangs".into()] };
+        let faulty = Trace { faults: vec!["a call hangs".into()], ..Trace::default() };
         assert_eq!(compare(&program, &Trace::default(), &faulty, [false; USERS]), Verdict::Fault);
     }
 }

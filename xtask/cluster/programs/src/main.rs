@@ -7,6 +7,7 @@ mod cases;
 mod compare;
 mod generate;
 mod program;
+mod reader;
 mod run;
 mod user;
 

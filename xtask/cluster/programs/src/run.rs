@@ -7,7 +7,8 @@ use std::time::Duration;
 use bmq_tokio::{Consumer, Error};
 use tokio::time::{sleep, timeout};
 
-use crate::program::{Call, Program, Setup, Step};
+use crate::program::{Call, Program, Setup, Step, USERS};
+use crate::reader::Reader;
 use crate::user::{Outcome, Queue, User, number};
 
 /// The time after which a call hangs. A message that is due gets half of it.
@@ -24,6 +25,8 @@ pub struct Nodes {
 pub struct Trace {
     /// The outcomes of the steps, of each client's end, and of the audits.
     pub outcomes: Vec<Outcome>,
+    /// The clients after each step.
+    pub readers: Vec<[Reader; USERS]>,
     /// The broken laws: no call hangs, and no acknowledged message is missing.
     pub faults: Vec<String>,
 }
@@ -46,7 +49,7 @@ pub async fn run(program: &Program, nodes: Nodes, rest: Duration, expected: &[Ou
             true => Some(open_consumer(&mut auditor, &queue.uri).await?),
             false => None,
         };
-        trace.outcomes = play(program, nodes, &mut queue, rest, expected).await;
+        trace = play(program, nodes, &mut queue, rest, expected).await;
         if trace.outcomes.contains(&Outcome::Hangs) {
             trace.faults.push("a call hangs".into());
         }
@@ -87,15 +90,16 @@ async fn play(
     queue: &mut Queue,
     rest: Duration,
     expected: &[Outcome],
-) -> Vec<Outcome> {
+) -> Trace {
     let new_user = |(rank, is_far): (i32, bool)| {
         User::new(if is_far { nodes.far } else { nodes.near }, -rank, program.setup)
     };
     let mut users: Vec<User> = (0..).zip(program.is_far).map(new_user).collect();
     let has_company = program.steps.iter().any(|step| step.user > 0);
     let mut outcomes = Vec::new();
-    for (index, &Step { user, call }) in program.steps.iter().enumerate() {
-        let user = &mut users[user];
+    let mut readers: Vec<[Reader; USERS]> = Vec::new();
+    for (index, &Step { user: number, call }) in program.steps.iter().enumerate() {
+        let user = &mut users[number];
         let is_due = !program.is_hasty && expected.get(index).is_some_and(|it| *it != Outcome::Silence);
         let silence = if is_due { PATIENCE / 2 } else { rest * 4 };
         let step = async {
@@ -112,6 +116,9 @@ async fn play(
         if !program.is_hasty && user.is_ready() {
             sleep(rest).await;
         }
+        let mut now = readers.last().copied().unwrap_or_default();
+        now[number] = user.reader(now[number], queue, call, &outcomes[index]);
+        readers.push(now);
     }
     for user in &mut users {
         if !outcomes.contains(&Outcome::Hangs) {
@@ -119,7 +126,7 @@ async fn play(
         }
         user.abandon().await;
     }
-    outcomes
+    Trace { outcomes, readers, faults: Vec::new() }
 }
 
 impl Trace {

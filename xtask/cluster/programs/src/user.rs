@@ -14,6 +14,7 @@ use tokio::runtime::Handle;
 use tokio::time::sleep;
 
 use crate::program::{Call, Setup, Wish};
+use crate::reader::Reader;
 
 const LONG_PAYLOAD_BYTES: usize = 2000;
 
@@ -34,6 +35,12 @@ pub enum Outcome {
     /// The numbers of the messages that a new consumer gets at the end.
     Left(BTreeSet<u32>),
     Hangs,
+}
+
+impl Outcome {
+    pub fn has_worked(&self) -> bool {
+        !matches!(self, Self::Skipped | Self::Failed(_))
+    }
 }
 
 impl<T> From<Result<T, Error>> for Outcome {
@@ -156,6 +163,18 @@ impl User {
 
     pub async fn until_ready(&self) {
         until(|| self.is_ready()).await;
+    }
+
+    /// Returns what the client is as a reader after a call.
+    pub fn reader(&self, before: Reader, queue: &Queue, call: Call, outcome: &Outcome) -> Reader {
+        let mut queues = self.handles.client.iter().flat_map(Client::queues);
+        if !queues.any(|open| open.uri == queue.consumer_uri) {
+            Reader::None
+        } else if outcome.has_worked() {
+            before.after(call, !self.handles.consumers.is_empty())
+        } else {
+            before
+        }
     }
 
     /// Returns `None` if the client has no handle for the call. A receive gives up after `silence`.
