@@ -71,11 +71,18 @@ impl Jobs {
         Ok(client)
     }
 
-    /// Waits until this many jobs have run, and any repetition has had its time. Returns the worker of each run.
+    /// Waits until this many jobs have run, and no further one runs. Returns the worker of each run.
     async fn finish(&self, count: usize) -> Vec<usize> {
         until(|| self.runs.lock().unwrap().len() >= count).await;
-        sleep(REST).await;
-        self.runs.lock().unwrap().values().flatten().copied().collect()
+        let mut runs = Vec::new();
+        loop {
+            sleep(REST).await;
+            let latest: Vec<usize> = self.runs.lock().unwrap().values().flatten().copied().collect();
+            if latest == runs {
+                return runs;
+            }
+            runs = latest;
+        }
     }
 }
 
