@@ -14,9 +14,9 @@ use tokio::io::{AsyncRead, AsyncWrite, ReadBuf};
 /// Returns the error if the stream has failed. The connection knows that already, so [continue the loop](crate#failures).
 ///
 /// `start` is the moment from which the connection counts its time. The stream can be one of TLS: this function flushes it,
-/// and its shutdown sends `close_notify`. **The future can be a branch of `select!`**, because cancelling it loses nothing unless
-/// a write has failed. After a failed write, cancelling can lose a client's results that wait in the socket. To prevent that,
-/// disable the other branches from the first error of this function until that connection has ended.
+/// and its shutdown sends `close_notify`. **The future can be a branch of `select!`**, because cancelling it loses no bytes.
+/// After a failed write, a client waits 10 ms for each further read. If other branches take longer, the results that are still in
+/// the socket become unknown.
 ///
 /// If the loop has paused for longer than a timeout, a client reads the waiting bytes before its timers run, but only until a
 /// read is short. tokio-rustls 0.26.4 can return short reads, so a call can then end as `Unanswered` although its answer waits.
@@ -31,7 +31,7 @@ pub async fn transfer(
     start: Instant,
 ) -> Option<io::Error> {
     let timeout = wait.timeout;
-    // Each poll reports what it has moved, so cancelling loses nothing unless a write has failed.
+    // Each poll reports what it has moved, so cancelling loses no bytes.
     let progress = poll_fn(|context| match try_both(wait, &mut Polled { stream, context }, start) {
         Ok(Attempt::Progress) => Poll::Ready(None),
         Ok(Attempt::Blocked | Attempt::Idle) => Poll::Pending,

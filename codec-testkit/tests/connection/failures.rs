@@ -52,6 +52,34 @@ pub fn a_client_reads_for_a_second_after_a_failed_write<P: Protocol>() {
     assert!(world.client.is_closing());
 }
 
+/// Another branch of `select!` can win before any read.
+pub fn results_that_have_arrived_survive_cancelled_reads_after_a_failed_write<P: Protocol>() {
+    let mut world = answered::<P>();
+    world.produce(10);
+    world.client.wait(world.now).unwrap().unwrap().report(Progress::Failed, world.now);
+    for _ in 0..3 {
+        for _ in 0..9 {
+            world.turn(Client, NOTHING);
+            world.now += Duration::from_millis(1);
+        }
+        world.turn(Client, [100, 0]);
+    }
+    world.run_sides(&[Client], MOMENT);
+    assert_eq!(world.outcomes.values().filter(|outcome| **outcome == Outcome::Stored).count(), 90);
+}
+
+pub fn the_reads_after_a_failed_write_end_after_10_ms_without_a_byte<P: Protocol>() {
+    let mut world = World::<P>::ready();
+    world.produce(10);
+    world.client.wait(world.now).unwrap().unwrap().report(Progress::Failed, world.now);
+    for left in (1..=10).rev() {
+        assert_eq!(world.turn(Client, NOTHING), Duration::from_millis(left));
+        world.now += Duration::from_millis(1);
+    }
+    world.run_sides(&[Client], Duration::ZERO);
+    assert_eq!(world.client_end, Some(End::Lost));
+}
+
 pub fn a_server_ends_at_once_if_its_socket_fails<P: Protocol>() {
     for was_writing in [true, false] {
         let mut world = World::<P>::ready();

@@ -81,7 +81,6 @@ impl Store {
         let mut socket = timeout(CONNECT_TIMEOUT, TcpStream::connect(address)).await??;
         socket.set_nodelay(true)?;
         connection.reconnect(start.elapsed());
-        let mut has_failed = false;
 
         while let Some(mut wait) = connection.wait(start.elapsed())? {
             // No event tells that a GUID has become old enough to make room.
@@ -90,11 +89,9 @@ impl Store {
                 error = transfer(&mut wait, &mut socket, start) => {
                     if let Some(error) = error {
                         eprintln!("Fila's socket failed: {error}");
-                        has_failed = true;
                     }
                 }
-                // After a failed write, cancelling `transfer` would lose the results that have arrived.
-                Some(job) = jobs.recv(), if !has_failed => self.add(job),
+                Some(job) = jobs.recv() => self.add(job),
             }
             // Look at all jobs before `send_waiting` forgets old GUIDs, because some may be repetitions.
             while let Ok(job) = jobs.try_recv() {

@@ -13,7 +13,7 @@
 //! A [`Wait`](super::Wait) records the reports here, because it cannot borrow the session. The next call of the
 //! connection takes the [`News`], and passes them on.
 
-use core::mem;
+use super::timers::LAST_CHANCE;
 use core::time::Duration;
 
 /// The longest time for which a client reads after a failed write.
@@ -23,10 +23,10 @@ const LAST_READS: Duration = Duration::from_secs(1);
 enum Reading {
     #[default]
     Open,
-    /// A write has failed, but results may have arrived before. `may_have_input` is false from an offer to read until a
-    /// read brings bytes.
+    /// A write has failed, but results may have arrived before. `until` is the end of the offer to read, if one was made
+    /// since the last bytes. Only time ends an offer, because the loop may have cancelled its read.
     LastReads {
-        may_have_input: bool,
+        until: Option<Duration>,
     },
     Ended,
     Failed,
@@ -68,8 +68,8 @@ impl Socket {
         news.read_at = now;
         if len == 0 {
             self.reading = Reading::Ended;
-        } else if let Reading::LastReads { may_have_input } = &mut self.reading {
-            *may_have_input = true;
+        } else if let Reading::LastReads { until } = &mut self.reading {
+            *until = None;
         }
     }
 
@@ -92,7 +92,7 @@ impl Socket {
         let was_reading = !self.has_stopped_reading();
         self.fail();
         if was_reading {
-            self.reading = Reading::LastReads { may_have_input: true };
+            self.reading = Reading::LastReads { until: None };
         }
         self.wrote_at = self.wrote_at.max(now);
     }
@@ -108,10 +108,11 @@ impl Socket {
         }
     }
 
-    /// Returns true if another read after a failed write is worth a try: the last one has brought bytes, and there is time.
-    pub(super) fn take_last_read(&mut self, now: Duration) -> bool {
-        let Reading::LastReads { may_have_input } = &mut self.reading else { return false };
-        mem::take(may_have_input) && now.saturating_sub(self.wrote_at) < LAST_READS
+    /// Returns the deadline of another read after a failed write, if that is worth a try.
+    pub(super) fn last_read_deadline(&mut self, now: Duration) -> Option<Duration> {
+        let Reading::LastReads { until } = &mut self.reading else { return None };
+        let until = *until.get_or_insert(now.saturating_add(LAST_CHANCE));
+        (now < until && now.saturating_sub(self.wrote_at) < LAST_READS).then_some(until)
     }
 
     #[inline]
