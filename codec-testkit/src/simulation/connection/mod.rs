@@ -281,9 +281,6 @@ fn recover<P: Protocol>(world: &mut World<P>, choices: &mut Choices<'_>) {
             assert!(P::deliver(world.server.session_mut(), consumer, number, 1));
         }
     }
-    if world.consumer.is_none() {
-        P::subscribe(world.client.session_mut());
-    }
     world.run(SECOND);
     if world.produce(300_000) {
         assert!(world.deliver(300_000));

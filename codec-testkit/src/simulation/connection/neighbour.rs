@@ -60,8 +60,7 @@ pub fn check<P: Protocol>(world: &mut World<P>, traffic: Traffic, is_lost: bool)
             P::renew(world.client.session_mut());
         }
         pass_a_second(world, traffic);
-        let has_reported = P::REPORTS_LOST_SUBSCRIPTION && world.other_failures > 0;
-        has_reported || world.client.is_closing() || world.client.session().has_ended()
+        world.client.is_closing() || world.client.session().has_ended()
     });
     assert!(world.subscriptions > earlier_requests, "the client never asked, next to {traffic:?}");
     assert_eq!(has_given_up, is_lost, "next to {traffic:?}");

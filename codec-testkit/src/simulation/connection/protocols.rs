@@ -45,6 +45,8 @@ pub enum Heard<K> {
 /// What an event means for a server, which answers all other requests at once.
 pub enum Asked<P: Protocol> {
     Login(P::Login),
+    /// A part of MessageX's routing, by its command.
+    Declared(&'static str),
     Store(u32, P::Put),
     Subscribed(Queue, P::Consumer),
     Settled(Vec<u32>),
@@ -65,13 +67,9 @@ pub trait Protocol: Sized {
 
     /// True if the server recognises a repeated message.
     const DEDUPLICATES: bool = false;
-    /// True if the client reports a lost subscription as a failed call. The others end the connection.
-    const REPORTS_LOST_SUBSCRIPTION: bool = false;
 
     /// Returns a client that consumes the queue.
     fn connect(now: Duration) -> Parts<Self::Client>;
-    /// Consumes again if the first call has failed with its connection.
-    fn subscribe(_: &mut Self::Client) {}
     fn consume_neighbour(client: &mut Self::Client);
     /// Makes the session send a request of its own for the subscription of the main queue.
     fn renew(client: &mut Self::Client);
@@ -248,16 +246,10 @@ mod fila {
         type Put = Unanswered<Enqueue<'static>>;
         type Consumer = (Queue, RequestId);
 
-        const REPORTS_LOST_SUBSCRIPTION: bool = true;
-
         fn connect(now: Duration) -> Parts<Self::Client> {
             let (input, mut output) = client::connect(client::Settings::default(), now);
-            Self::subscribe(&mut output);
+            output.send(&Consume { queue: "q".into(), ..Consume::default() }).unwrap();
             (input, output)
-        }
-
-        fn subscribe(client: &mut Self::Client) {
-            client.send(&Consume { queue: "q".into(), ..Consume::default() }).unwrap();
         }
 
         fn consume_neighbour(client: &mut Self::Client) {
@@ -382,12 +374,8 @@ mod mx {
                 ..Default::default()
             };
             let (input, mut output) = client::connect(settings, now);
-            Self::subscribe(&mut output);
+            output.send(&Consume { queue_name: "q".into() }).unwrap();
             (input, output)
-        }
-
-        fn subscribe(client: &mut Self::Client) {
-            client.send(&Consume { queue_name: "q".into() }).unwrap();
         }
 
         fn consume_neighbour(client: &mut Self::Client) {
@@ -474,6 +462,30 @@ mod mx {
                         },
                     );
                     Asked::Other
+                }
+                BrokerEvent::ExchangeDeclare(command, ExchangeDeclare { name, r#type, .. }) => {
+                    let exchange = Exchange { id: name, name, r#type, durable: true };
+                    server.accept(command, &ExchangeDeclareOk { exchange });
+                    Asked::Declared(ExchangeDeclare::COMMAND)
+                }
+                BrokerEvent::QueueDeclare(command, QueueDeclare { name, .. }) => {
+                    let queue = mx_codec::payload::Queue {
+                        id: name,
+                        name,
+                        durable: true,
+                        exclusive: false,
+                        auto_delete: false,
+                        max_delivery_count: 5,
+                        dead_letter_queue: None,
+                    };
+                    server.accept(command, &QueueDeclareOk { queue });
+                    Asked::Declared(QueueDeclare::COMMAND)
+                }
+                BrokerEvent::Bind(command, Bind { exchange_name, queue_name, routing_key, arguments }) => {
+                    let binding =
+                        Binding { id: queue_name, exchange_name, queue_name, routing_key, arguments };
+                    server.accept(command, &BindOk { binding });
+                    Asked::Declared(Bind::COMMAND)
                 }
                 other => panic!("{other:?}"),
             }
