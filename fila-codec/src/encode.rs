@@ -19,6 +19,12 @@ pub trait Encodable<'a> {
         true
     }
 
+    /// Returns true for received bytes, which a sink passes on without judging them.
+    #[doc(hidden)]
+    fn is_forwarded(&self) -> bool {
+        false
+    }
+
     /// Returns the length of the body. Reports a value that cannot be encoded to `errors`.
     fn measure(&self, errors: &mut FirstError) -> usize;
 

@@ -26,10 +26,12 @@ encoders! { Command Response Event Message Envelope }
 mod requests {
     use bytes::BytesMut;
     use codec_common::frame::{EncodeWithId, PREFIX};
+    use codec_common::invariant::certain;
 
     use crate::limits::max_text;
     use crate::payload::Request;
-    use crate::{EncodeError, Limits, Mx, fields};
+    use crate::session::deliverable::check_frame;
+    use crate::{EncodeError, Limits, Mx, fields, names};
 
     impl<I: AsRef<str>, R: Request> EncodeWithId<I, R> for Mx {
         fn encode_with_id(id: I, request: R, limits: &Limits, out: &mut BytesMut) -> Result<(), EncodeError> {
@@ -39,6 +41,10 @@ mod requests {
             if text_len > max_text(limits) {
                 out.truncate(start);
                 return Err(EncodeError::too_long(text_len, max_text(limits), &fields::COMMAND));
+            }
+            if R::COMMAND == names::PUBLISH {
+                let frame = certain(out.get(start..));
+                check_frame(&request, frame).inspect_err(|_| out.truncate(start))?;
             }
             Ok(())
         }

@@ -1,5 +1,6 @@
 //! Framing for `tokio_util::codec`. It does not depend on the tokio runtime.
 
+use alloc::vec::Vec;
 use core::fmt;
 use core::marker::PhantomData;
 use std::io;
@@ -23,7 +24,7 @@ const MAX_USUAL_BYTES: usize = 2 << 20;
 /// Frames as [`Bytes`], for `tokio_util::codec::{Framed, FramedRead, FramedWrite}`.
 ///
 /// Decoding splits each complete frame, including its prefix, from the input without a copy. Encoding accepts
-/// one or more whole frames, as [`Bytes`] or `&[u8]`, and the messages that each codec's own `FrameCodec` names.
+/// one or more whole frames, as [`Bytes`], `Vec<u8>` or `&[u8]`, and the messages that each codec's own `FrameCodec` names.
 ///
 /// After a fatal error, all calls return the same error. After any other error, the next call returns the
 /// next frame. But `Framed` ends its stream after each error, and if you poll it again, it waits for the socket
@@ -246,6 +247,15 @@ impl<H: FrameHeader> Encoder<Bytes> for FrameCodec<H> {
     }
 }
 
+impl<H: FrameHeader> Encoder<Vec<u8>> for FrameCodec<H> {
+    type Error = FrameCodecError;
+
+    /// Appends one or more whole frames. An error leaves `dst` unchanged.
+    fn encode(&mut self, item: Vec<u8>, dst: &mut BytesMut) -> Result<(), FrameCodecError> {
+        self.encode(&*item, dst)
+    }
+}
+
 /// A frame format whose [`FrameCodec`] sends the pair of a request id `I` and a message `M`.
 ///
 /// The crate of a protocol implements this trait, because Rust does not let it implement `Encoder` for a pair.
@@ -270,7 +280,7 @@ impl<H: EncodeWithId<I, M>, I, M> Encoder<(I, M)> for FrameCodec<H> {
 mod tests {
     use super::super::testing::*;
     use super::*;
-    use alloc::{string::ToString, vec::Vec};
+    use alloc::string::ToString;
 
     fn codec() -> FrameCodec<Test> {
         FrameCodec::new(Limits::new().with_max_frame(20))

@@ -1,10 +1,13 @@
 //! What the `FrameCodec`s send, and their default limits.
 
+use std::time::Duration;
+
 use bytes::BytesMut;
+use fila_codec::deployed;
 use fila_codec::message::{Enqueue, EnqueueMessage, Handshake, Ping};
 use fila_codec::{Frame, FrameCodecError, FrameEncoder, LIMITS, MaxFrame, Message, Reassembler, RequestId};
-use mx_codec::json::Object;
-use mx_codec::payload::{Consume, Heartbeat, Request};
+use mx_codec::json::{Object, Raw};
+use mx_codec::payload::{Consume, Heartbeat, Publish, Request};
 use mx_codec::{Command, names};
 use tokio_util::codec::{Decoder, Encoder};
 
@@ -96,10 +99,82 @@ fn a_typed_messagex_request_is_sent_or_refused_like_its_command() {
 }
 
 #[test]
+fn a_typed_messagex_publish_is_refused_as_by_the_session() {
+    use mx_codec::session::{MAX_PUBLISH, client};
+
+    let text = |len| format!("\"{}\"", "x".repeat(len));
+    let cases = [
+        (r#"{"id":912345678901234567}"#.to_owned(), false),
+        (r#"{"id":"912345678901234567"}"#.to_owned(), true),
+        (text(MAX_PUBLISH), false),
+        (text(MAX_PUBLISH - 100), true),
+    ];
+    for (message, is_ok) in cases {
+        let message = Raw::new(&message).unwrap();
+        let publish =
+            Publish { exchange_name: "e".into(), routing_key: "".into(), message, headers: Object::EMPTY };
+        let (_, mut session) = client::connect(client::Settings::default(), Duration::ZERO);
+        let error = sent(mx_codec::FrameCodec::default(), ("1", publish)).err();
+        assert_eq!(error, session.send(&publish).err().map(|error| error.to_string()));
+        assert_eq!(error.is_none(), is_ok);
+
+        // A proxy forwards whatever it has received.
+        let mut frame = Vec::new();
+        publish.encode("1", &mut frame).unwrap();
+        let envelope = mx_codec::Envelope::decode(&frame, &mx_codec::LIMITS).unwrap();
+        assert!(sent(mx_codec::FrameCodec::default(), *envelope.message()).is_ok());
+        assert!(sent(mx_codec::FrameCodec::default(), &frame[..]).is_ok());
+    }
+}
+
+#[test]
+fn a_typed_fila_enqueue_is_refused_as_by_the_session() {
+    use fila_codec::session::client;
+
+    let (_, mut session) = client::connect(client::Settings::default(), Duration::ZERO);
+    session.set_limits(session.limits().with_max_message(1000));
+    let codec = || fila_codec::FrameCodec::new(LIMITS.with_max_message(1000));
+    let mut accepted = 0;
+    for len in 700..800 {
+        let payload = vec![7; len];
+        // The limit is that of one message, and not of the batch.
+        let messages = [EnqueueMessage { payload: payload[..].into(), ..EnqueueMessage::default() }; 3];
+        let enqueue = Enqueue { messages: (&messages).into() };
+        let error = session.send(&enqueue).err().map(|error| error.to_string());
+        assert_eq!(sent(codec(), (RequestId(1), enqueue)).err(), error);
+        assert_eq!(sent(codec(), (RequestId(1), Message::from(enqueue))).err(), error);
+        accepted += usize::from(error.is_none());
+
+        // A proxy forwards whatever it has received.
+        let frame = sent(fila_codec::FrameCodec::default(), (RequestId(1), enqueue)).unwrap();
+        let mut reassembler = Reassembler::new(LIMITS);
+        let operation = reassembler.push(Frame::decode(&frame).unwrap()).unwrap().unwrap();
+        assert_eq!(sent(codec(), (RequestId(1), operation)).unwrap(), frame);
+    }
+    assert!((1..100).contains(&accepted), "{accepted}");
+}
+
+#[test]
+fn a_deployed_fila_enqueue_must_fit_into_one_delivery_unless_the_limit_is_raised() {
+    const MIB: usize = 1 << 20;
+    let payload = vec![7; 16 * MIB];
+    let raised = LIMITS.with_max_message(32 * MIB);
+    for (limits, len, is_ok) in
+        [(LIMITS, 16 * MIB - 50, false), (LIMITS, 16 * MIB - 300, true), (raised, 16 * MIB, true)]
+    {
+        let messages = [deployed::EnqueueMessage { payload: payload[..len].into(), ..Default::default() }];
+        let enqueue = deployed::Enqueue { messages: (&messages).into() };
+        assert_eq!(sent(fila_codec::FrameCodec::new(limits), (RequestId(1), enqueue)).is_ok(), is_ok);
+    }
+}
+
+#[test]
 fn blazingmq_and_messagex_send_several_frames() {
     let events = [bmq_codec::build::HEARTBEAT_REQ, bmq_codec::build::HEARTBEAT_RSP].concat();
     assert_eq!(sent(bmq_codec::FrameCodec::default(), &events[..]).unwrap(), events);
     assert!(sent(bmq_codec::FrameCodec::default(), &events[..15]).is_err());
+    assert_eq!(sent(bmq_codec::FrameCodec::default(), events.clone()).unwrap(), events);
+    assert!(sent(bmq_codec::FrameCodec::default(), events[..15].to_vec()).is_err());
     let frames = b"\0\0\0\x02{}".repeat(2);
     assert_eq!(sent(mx_codec::FrameCodec::default(), &frames[..]).unwrap(), frames);
     assert!(sent(mx_codec::FrameCodec::default(), &frames[..11]).is_err());
