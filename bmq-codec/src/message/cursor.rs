@@ -4,6 +4,7 @@ use super::{Kind, Message, Messages, Strictness};
 use crate::{DecodeError, Event};
 use codec_common::invariant::certain;
 use core::marker::PhantomData;
+use core::mem;
 use core::ops::Range;
 
 /// The current and the remaining messages of an event. Its methods take bytes that start with that event.
@@ -14,6 +15,8 @@ pub(crate) struct Cursor {
     strictness: Strictness,
     /// The decoded words and padding of the current message.
     fields: (u32, u32, u8),
+    /// True if the current message was an error, until `take_malformed`.
+    is_malformed: bool,
 }
 
 impl Cursor {
@@ -22,10 +25,10 @@ impl Cursor {
         if start == end {
             Messages::<K>::new(&[], start, strictness).next().transpose()?;
         }
-        Ok(Self { current: start..start, end, strictness, fields: (0, 0, 0) })
+        Ok(Self { current: start..start, end, strictness, fields: (0, 0, 0), is_malformed: false })
     }
 
-    /// Decodes the next message. An error ends the event.
+    /// Decodes the next message. An error ends the event only if a length of that message is wrong.
     #[inline(always)]
     pub(crate) fn next<'a, K: Kind>(
         &mut self,
@@ -33,15 +36,30 @@ impl Cursor {
     ) -> Result<Option<Message<'a, K>>, DecodeError> {
         let start = self.current.end;
         let Some(rest @ [_, ..]) = event.get(start..self.end) else { return Ok(None) };
-        let message = Message::decode_first(rest, start, self.strictness).inspect_err(|_| self.stop())?;
+        let message =
+            Message::decode_first(rest, start, self.strictness).inspect_err(|_| self.pass_over::<K>(rest))?;
         self.current = start..start.wrapping_add(message.bytes.len());
         self.fields = (message.first, message.second, message.padding);
         Ok(Some(message))
     }
 
-    /// Skips the remaining messages.
-    pub(crate) const fn stop(&mut self) {
-        self.end = 0;
+    /// Moves past the malformed message at the start of `rest`, or to the end if the start of the next one is not certain.
+    #[cold]
+    #[inline(never)]
+    fn pass_over<K: Kind>(&mut self, rest: &[u8]) {
+        let framing = Message::<K>::framing(rest);
+        self.is_malformed = framing.is_some();
+        let Some((len, first, second)) = framing else {
+            self.end = 0;
+            return;
+        };
+        self.current = self.current.end..self.current.end.wrapping_add(len);
+        self.fields = (first, second, 0);
+    }
+
+    /// Returns the message of the last error once, if its lengths are valid. Only its header and options can be read.
+    pub(crate) fn take_malformed<'a, K: Kind>(&mut self, event: &'a [u8]) -> Option<Message<'a, K>> {
+        mem::take(&mut self.is_malformed).then(|| self.current(event))
     }
 
     /// Returns the last message again, without decoding it. Its offsets count from its own start.

@@ -117,6 +117,23 @@ async fn unreadable(consumer: &mut Consumer) -> MessageGuid {
 }
 
 #[tokio::test(start_paused = true)]
+async fn a_message_with_wrong_padding_is_unreadable_and_counts_towards_the_limit() {
+    let broker = Scripted::default();
+    broker.state().breaks_padding = true;
+    for payload in ["damaged", "intact", "damaged", "last"] {
+        broker.store(A, payload.as_bytes());
+    }
+    let client = broker.connect(Options::new()).await.unwrap();
+    let (_producer, mut consumer) = client.open_with(A, &limit(2)).await.unwrap();
+    let first = unreadable(&mut consumer).await;
+    soon(consumer.receive()).await.unwrap().confirm();
+    unreadable(&mut consumer).await;
+    assert!(matches!(soon(consumer.receive()).await, Err(Error::Stalled(2))));
+    consumer.discard(first);
+    assert_eq!(soon(consumer.receive()).await.unwrap().payload()[..], *b"last");
+}
+
+#[tokio::test(start_paused = true)]
 async fn unreadable_messages_fill_the_limit_until_they_are_discarded() {
     let bytes = Subscription { max_unconfirmed_bytes: 1, ..limit(1)[0].clone() };
     for (limit, count) in [(limit(10), 10), ([bytes], 1)] {

@@ -51,7 +51,7 @@
 //!   "Memory of one connection" in `docs/reference/untrusted-clients.md`.
 //! - Only `SUCCESS` promises that a message arrives. Waiting messages are only in memory, and those on their way to Fila
 //!   when its connection breaks are `UNKNOWN`. If their producer has left, only the log tells that.
-//! - A message has at most 1 MiB. The session answers a longer one with `UNKNOWN`.
+//! - A message has at most 1 MiB. The session answers a longer one with `STORAGE_FAILURE`.
 //! - `bmq://shop/orders` becomes Fila's queue `orders`, whatever the domain. The gateway creates no queue.
 //! - Properties become headers of text. The gateway logs those that it must leave out, such as binary ones.
 //! - Consumers are refused. The gateway has no TLS, checks no credentials, and knows only one address of Fila.

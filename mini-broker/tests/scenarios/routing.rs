@@ -72,6 +72,36 @@ fn a_broadcast_reaches_all_present_consumers_beyond_their_windows() {
 }
 
 #[test]
+fn a_limit_of_0_gets_no_broadcast() {
+    let no_bytes = Subscription { max_unconfirmed_bytes: 0, ..window(100) };
+    for limit in [window(0), no_bytes] {
+        let queue = Queue::new(BROADCAST);
+        let (mut producer, writer) = Client::producer(&queue);
+        let (mut paused, reader) = Client::subscriber(&queue, &[limit]);
+        let (mut other, _) = Client::consumer(&queue);
+        producer.store(writer, "m0");
+        other.expect("got m0");
+        paused.output.configure(reader, &[window(1)]).unwrap();
+        paused.expect("configured");
+        producer.store(writer, "m1");
+        paused.expect("got m1");
+    }
+}
+
+#[test]
+fn a_window_of_0_with_a_higher_priority_keeps_broadcasts_from_the_others() {
+    let queue = Queue::new(BROADCAST);
+    let (mut producer, writer) = Client::producer(&queue);
+    let (mut high, reader) = Client::subscriber(&queue, &[Subscription { priority: 5, ..window(0) }]);
+    let (mut low, _) = Client::consumer(&queue);
+    producer.store(writer, "m0");
+    high.output.configure(reader, &[]).unwrap();
+    high.expect("configured");
+    producer.store(writer, "m1");
+    low.expect("got m1");
+}
+
+#[test]
 fn expressions_select_messages_and_the_others_wait() {
     let queue = Queue::new(PRIORITY);
     let (mut consumer, reader) = Client::subscriber(&queue, &[filter(10, "x < 1"), filter(20, "x > 1")]);

@@ -41,6 +41,9 @@ async fn a_message_is_converted_and_acknowledged_only_after_the_store_has_confir
     // This one is short only while it is compressed.
     let result = soon(producer.send("x".repeat(2 << 20))).await;
     assert_eq!(failure(result), PutError::Refused(AckStatus::STORAGE_FAILURE));
+    let (_plain_client, plain) = connect(gateway.address).await;
+    let result = soon(plain.send("x".repeat((1 << 20) + 1))).await;
+    assert_eq!(failure(result), PutError::Refused(AckStatus::STORAGE_FAILURE));
 }
 
 #[tokio::test]
