@@ -113,7 +113,7 @@ fn assert_gets_its_jobs<P: Worker>(mut world: World<P>) {
     P::check_setup(&world);
 }
 
-/// Returns the number of cuts. Each also hits the next connection, as far as that gets.
+/// Returns the number of cuts. Every other one is repeated on the next connection.
 fn cut_at_each_byte<P: Worker>(kind: Cut) -> usize {
     let mut cuts = 0;
     for side in [Client, Server] {
