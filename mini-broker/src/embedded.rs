@@ -8,15 +8,18 @@ use std::thread::{self, JoinHandle};
 use tokio::net::TcpListener;
 use tokio::sync::mpsc::{UnboundedSender, unbounded_channel};
 
-use crate::listen::{self, Cut, Protocol};
+use crate::cut::Cut;
+use crate::listen::{self, Order, Protocol, Trouble};
 
 /// A broker for all protocols on free loopback ports. Dropping it closes its ports and connections.
 ///
 /// It has its own thread, so it works with any runtime or none. It uses the real clock, so do not pause tokio's.
+///
+/// A call that starts or ends a trouble returns when that is in effect, so a test needs no sleep.
 #[derive(Debug)]
 pub struct MiniBroker {
     addresses: Vec<SocketAddr>,
-    running: Option<(UnboundedSender<Cut>, JoinHandle<io::Result<()>>)>,
+    running: Option<(UnboundedSender<Order>, JoinHandle<io::Result<()>>)>,
 }
 
 impl MiniBroker {
@@ -25,7 +28,7 @@ impl MiniBroker {
     /// # Errors
     /// If the system has no further port or thread.
     pub fn start() -> io::Result<Self> {
-        let ((cut, cuts), (announce, addresses)) = (unbounded_channel(), mpsc::channel());
+        let ((order, orders), (announce, addresses)) = (unbounded_channel(), mpsc::channel());
         let thread = thread::Builder::new().name("mini-broker".into()).spawn(move || {
             tokio::runtime::Builder::new_current_thread().enable_all().build()?.block_on(async {
                 let mut listeners = Vec::new();
@@ -34,12 +37,12 @@ impl MiniBroker {
                 }
                 let addresses = listeners.iter().map(|(_, listener)| listener.local_addr());
                 announce.send(addresses.collect::<io::Result<_>>()?).map_err(io::Error::other)?;
-                listen::run(&listeners, cuts).await;
+                listen::run(&listeners, orders).await;
                 Ok(())
             })
         })?;
         match addresses.recv() {
-            Ok(addresses) => Ok(Self { addresses, running: Some((cut, thread)) }),
+            Ok(addresses) => Ok(Self { addresses, running: Some((order, thread)) }),
             Err(ended) => Err(thread.join().ok().and_then(Result::err).unwrap_or(io::Error::other(ended))),
         }
     }
@@ -62,19 +65,66 @@ impl MiniBroker {
         self.addresses[2]
     }
 
-    /// Closes all accepted connections without a word, and returns when they are closed. Queues and messages remain.
+    /// Closes all connections without a word, and returns when they are closed. Queues and messages remain.
     pub fn cut_connections(&self) {
-        let (cut, done) = mpsc::channel();
-        if self.running.as_ref().is_some_and(|(cuts, _)| cuts.send(cut).is_ok()) {
-            let _ = done.recv();
+        self.cause(Trouble::CutAll);
+    }
+
+    /// Lets `byte` bytes pass on the next connection, and closes it without a word at the following one.
+    ///
+    /// The count includes both directions, in the order in which the broker reads and writes. The connection can have any protocol,
+    /// and later ones work. Another call replaces a cut that still waits for its connection.
+    ///
+    /// To try each byte of a program's traffic, count up from 0 until the cut no longer [happens](Cut::has_happened).
+    pub fn cut_next_connection_at(&self, byte: usize) -> Cut {
+        let cut = Cut::at(byte);
+        self.cause(Trouble::CutNext(cut.clone()));
+        cut
+    }
+
+    /// Closes all connections without a word, and resets each new one until [`end_outage`](Self::end_outage). The addresses, queues
+    /// and messages remain.
+    ///
+    /// The ports stay open, so that no other test can get them. So a TCP `connect` can succeed, and the first read or write then fails.
+    pub fn start_outage(&self) {
+        self.cause(Trouble::Outage(true));
+    }
+
+    /// Serves new connections again.
+    pub fn end_outage(&self) {
+        self.cause(Trouble::Outage(false));
+    }
+
+    /// Refuses each new message until [`end_refusals`](Self::end_refusals), as a real broker does if it cannot store one.
+    ///
+    /// | protocol | answer | as from |
+    /// |---|---|---|
+    /// | BlazingMQ | `LIMIT_MESSAGES` | a full queue |
+    /// | Fila | `StorageError` | a failed disk |
+    /// | MessageX | `ERR_PUBLISH_FAILED` | a failed database |
+    ///
+    /// Consumers still get the stored messages. The repetition of a stored BlazingMQ message is not new, so it succeeds.
+    pub fn start_refusals(&self) {
+        self.cause(Trouble::Refusals(true));
+    }
+
+    /// Stores new messages again.
+    pub fn end_refusals(&self) {
+        self.cause(Trouble::Refusals(false));
+    }
+
+    fn cause(&self, trouble: Trouble) {
+        let (done, is_done) = mpsc::channel();
+        if self.running.as_ref().is_some_and(|(orders, _)| orders.send((trouble, done)).is_ok()) {
+            let _ = is_done.recv();
         }
     }
 }
 
 impl Drop for MiniBroker {
     fn drop(&mut self) {
-        if let Some((cuts, thread)) = self.running.take() {
-            drop(cuts);
+        if let Some((orders, thread)) = self.running.take() {
+            drop(orders);
             let _ = thread.join();
         }
     }

@@ -25,7 +25,7 @@ async fn full_socket() -> (TcpStream, Socket) {
     let (stream, _) = listener.accept().await.unwrap();
     stream.writable().await.unwrap();
     while stream.try_write(&[0; 65_536]).is_ok() {}
-    (client, Socket::new(stream, 0))
+    (client, Socket::new(stream, 0, None))
 }
 
 /// Runs the broker's side of a connection next to a client.

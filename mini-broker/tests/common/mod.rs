@@ -78,9 +78,17 @@ impl Broker {
         Self { host: Host::Embedded(broker), addresses }
     }
 
+    pub fn control(&self) -> &MiniBroker {
+        let Host::Embedded(broker) = &self.host else { panic!("only an embedded broker has troubles") };
+        broker
+    }
+
     pub fn cut_connections(&self) {
-        let Host::Embedded(broker) = &self.host else { panic!("only an embedded broker can cut") };
-        broker.cut_connections();
+        self.control().cut_connections();
+    }
+
+    pub fn address(&self, protocol: &str) -> SocketAddr {
+        self.addresses[protocol]
     }
 
     /// Connects to the listener of a protocol.
@@ -102,7 +110,7 @@ impl Broker {
 }
 
 /// Passes all events of a client to `take` until it returns something.
-fn drive<S: Session, T>(
+pub fn drive<S: Session, T>(
     mut stream: TcpStream,
     began: Instant,
     mut input: S::Input,
