@@ -169,7 +169,7 @@ mod tests {
 
     #[cfg(feature = "arbitrary")]
     #[test]
-    fn debug_shows_the_length_of_random_events() {
+    fn debug_shows_the_contents_of_random_events() {
         use crate::generate::{AnyEvent, AnyMessage, AnyOption};
         let message = AnyMessage {
             queue_id: 1,
@@ -184,6 +184,12 @@ mod tests {
         let option = format!("{:?}", AnyOption::GroupId(PAYLOAD.into()));
         let event = AnyEvent::Carried(EventType::STORAGE, PAYLOAD.into());
         let schema = AnyEvent::Schema(EventType::CONTROL, crate::EncodingType::BER, PAYLOAD.into());
-        check(&[format!("{message:?}"), option, format!("{event:?}"), format!("{schema:?}")]);
+        for (text, count) in
+            [(format!("{message:?}"), 3), (option, 1), (format!("{event:?}"), 1), (format!("{schema:?}"), 1)]
+        {
+            assert_eq!(text.matches(r#"b"secret""#).count(), count, "{text}");
+        }
+        // The same values are hidden in the types that real messages have.
+        check(&[format!("{:?}", message.properties), format!("{:?}", message.options())]);
     }
 }

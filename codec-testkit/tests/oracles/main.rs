@@ -14,9 +14,9 @@ mod framed;
 mod generated;
 #[cfg(feature = "inspector")]
 mod gobridge_cases;
+mod handlers;
 mod limits;
 mod mx_oracles;
-mod recipe;
 mod short_sources;
 mod sinks;
 mod wirescope_oracles;

@@ -107,10 +107,14 @@ fn any_source_gives_a_messagex_message_of_each_type() {
 #[test]
 fn any_source_gives_a_request_and_gets_shorter() {
     use fila_codec::generate::AnyMessage;
-    let requests: [fn(&mut Unstructured<'_>); 3] = [
+    let requests: [fn(&mut Unstructured<'_>); 4] = [
         |source| assert_valid(&AnyEvent::request("bmq://domain/queue", source).unwrap()),
         |source| {
             let request = AnyMessage::request("queue", source).unwrap();
+            assert!(request.layout.fits(request.opcode, &request.body), "{request:?}");
+        },
+        |source| {
+            let request = AnyMessage::request_in(fila_codec::Layout::DEPLOYED, "queue", source).unwrap();
             assert!(request.layout.fits(request.opcode, &request.body), "{request:?}");
         },
         |source| drop(mx_codec::generate::Draft::request("queue", source).unwrap().bytes().unwrap()),
@@ -119,7 +123,7 @@ fn any_source_gives_a_request_and_gets_shorter() {
         with_short_sources(|source| {
             let len = source.len();
             request(source);
-            // Otherwise the recipe in `docs/guide/6-testing.md` would never end.
+            // Otherwise `fuzz_handler` would never end.
             assert!(source.len() < len.max(1));
         });
     }

@@ -1,7 +1,7 @@
 //! Random valid messages (feature `arbitrary`), for fuzzing, property tests and fixtures.
 //!
-//! [`Draft`] implements `Arbitrary`, which tests a decoder. To test the handler of a broker, use [`Draft::request`].
-//! `docs/guide/6-testing.md` in the repository has the recipe.
+//! [`Draft`] implements `Arbitrary`, which tests a decoder. To test the handler of a broker, use [`fuzz_handler`].
+//! Generated data is no secret, so `Debug` shows all of it.
 //!
 //! ```
 //! use mx_codec::generate::{Draft, Unstructured};
@@ -12,6 +12,7 @@
 //! # Ok::<(), Box<dyn std::error::Error>>(())
 //! ```
 
+mod handler;
 #[doc(hidden)]
 pub mod payloads;
 
@@ -21,13 +22,16 @@ use alloc::format;
 use alloc::string::String;
 use alloc::vec::Vec;
 use arbitrary::Arbitrary;
+use core::fmt;
 use payloads::Values;
 use serde_json::{Map, Value};
 
 pub use arbitrary::{Result, Unstructured};
+pub use codec_common::fuzz::FuzzError;
+pub use handler::fuzz_handler;
 
 /// A message that owns its parts.
-#[derive(Clone, Debug)]
+#[derive(Clone)]
 #[doc(alias("AnyEvent", "AnyMessage"))]
 pub struct Draft {
     kind: MessageType,
@@ -37,6 +41,19 @@ pub struct Draft {
     /// The description of a failure.
     failure: Option<String>,
     payload: RawBuf,
+}
+
+// A fuzzer prints this for a failure, and the `Debug` of the payload would show only its length.
+impl fmt::Debug for Draft {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_struct("Draft")
+            .field("kind", &self.kind)
+            .field("name", &self.name)
+            .field("request_id", &self.request_id)
+            .field("failure", &self.failure)
+            .field("payload", &format_args!("{}", self.payload.as_raw()))
+            .finish()
+    }
 }
 
 impl<'a> Arbitrary<'a> for Draft {

@@ -1,7 +1,7 @@
 //! Random valid messages (feature `arbitrary`), for fuzzing, property tests and fixtures.
 //!
-//! [`AnyMessage`] implements `Arbitrary`, which tests a decoder. To test the handler of a server, use [`AnyMessage::request`].
-//! `docs/guide/6-testing.md` in the repository has the recipe.
+//! [`AnyMessage`] implements `Arbitrary`, which tests a decoder. To test the handler of a server, use [`fuzz_handler`].
+//! Generated data is no secret, so `Debug` shows all of it.
 //!
 //! ```
 //! use fila_codec::Frame;
@@ -13,6 +13,9 @@
 //! # Ok::<(), Box<dyn std::error::Error>>(())
 //! ```
 
+mod handler;
+
+use crate::deployed::{self, Opcodes};
 use crate::frame::Header;
 use crate::shape::Shape;
 use crate::wire::{encode_length, max_length};
@@ -24,6 +27,8 @@ use arbitrary::{Arbitrary, Error};
 use core::fmt;
 
 pub use arbitrary::{Result, Unstructured};
+pub use codec_common::fuzz::FuzzError;
+pub use handler::fuzz_handler;
 
 /// The requests of producers and consumers, which are most of a server's work.
 const FREQUENT: [Opcode; 8] = [
@@ -35,6 +40,16 @@ const FREQUENT: [Opcode; 8] = [
     Opcode::NACK,
     Opcode::EXTEND_LEASE,
     Opcode::CANCEL_CONSUME,
+];
+
+/// The same in the deployed layout, which has no credit and extends no lease.
+const FREQUENT_DEPLOYED: [Opcode; 6] = [
+    Opcodes::ENQUEUE,
+    Opcodes::ENQUEUE,
+    Opcodes::CONSUME,
+    Opcodes::ACK,
+    Opcodes::NACK,
+    Opcodes::CANCEL_CONSUME,
 ];
 
 /// The number of attempts to draw a request that [`Validate`] accepts.
@@ -77,20 +92,33 @@ impl AnyMessage {
     /// # Errors
     /// `IncorrectFormat` if `queue` has more than 65,535 bytes.
     pub fn request(queue: &str, u: &mut Unstructured<'_>) -> Result<Self> {
+        Self::request_in(Layout::SPECIFIED, queue, u)
+    }
+
+    /// Returns such a [`request`](Self::request) in any layout. Fila's SDKs speak [`Layout::DEPLOYED`].
+    ///
+    /// # Errors
+    /// `IncorrectFormat` if `queue` has more than 65,535 bytes.
+    pub fn request_in(layout: &'static Layout, queue: &str, u: &mut Unstructured<'_>) -> Result<Self> {
         if queue.len() > max_length(2) {
             return Err(Error::IncorrectFormat);
         }
-        let opcode = if u.ratio(3u8, 4)? { *u.choose(&FREQUENT)? } else { any_request(u)? };
+        let is_deployed = layout == Layout::DEPLOYED;
+        let frequent: &[Opcode] = if is_deployed { &FREQUENT_DEPLOYED } else { &FREQUENT };
+        let opcode = if u.ratio(3u8, 4)? { *u.choose(frequent)? } else { any_request(layout, u)? };
         let request_id = RequestId(u.int_in_range(1..=3)?);
         let mut body = Vec::new();
         for _ in 0..TRIES {
             body.clear();
-            value(opcode.shape(), queue, u, &mut body)?;
-            if Message::decode(opcode, &body).is_ok_and(|(message, _)| message.validate().is_ok()) {
+            value(layout.shape(opcode), queue, u, &mut body)?;
+            // A session validates only the requests of the specified layout.
+            if is_deployed
+                || Message::decode(opcode, &body).is_ok_and(|(message, _)| message.validate().is_ok())
+            {
                 break;
             }
         }
-        Ok(Self { layout: Layout::SPECIFIED, opcode, request_id, body })
+        Ok(Self { layout, opcode, request_id, body })
     }
 
     /// Returns the frame of the message, or its frames if you have set a body of more than 16 MiB.
@@ -105,21 +133,28 @@ impl AnyMessage {
     }
 }
 
-// The body can contain a payload or a secret.
+// A fuzzer prints this for a failure. The decoded message hides payloads and keys, so the bytes follow it.
 impl fmt::Debug for AnyMessage {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.debug_struct("AnyMessage")
+        let mut shown = f.debug_struct("AnyMessage");
+        shown
             .field("layout", &self.layout)
-            .field("opcode", &self.opcode)
-            .field("request_id", &self.request_id)
-            .field("body_len", &self.body.len())
-            .finish()
+            .field("opcode", &format_args!("{:#04x}", self.opcode.0))
+            .field("request_id", &self.request_id);
+        if self.layout == Layout::DEPLOYED {
+            if let Ok((message, _)) = deployed::Message::decode(self.opcode, &self.body) {
+                shown.field("message", &message);
+            }
+        } else if let Ok((message, _)) = Message::decode(self.opcode, &self.body) {
+            shown.field("message", &message);
+        }
+        shown.field("body", &format_args!("b\"{}\"", self.body.escape_ascii())).finish()
     }
 }
 
 /// Returns the opcode of any message that a client can send after its handshake.
-fn any_request(u: &mut Unstructured<'_>) -> Result<Opcode> {
-    let rows = Opcode::ALL.iter().filter(|row| row.direction != Direction::ServerToClient);
+fn any_request(layout: &Layout, u: &mut Unstructured<'_>) -> Result<Opcode> {
+    let rows = layout.opcodes().iter().filter(|row| row.direction != Direction::ServerToClient);
     let opcodes: Vec<_> = rows.map(|row| row.opcode).filter(|opcode| *opcode != Opcode::HANDSHAKE).collect();
     u.choose(&opcodes).copied()
 }
@@ -131,9 +166,12 @@ fn value(shape: &Shape, queue: &str, u: &mut Unstructured<'_>, out: &mut Vec<u8>
             for field in fields {
                 let is_queue = field.at.field == "queue"
                     || (field.at.field == "name" && field.at.message.ends_with("Queue"));
+                let is_id_as_text =
+                    field.at.field == "message_id" && matches!(field.shape, Shape::Text { .. });
                 if is_queue && u.ratio(7u8, 8)? {
-                    encode_length(2, queue.len(), out);
-                    out.extend_from_slice(queue.as_bytes());
+                    text(queue, out);
+                } else if is_id_as_text && u.ratio(3u8, 4)? {
+                    text(small_id(u)?.hyphenated().encode_lower(&mut Uuid::encode_buffer()), out);
                 } else {
                     value(field.shape, queue, u, out)?;
                 }
@@ -151,10 +189,17 @@ fn value(shape: &Shape, queue: &str, u: &mut Unstructured<'_>, out: &mut Vec<u8>
             let (_, known) = u.choose(values)?;
             out.extend(known.to_be_bytes().into_iter().skip(size_of::<u64>().saturating_sub(len)));
         }
-        Shape::Uuid if u.ratio(3u8, 4)? => {
-            out.extend(Uuid::from_u128(u.int_in_range(0..=7u8)?.into()).as_bytes())
-        }
+        Shape::Uuid if u.ratio(3u8, 4)? => out.extend(small_id(u)?.as_bytes()),
         _ => shape.generate(u, out)?,
     }
     Ok(())
+}
+
+fn small_id(u: &mut Unstructured<'_>) -> Result<Uuid> {
+    Ok(Uuid::from_u128(u.int_in_range(0..=7u8)?.into()))
+}
+
+fn text(text: &str, out: &mut Vec<u8>) {
+    encode_length(2, text.len(), out);
+    out.extend_from_slice(text.as_bytes());
 }
