@@ -26,3 +26,5 @@ mod serialising;
 mod storage;
 mod tolerance;
 mod wide_fields;
+#[cfg(feature = "std")]
+mod work_queue;
