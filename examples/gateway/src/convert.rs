@@ -26,7 +26,7 @@ pub fn convert(message: &Message, inflater: &mut Inflater) -> Result<FilaEnqueue
     let sent = envelope_to_fila(&envelope.value, &FilaSender { address: Some(queue), default_queue: None })?;
     envelope.report.append(sent.report);
     if !envelope.report.is_empty() {
-        eprintln!("message {}: left out {:?}", message.guid, envelope.report.to_string());
+        log!("message {}: left out {:?}", message.guid, envelope.report.to_string());
     }
     Ok(sent.value)
 }

@@ -1,7 +1,7 @@
 //! The connection of one producer: passes its messages to the store, and their results back.
 
 use std::hash::{BuildHasher, RandomState};
-use std::time::Instant;
+use std::time::{Duration, Instant};
 
 use anyhow::{Context, Result};
 use bmq_codec::AckStatus;
@@ -17,6 +17,10 @@ use crate::Limits;
 use crate::guids::Reply;
 use crate::store::{Job, Message};
 
+/// How long a closing connection waits for the client: hardly at all before the login, because no ACK is at stake then.
+const STRANGER_CLOSING_TIME: Duration = Duration::from_millis(10);
+const PRODUCER_CLOSING_TIME: Duration = Duration::from_secs(30);
+
 /// Serves a producer until its connection has ended, and all its messages have results.
 pub async fn run(
     socket: TcpStream,
@@ -27,7 +31,7 @@ pub async fn run(
     let (to_front, mut results) = unbounded_channel();
     let front = Front { to_store, to_front, limits };
     if let Err(error) = front.serve(socket, &mut results, stop).await {
-        eprintln!("a producer's connection has ended: {error}");
+        log!("a producer's connection has ended: {error}");
     }
     // The task keeps its place among the connections until the store has dropped the last `Reply`. Otherwise producers
     // that come and go during an outage could fill the memory, and a clean stop would not wait for their messages.
@@ -49,16 +53,21 @@ impl Front {
     ) -> Result<()> {
         socket.set_nodelay(true)?;
         let start = Instant::now();
-        let mut connection =
-            Connection::new(broker::accept(broker::Settings::new(unique_id()), start.elapsed()));
+        let settings = broker::Settings {
+            negotiation_timeout: self.limits.login_time,
+            ..broker::Settings::new(unique_id())
+        };
+        let mut connection = Connection::new(broker::accept(settings, start.elapsed()));
+        connection.set_closing_timeout(STRANGER_CLOSING_TIME);
         connection.session_mut().set_limits(SessionLimits::untrusted());
         let mut is_paused = false;
+        let mut is_logged_in = false;
 
         while let Some(mut wait) = connection.wait(start.elapsed())? {
             tokio::select! {
                 error = transfer(&mut wait, &mut socket, start) => {
                     if let Some(error) = error {
-                        eprintln!("a producer's socket failed: {error}");
+                        log!("a producer's socket failed: {error}");
                     }
                 }
                 Some((put, status)) = results.recv() => connection.session_mut().ack(put, status),
@@ -75,9 +84,10 @@ impl Front {
                 is_paused = false;
             }
             while let Some((event, session)) = connection.next_event() {
+                is_logged_in |= matches!(event, Ok(BrokerEvent::Connect(..)));
                 match event {
                     Ok(event) => self.handle(event, session)?,
-                    Err(error) => eprintln!("skipped an event of a producer: {error}"),
+                    Err(error) => log!("skipped an event of a producer: {error}"),
                 }
                 // A closed or lost connection returns all that it has read, despite a pause. It needs no heartbeats
                 // any more, so it can wait for room here.
@@ -90,6 +100,9 @@ impl Front {
                     session.pause_reading();
                     is_paused = true;
                 }
+            }
+            if is_logged_in {
+                connection.set_closing_timeout(PRODUCER_CLOSING_TIME);
             }
         }
         Ok(())

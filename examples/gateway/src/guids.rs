@@ -30,6 +30,8 @@ pub struct Guids {
     times: VecDeque<(Instant, MessageGuid)>,
     max_results: usize,
     deduplication_time: Duration,
+    /// When the log last said that the table is full.
+    logged_at: Option<Instant>,
 }
 
 impl Guids {
@@ -40,6 +42,7 @@ impl Guids {
             times: VecDeque::new(),
             max_results,
             deduplication_time,
+            logged_at: None,
         }
     }
 
@@ -71,9 +74,21 @@ impl Guids {
         while self.results.len() + count > self.max_results {
             match self.times.pop_front_if(|(time, _)| time.elapsed() > self.deduplication_time) {
                 Some((_, guid)) => _ = self.results.remove(&guid),
-                None => return false,
+                None => {
+                    self.log_full();
+                    return false;
+                }
             }
         }
         true
+    }
+
+    /// Under a steady load, the table is full again after each GUID that it forgets. So this logs once in their lifetime.
+    fn log_full(&mut self) {
+        let (max, time) = (self.max_results, self.deduplication_time);
+        if self.logged_at.is_none_or(|logged_at| logged_at.elapsed() > time) {
+            log!("the table of GUIDs is full, so new messages wait: the limit is {max} messages in {time:?}");
+            self.logged_at = Some(Instant::now());
+        }
     }
 }

@@ -18,8 +18,8 @@
 //! ```
 //!
 //! Each producer has a task with a server session (`front.rs`). All share one store, which has the only client session
-//! (`store.rs`). The store outlives the producers, so a message that the gateway has read waits through an outage of
-//! Fila, even if its producer leaves. For the same reason, the store can recognise a message that a producer repeats on
+//! (`store.rs`). The store outlives the producers, so a message that the gateway has read waits while Fila cannot be
+//! reached, even if its producer leaves. For the same reason, the store can recognise a message that a producer repeats on
 //! a new connection (`guids.rs`).
 //!
 //! Back pressure has two steps. The store sends nothing while its session `is_full`. A front stops reading while too
@@ -33,6 +33,8 @@
 //! | `STORAGE_FAILURE`, `NOT_READY` | It is not stored: Fila refused it, or it cannot be converted. |
 //! | `UNKNOWN` | It may be stored: Fila did not answer before the connection broke or within 30 seconds, or its error leaves that open. |
 //!
+//! Each error of Fila is a result. So while a cluster elects a leader, messages do not wait, but fail at once.
+//!
 //! The gateway never repeats a message that Fila may have stored. **A message can still be stored twice:**
 //!
 //! - The application sends it again after an unknown result. It must do that for at-least-once delivery.
@@ -44,17 +46,30 @@
 //!
 //! At Ctrl-C or SIGTERM, the gateway stops reading, and finishes and acknowledges the messages that it has read.
 //! It exits with status 1 if a message has no result after 20 seconds, or a producer has not closed its connection.
+//! It does not wait for a connection that has not logged in. A second signal ends it at once, with status 1.
 //!
 //! # Limits
 //!
 //! - [`Limits`] bounds the connections, the waiting messages and the GUIDs. Each connection also has buffers: see
 //!   "Memory of one connection" in `docs/reference/untrusted-clients.md`.
+//! - It takes a million messages in five minutes, which is 3,333 a second on average. Further ones wait for room in the table
+//!   of GUIDs, and the log says so.
+//! - At most 64 messages are on their way to Fila. With a round trip of 10 ms, that allowed about 4,500 a second on a busy
+//!   machine. If Fila answers only 2 a second, they can time out in line, and are `UNKNOWN`.
 //! - Only `SUCCESS` promises that a message arrives. Waiting messages are only in memory, and those on their way to Fila
 //!   when its connection breaks are `UNKNOWN`. If their producer has left, only the log tells that.
 //! - A message has at most 1 MiB. The session answers a longer one with `STORAGE_FAILURE`.
 //! - `bmq://shop/orders` becomes Fila's queue `orders`, whatever the domain. The gateway creates no queue.
 //! - Properties become headers of text. The gateway logs those that it must leave out, such as binary ones.
 //! - Consumers are refused. The gateway has no TLS, checks no credentials, and knows only one address of Fila.
+
+/// Logs a line. `eprintln!` would panic if the log is a pipe whose reader has gone.
+macro_rules! log {
+    ($($line:tt)*) => {{
+        use std::io::Write;
+        _ = writeln!(std::io::stderr(), $($line)*);
+    }};
+}
 
 mod convert;
 mod front;
@@ -89,6 +104,8 @@ pub struct Limits {
     pub guids: usize,
     /// The time for which a repeated GUID is recognised. The gateway announces it to its producers.
     pub deduplication_time: Duration,
+    /// The time that a new connection has to log in. It takes the place of a producer meanwhile.
+    pub login_time: Duration,
     /// The time for a clean stop. Keep it below the time after which your platform kills the process.
     pub stop_time: Duration,
 }
@@ -101,6 +118,7 @@ impl Default for Limits {
             waiting_bytes: 4 << 20,
             guids: 1_000_000,
             deduplication_time: Duration::from_mins(5),
+            login_time: Duration::from_secs(5),
             stop_time: Duration::from_secs(20),
         }
     }
@@ -144,7 +162,7 @@ async fn serve_producers(
                 }
                 Err(error) => {
                     // There may be too many open files, and then the next attempt would fail at once too.
-                    eprintln!("cannot accept a producer: {error}");
+                    log!("cannot accept a producer: {error}");
                     sleep(Duration::from_millis(100)).await;
                 }
             },

@@ -11,7 +11,7 @@ use bmq_codec::{AckStatus, MessageGuid};
 use codec_io::tokio::transfer;
 use fila_codec::message::Enqueue;
 use fila_codec::session::client::{self, ClientEvent, Output};
-use fila_codec::session::{Connection, Error};
+use fila_codec::session::{Connection, Error, SessionLimits};
 use fila_codec::{ErrorCode, RequestId};
 use tokio::net::TcpStream;
 use tokio::sync::mpsc::UnboundedReceiver;
@@ -26,6 +26,10 @@ const RECONNECT_PAUSE: Duration = Duration::from_secs(1);
 
 /// A request's timeout also runs while it waits in the session. With the default of 64 MiB, it would expire on a slow link.
 const MAX_UNSENT_BYTES: usize = 1 << 20;
+
+/// Fila answers one request at a time, and a request's 30 seconds also run while it waits there. So with the default of 1,024,
+/// messages that a slow Fila stores would be `UNKNOWN`. Each round trip carries at most this many messages.
+const MAX_REQUESTS: usize = 64;
 
 /// A message to store, and the way back for its result.
 pub struct Job {
@@ -44,6 +48,7 @@ pub struct Message {
 pub async fn run(address: &str, mut jobs: UnboundedReceiver<Job>, limits: Limits) -> Infallible {
     let start = Instant::now();
     let mut connection = Connection::new(client::connect(client::Settings::default(), start.elapsed()));
+    connection.session_mut().set_limits(SessionLimits::new().with_max_requests(MAX_REQUESTS));
     connection.session_mut().set_max_stored_bytes(MAX_UNSENT_BYTES);
     let mut store = Store {
         waiting: VecDeque::new(),
@@ -53,7 +58,7 @@ pub async fn run(address: &str, mut jobs: UnboundedReceiver<Job>, limits: Limits
     };
     loop {
         if let Err(error) = store.serve(address, &mut connection, &mut jobs, start).await {
-            eprintln!("waiting for Fila at {address}: {error}");
+            log!("waiting for Fila at {address}: {error}");
         }
         connection.lost(start.elapsed());
         store.take_results(&mut connection);
@@ -88,7 +93,7 @@ impl Store {
             tokio::select! {
                 error = transfer(&mut wait, &mut socket, start) => {
                     if let Some(error) = error {
-                        eprintln!("Fila's socket failed: {error}");
+                        log!("Fila's socket failed: {error}");
                     }
                 }
                 Some(job) = jobs.recv() => self.add(job),
@@ -152,10 +157,10 @@ impl Store {
                         self.fail(&message, AckStatus::UNKNOWN, "Fila did not answer");
                     }
                 }
-                Ok(ClientEvent::Connected(_)) => eprintln!("connected to Fila"),
-                Ok(ClientEvent::Refused(error)) => eprintln!("Fila refused the connection: {error}"),
+                Ok(ClientEvent::Connected(_)) => log!("connected to Fila"),
+                Ok(ClientEvent::Refused(error)) => log!("Fila refused the connection: {error}"),
                 Ok(_) => {}
-                Err(error) => eprintln!("skipped a frame of Fila: {error}"),
+                Err(error) => log!("skipped a frame of Fila: {error}"),
             }
         }
         // These are older than the messages that wait.
@@ -166,7 +171,7 @@ impl Store {
 
     /// Reports a failure. It is also logged, because an ACK has no text, and the producer may have left.
     fn fail(&mut self, message: &Message, status: AckStatus, reason: &str) {
-        eprintln!("message {} for {:?}: {status:?}: {reason:?}", message.guid, message.uri);
+        log!("message {} for {:?}: {status:?}: {reason:?}", message.guid, message.uri);
         self.guids.finish(message.guid, status);
     }
 }
@@ -177,8 +182,9 @@ fn status_of(code: ErrorCode) -> AckStatus {
         ErrorCode::QueueNotFound | ErrorCode::Unauthorized | ErrorCode::Forbidden => {
             AckStatus::STORAGE_FAILURE
         }
-        ErrorCode::ChannelFull | ErrorCode::NodeNotReady | ErrorCode::NotLeader => AckStatus::NOT_READY,
+        ErrorCode::NodeNotReady | ErrorCode::NotLeader => AckStatus::NOT_READY,
         // For example, a cluster answers `InternalError` while its leader changes, and may still have the message.
+        // A leader can answer `ChannelFull` after it has written the message to its log.
         _ => AckStatus::UNKNOWN,
     }
 }

@@ -1,13 +1,15 @@
 //! The limits on memory. Each makes producers wait, and refuses nothing.
 
 use std::pin::pin;
+use std::process::Command;
 use std::time::Duration;
 
 use gateway::Limits;
+use tokio::net::TcpStream;
 
 use crate::held::{Held, HeldStore};
 use crate::relay::Relay;
-use crate::{Gateway, assert_stored, assert_waits, connect, limits, post};
+use crate::{Gateway, URI, assert_stored, assert_waits, connect, limits, options, post};
 
 #[tokio::test]
 async fn a_connection_stops_reading_at_its_limit_of_messages() {
@@ -33,6 +35,37 @@ async fn a_connection_stops_reading_at_its_limit_of_bytes() {
     for _ in 0..2 {
         store.exactly(3).await.into_iter().for_each(Held::confirm);
     }
+    assert_stored(receipts).await;
+}
+
+#[tokio::test]
+async fn the_store_keeps_few_requests_open_so_that_none_expires_in_line() {
+    let mut store = HeldStore::start().await;
+    let gateway = Gateway::start(store.address, limits()).await;
+    let (_client, producer) = connect(gateway.address).await;
+    let receipts = post(&producer, 0..128).await;
+    for _ in 0..2 {
+        store.exactly(64).await.into_iter().for_each(Held::confirm);
+    }
+    assert_stored(receipts).await;
+}
+
+#[tokio::test]
+async fn a_connection_that_never_logs_in_soon_gives_up_its_place() {
+    let mut store = HeldStore::start().await;
+    let login_time = Duration::from_millis(500);
+    let gateway = Gateway::start(store.address, Limits { connections: 1, login_time, ..limits() }).await;
+    let _silent = TcpStream::connect(gateway.address).await.unwrap();
+    // On a slow machine, the producer's own login can miss the limit too.
+    let client = options().retry_first_connection(true).connect(gateway.address);
+    // A producer's connection would get 30 seconds to close.
+    let client = tokio::time::timeout(Duration::from_secs(25), client).await.unwrap().unwrap();
+
+    // The limit ends with the login.
+    let receipts = post(&client.producer(URI).await.unwrap(), 0..1).await;
+    let message = store.next().await;
+    tokio::time::sleep(login_time).await;
+    message.confirm();
     assert_stored(receipts).await;
 }
 
@@ -111,4 +144,18 @@ async fn a_full_table_has_room_again_after_the_announced_time() {
         message.confirm();
     }
     _ = client.close().await;
+}
+
+/// The gateway logs to the standard error of its process, so other tests run as processes here.
+#[test]
+fn a_full_table_is_logged_once() {
+    for (test, lines) in [
+        ("bounds::a_full_table_delays_new_messages_and_still_recognises_repetitions", 1),
+        ("bounds::a_connection_stops_reading_at_its_limit_of_bytes", 0),
+    ] {
+        let output = Command::new(std::env::current_exe().unwrap()).args(["--exact", test]).output().unwrap();
+        let log = String::from_utf8_lossy(&output.stderr);
+        assert!(log.contains("connected to Fila"), "{output:?}");
+        assert_eq!(log.matches("the table of GUIDs is full").count(), lines, "{log}");
+    }
 }

@@ -3,6 +3,8 @@
 mod bounds;
 mod consumer;
 mod held;
+#[cfg(unix)]
+mod program;
 mod relay;
 mod results;
 mod stop;
@@ -47,9 +49,9 @@ impl Gateway {
     }
 }
 
-/// The default limits, with enough time to stop on an overloaded machine.
+/// The default limits, with enough time to log in and to stop on an overloaded machine.
 fn limits() -> Limits {
-    Limits { stop_time: PATIENCE, ..Limits::default() }
+    Limits { login_time: PATIENCE, stop_time: PATIENCE, ..Limits::default() }
 }
 
 async fn listen() -> (TcpListener, SocketAddr) {

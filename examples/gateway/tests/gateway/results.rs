@@ -53,7 +53,8 @@ async fn an_error_of_the_store_is_a_refusal_only_if_nothing_is_stored() {
     let (_client, producer) = connect(gateway.address).await;
     for (code, expected) in [
         (ErrorCode::QueueNotFound, PutError::Refused(AckStatus::STORAGE_FAILURE)),
-        (ErrorCode::ChannelFull, PutError::Refused(AckStatus::NOT_READY)),
+        (ErrorCode::NodeNotReady, PutError::Refused(AckStatus::NOT_READY)),
+        (ErrorCode::ChannelFull, PutError::Unknown),
         (ErrorCode::InternalError, PutError::Unknown),
     ] {
         let receipt = producer.post(&[], "order").await.unwrap();

@@ -53,47 +53,31 @@ async fn a_stop_without_messages_needs_no_store() {
     Gateway::start(address, limits()).await.stop().await.unwrap();
 }
 
-#[cfg(unix)]
 #[tokio::test]
-async fn the_program_finishes_its_message_after_a_signal() {
-    use std::io::{BufRead, BufReader};
-    use std::process::{Child, Command, Stdio};
+async fn a_stop_does_not_wait_for_a_connection_that_has_not_logged_in() {
+    let store = HeldStore::start().await;
+    let gateway =
+        Gateway::start(store.address, Limits { stop_time: Duration::from_secs(20), ..limits() }).await;
+    let _silent = tokio::net::TcpStream::connect(gateway.address).await.unwrap();
+    // The gateway accepts its connections in order.
+    let (client, _producer) = connect(gateway.address).await;
+    _ = client.close().await;
+    gateway.stop().await.unwrap();
+}
 
-    /// Ends the program if the test fails.
-    struct Program(Child);
-    impl Drop for Program {
-        fn drop(&mut self) {
-            _ = self.0.kill();
-            _ = self.0.wait();
-        }
-    }
+#[tokio::test]
+async fn a_stop_waits_for_a_slow_result_of_a_producer_that_has_logged_in() {
+    let mut store = HeldStore::start().await;
+    let gateway = Gateway::start(store.address, limits()).await;
+    let front = Relay::start(gateway.address, Duration::ZERO).await;
+    let (_client, producer) = connect(front.address).await;
+    let receipts = post(&producer, 0..1).await;
+    let message = store.next().await;
 
-    for signal in ["TERM", "INT"] {
-        let mut store = HeldStore::start().await;
-        let mut command = Command::new(env!("CARGO_BIN_EXE_gateway"));
-        command.args(["127.0.0.1:0", &store.address.to_string()]).stdout(Stdio::piped());
-        let mut program = Program(command.spawn().unwrap());
-        let line = BufReader::new(program.0.stdout.take().unwrap()).lines().next().unwrap().unwrap();
-        let address = line.strip_prefix("listening on ").unwrap().parse().unwrap();
-        let front = Relay::start(address, Duration::ZERO).await;
-        let (_client, producer) = connect(front.address).await;
-        let receipts = post(&producer, 0..1).await;
-        let message = store.next().await;
-
-        front.refuse_new();
-        let kill = format!("kill -s {signal} {}", program.0.id());
-        assert!(Command::new("sh").args(["-c", &kill]).status().unwrap().success());
-        store.exactly(0).await;
-        message.confirm();
-        crate::assert_stored(receipts).await;
-        let status = soon(async {
-            loop {
-                match program.0.try_wait().unwrap() {
-                    Some(status) => break status,
-                    None => tokio::time::sleep(Duration::from_millis(10)).await,
-                }
-            }
-        });
-        assert!(status.await.success());
-    }
+    front.refuse_new();
+    let stopped = gateway.stop();
+    store.exactly(0).await;
+    message.confirm();
+    crate::assert_stored(receipts).await;
+    stopped.await.unwrap();
 }
