@@ -7,7 +7,7 @@ use std::iter::zip;
 
 use crate::program::{Call, Program, Step, USERS, Wish};
 use crate::reader::Reader;
-use crate::run::Trace;
+use crate::run::{Moment, Trace};
 use crate::user::Outcome;
 
 /// The verdict on a program, from the best to the worst.
@@ -76,8 +76,12 @@ pub fn compare(program: &Program, reference: &Trace, real: &Trace, is_at_replica
     let receiver = program.steps[index].user;
     let is_missing = is_delivery(expected) && *found == Outcome::Silence;
     let is_extra = *expected == Outcome::Silence && is_delivery(found);
-    let neighbours = neighbours_of_closed_workers(&program.steps[..index], real, is_at_replica);
-    let has_passed_over = |&(neighbour, readers): &(usize, [Reader; USERS])| {
+    let mut neighbours = neighbours_of_closed_workers(&program.steps[..index], real, is_at_replica);
+    neighbours.retain(|(_, close)| match if is_missing { expected } else { found } {
+        Outcome::Message(number) => close.unconfirmed.contains(number),
+        _ => !close.unconfirmed.is_empty(),
+    });
+    let has_passed_over = |&(neighbour, Moment { readers, .. }): &(usize, &Moment)| {
         // A client with a lower number has a higher priority.
         let is_better =
             |user: usize| user < neighbour && !is_at_replica[user] && readers[user] == Reader::Subscribed;
@@ -85,8 +89,9 @@ pub fn compare(program: &Program, reference: &Trace, real: &Trace, is_at_replica
             && ((is_missing && is_better(receiver))
                 || (is_extra && receiver == neighbour && (0..USERS).any(is_better)))
     };
-    let has_kept_copies = |&(neighbour, readers): &(usize, [Reader; USERS])| {
-        readers[neighbour] == Reader::Idle && is_extra && is_at_replica[receiver]
+    let has_kept_copies = |&(neighbour, close): &(usize, &Moment)| {
+        let is_subscribed = real.moments[index].readers[receiver] == Reader::Subscribed;
+        close.readers[neighbour] == Reader::Idle && is_extra && is_at_replica[receiver] && is_subscribed
     };
     if !is_ordinary(expected) || !is_ordinary(found) {
         Verdict::Differs
@@ -108,20 +113,21 @@ pub fn compare(program: &Program, reference: &Trace, real: &Trace, is_at_replica
     }
 }
 
-/// Finds each step in which a reader has left the replica. Returns the other clients there, with all readers of that moment.
-fn neighbours_of_closed_workers(
+/// Finds each step in which a reader has left the replica. Returns the other clients there, each with that moment.
+fn neighbours_of_closed_workers<'t>(
     steps: &[Step],
-    real: &Trace,
+    real: &'t Trace,
     is_at_replica: [bool; USERS],
-) -> Vec<(usize, [Reader; USERS])> {
+) -> Vec<(usize, &'t Moment)> {
     let mut neighbours = Vec::new();
     let mut before = [Reader::None; USERS];
-    for (&Step { user, call }, &after) in zip(steps, &real.readers) {
-        if is_at_replica[user] && before[user].reads() && (call == Call::Cut || !after[user].reads()) {
+    for (&Step { user, call }, after) in zip(steps, &real.moments) {
+        if is_at_replica[user] && before[user].reads() && (call == Call::Cut || !after.readers[user].reads())
+        {
             let others = (0..USERS).filter(|other| *other != user && is_at_replica[*other]);
             neighbours.extend(others.map(|other| (other, after)));
         }
-        before = after;
+        before = after.readers;
     }
     neighbours
 }
@@ -174,7 +180,7 @@ mod tests {
         assert_eq!(verdict(&even, Silence, Message(1), false), Verdict::Differs);
     }
 
-    /// Judges a receive after the client 1 has closed at the replica. The client 0 is a subscribed one at the leader.
+    /// Judges a receive after the client 1 has closed at the replica with the job 1, and returned. The client 0 is a subscribed one at the leader.
     fn after_a_close(
         neighbour: Reader,
         is_at_replica: bool,
@@ -187,8 +193,11 @@ mod tests {
             Program { domain: "persistent.priority", is_hasty: false, steps, ..crate::generate::program(0) };
         let [reference, real] = outcomes.map(|last| Trace {
             outcomes: vec![Outcome::Ok, Outcome::Ok, last],
-            readers: [Reader::Subscribed, Reader::None]
-                .map(|worker| [Reader::Subscribed, worker, neighbour])
+            moments: [Reader::Subscribed, Reader::None, Reader::Subscribed]
+                .map(|worker| Moment {
+                    readers: [Reader::Subscribed, worker, neighbour],
+                    unconfirmed: [1].into(),
+                })
                 .into(),
             faults: Vec::new(),
         });
@@ -211,6 +220,10 @@ mod tests {
         assert_eq!(after_a_close(Idle, true, 0, extra()), Verdict::Differs);
         assert_eq!(after_a_close(Idle, true, 0, missing()), Verdict::Differs);
         assert_eq!(after_a_close(Unused, true, 1, extra()), Verdict::Differs);
+        assert_eq!(after_a_close(Idle, true, 2, extra()), Verdict::Differs);
+
+        assert_eq!(after_a_close(Subscribed, true, 0, [Message(2), Silence]), Verdict::Differs);
+        assert_eq!(after_a_close(Idle, true, 1, [Silence, Message(2)]), Verdict::Differs);
     }
 
     #[test]

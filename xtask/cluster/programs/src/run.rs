@@ -25,10 +25,17 @@ pub struct Nodes {
 pub struct Trace {
     /// The outcomes of the steps, of each client's end, and of the audits.
     pub outcomes: Vec<Outcome>,
-    /// The clients after each step.
-    pub readers: Vec<[Reader; USERS]>,
+    /// The state after each step.
+    pub moments: Vec<Moment>,
     /// The broken laws: no call hangs, and no acknowledged message is missing.
     pub faults: Vec<String>,
+}
+
+#[derive(Clone, Default)]
+pub struct Moment {
+    pub readers: [Reader; USERS],
+    /// The numbers of the sent messages that no client has read and confirmed.
+    pub unconfirmed: BTreeSet<u32>,
 }
 
 /// `expected` has the outcomes of the reference. A receive waits long only if it has got something there.
@@ -41,6 +48,7 @@ pub async fn run(program: &Program, nodes: Nodes, rest: Duration, expected: &[Ou
         sent: 0,
         acknowledged: BTreeMap::new(),
         confirmed: BTreeSet::new(),
+        finished: BTreeSet::new(),
     };
     let mut auditor = User::new(nodes.far, 0, Setup::Defaults);
     let mut trace = Trace::default();
@@ -97,7 +105,8 @@ async fn play(
     let mut users: Vec<User> = (0..).zip(program.is_far).map(new_user).collect();
     let has_company = program.steps.iter().any(|step| step.user > 0);
     let mut outcomes = Vec::new();
-    let mut readers: Vec<[Reader; USERS]> = Vec::new();
+    let mut readers = [Reader::None; USERS];
+    let mut moments = Vec::new();
     for (index, &Step { user: number, call }) in program.steps.iter().enumerate() {
         let user = &mut users[number];
         let is_due = !program.is_hasty && expected.get(index).is_some_and(|it| *it != Outcome::Silence);
@@ -116,9 +125,9 @@ async fn play(
         if !program.is_hasty && user.is_ready() {
             sleep(rest).await;
         }
-        let mut now = readers.last().copied().unwrap_or_default();
-        now[number] = user.reader(now[number], queue, call, &outcomes[index]);
-        readers.push(now);
+        readers[number] = user.reader(readers[number], queue, call, &outcomes[index]);
+        let unconfirmed = (1..=queue.sent).filter(|sent| !queue.finished.contains(sent)).collect();
+        moments.push(Moment { readers, unconfirmed });
     }
     for user in &mut users {
         if !outcomes.contains(&Outcome::Hangs) {
@@ -126,7 +135,7 @@ async fn play(
         }
         user.abandon().await;
     }
-    Trace { outcomes, readers, faults: Vec::new() }
+    Trace { outcomes, moments, faults: Vec::new() }
 }
 
 impl Trace {

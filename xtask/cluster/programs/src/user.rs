@@ -65,6 +65,8 @@ pub struct Queue {
     pub sent: u32,
     pub acknowledged: BTreeMap<u32, MessageGuid>,
     pub confirmed: BTreeSet<MessageGuid>,
+    /// The numbers of the confirmed messages, without the discarded ones, which were unreadable.
+    pub finished: BTreeSet<u32>,
 }
 
 /// Lets a program break its connection.
@@ -371,6 +373,7 @@ impl Handles {
     fn confirm(&mut self, queue: &mut Queue) -> Option<Outcome> {
         let message = self.messages.pop_front()?;
         queue.confirmed.insert(message.guid());
+        queue.finished.insert(number(&message));
         Some(message.try_confirm().into())
     }
 }
