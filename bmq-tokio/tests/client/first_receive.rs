@@ -86,7 +86,7 @@ async fn a_close_and_a_drain_wait_until_the_reader_is_added() {
         let (broker, client, _producer, _consumer) = adding_read().await;
         let ending = async { if drains { client.drain().await } else { client.close().await } };
         let answering = async {
-            sleep(SECOND * 5).await;
+            sleep(SECOND).await;
             assert_eq!(broker.state().disconnects, 0);
             broker.fail(A, Fault::None);
         };
@@ -96,14 +96,13 @@ async fn a_close_and_a_drain_wait_until_the_reader_is_added() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_close_waits_for_an_application_of_its_queue_only_until_its_timeout() {
-    let (broker, client, _producer, _consumer) = opened(Options::new().close_timeout(SECOND * 7)).await;
-    broker.fail(A, Fault::IgnoresOpen);
-    assert!(now(client.consumer(&format!("{A}?id=foo"))).await.is_none());
-    let start = Instant::now();
-    broker.change(|state| state.overtakes_at = Some(start + SECOND * 7));
-    client.close().await.unwrap();
-    assert_eq!(start.elapsed().as_secs(), 7);
+async fn a_close_and_a_drain_wait_only_briefly_for_a_node_that_ignores_opens() {
+    for drains in [false, true] {
+        let (_broker, client, _producer, _consumer) = adding_read().await;
+        let start = Instant::now();
+        if drains { client.drain().await } else { client.close().await }.unwrap();
+        assert_eq!(start.elapsed().as_secs(), 1);
+    }
 }
 
 #[test]
@@ -116,8 +115,6 @@ fn the_last_drop_waits_for_an_application_of_its_queue() {
     block_until(|| broker.state().queue(A).opens == 2);
     let start = std::time::Instant::now();
     drop((client, producer));
-    // The drop gives up after two seconds without progress.
     assert!(start.elapsed() >= SECOND);
-    broker.fail(A, Fault::None);
     block_until(|| broker.state().disconnects == 1);
 }

@@ -84,6 +84,12 @@ impl Output {
         self.queues.is_opening_known_id()
     }
 
+    /// Returns true if [`disconnect`](Self::disconnect) no longer waits for any result, but only for its own answer.
+    #[must_use]
+    pub const fn is_disconnect_sent(&self) -> bool {
+        matches!(self.link, Link::Disconnecting(_))
+    }
+
     /// Returns true if the broker has answered [`disconnect`](Self::disconnect), so that it has read all confirmations.
     #[must_use]
     pub const fn is_disconnect_answered(&self) -> bool {
