@@ -7,13 +7,14 @@
 //! ```
 //!
 //! The [`Store`] decides who gets a message, and wakes only that client's task, which then writes it. At Ctrl-C or SIGTERM, the
-//! server writes its last answers, and closes its connections.
+//! server writes its last answers, and closes its connections. It exits with status 1 if that takes over five seconds.
 //!
 //! # Limits
 //!
 //! - Messages are only in memory, so they end with the process.
 //! - It refuses messages while it stores 256 MiB, or has taken a million in the last five minutes.
-//! - It refuses fan-out, expressions, priorities, and several subscriptions of one handle.
+//! - It refuses messages over 1 MiB, fan-out, expressions, priorities, negative limits, and several subscriptions of one handle.
+//! - Each queue is a work queue, even if its domain is meant for broadcasts.
 //! - A worker that hangs but answers heartbeats keeps its messages.
 //! - It checks no credentials, and takes any number of clients. For strangers, see `docs/reference/untrusted-clients.md` in the repository.
 #![allow(clippy::arithmetic_side_effects, clippy::unwrap_used, reason = "an example")]
@@ -54,7 +55,7 @@ async fn main() -> Result<()> {
     let address = std::env::args().nth(1).ok_or("usage: bmq_work_queue ADDRESS")?;
     let stop = signal()?;
     let listener = TcpListener::bind(address).await?;
-    println!("listening on {}", listener.local_addr()?);
+    _ = writeln!(io::stdout(), "listening on {}", listener.local_addr()?);
     run(listener, stop).await
 }
 
@@ -394,6 +395,12 @@ impl Client {
         }
         if subscription.as_ref().is_some_and(|one| !one.expression.is_empty() || one.priority != 0) {
             return Err("expressions and priorities are not supported");
+        }
+        if subscription
+            .as_ref()
+            .is_some_and(|one| one.max_unconfirmed_messages < 0 || one.max_unconfirmed_bytes < 0)
+        {
+            return Err("negative limits are not supported");
         }
         let uri = session.queue_uri(handle).ok_or("the queue is not open")?;
         self.store

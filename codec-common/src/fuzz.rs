@@ -13,11 +13,15 @@ pub enum FuzzError {
     /// The login was refused, or had no answer when the handler returned.
     #[error("the login was not accepted: the handler must accept it before it returns")]
     LoginNotAccepted,
-    /// BlazingMQ's `Open` or `Configure` was refused, or had no answer when the handler returned.
-    #[error("the queue was not accepted: the handler must accept `Open` and `Configure` before it returns")]
+    /// BlazingMQ's `Open` for writing was refused, or an `Open` or `Configure` had no answer when the handler returned.
+    #[error(
+        "the queue was not accepted: the handler must accept a writer, and answer a reader, before it returns"
+    )]
     QueueNotAccepted,
     /// No request of the protocol can name the queue.
-    #[error("invalid queue: expected a URI for BlazingMQ, and a name for Fila and MessageX")]
+    #[error(
+        "invalid queue: expected a URI without an application for BlazingMQ, and a name for Fila and MessageX"
+    )]
     InvalidQueue,
 }
 

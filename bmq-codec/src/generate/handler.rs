@@ -10,6 +10,7 @@ use codec_common::fuzz::{NOW, Side};
 /// Lets a client log in and subscribe to `uri`, and then gives `handle` the events of [requests](AnyEvent::request) made from `data`.
 ///
 /// Call it for each input of a fuzzer, with a new state of your server. It is one connection without a socket, whose time never advances.
+/// As bmq-tokio's `open` does, the client opens the queue for writing, and then for reading. A server that only takes messages may refuse that.
 ///
 /// ```
 /// use bmq_codec::AckStatus;
@@ -25,8 +26,8 @@ use codec_common::fuzz::{NOW, Side};
 /// ```
 ///
 /// # Errors
-/// If `uri` is invalid, or `handle` does not accept the client's first requests before it returns: the login, an `Open` for reading and
-/// writing, and its `Configure`.
+/// If `uri` is invalid or names an application. Also if `handle` returns before it has accepted the login and the `Open` for writing, or
+/// before it has answered the requests to read.
 pub fn fuzz_handler(
     data: &[u8],
     settings: Settings,
@@ -37,13 +38,14 @@ pub fn fuzz_handler(
     let (input, mut session) =
         client::connect(client::Settings { credentials, ..client::Settings::new([1; 6]) }, NOW);
     let flags = QueueFlags::READ | QueueFlags::WRITE;
-    session.open(uri, flags, &[Subscription::default()]).map_err(|_| FuzzError::InvalidQueue)?;
+    session.open(uri, flags, &[]).map_err(|_| FuzzError::InvalidQueue)?;
 
     let mut start = Err(FuzzError::LoginNotAccepted);
     let mut server = Side::new(broker::accept(settings, NOW), handle);
-    server.serve(Side::new((input, session), |event, _| match event {
+    server.serve(Side::new((input, session), |event, session: &mut client::Output| match event {
         ClientEvent::Connected(_) => start = Err(FuzzError::QueueNotAccepted),
-        ClientEvent::Opened(_, Ok(())) => start = Ok(()),
+        ClientEvent::Opened(queue, Ok(())) => _ = session.configure(queue, &[Subscription::default()]),
+        ClientEvent::Configured(..) => start = Ok(()),
         _ => {}
     }));
     start?;

@@ -80,7 +80,7 @@ fn configure(u: &mut Unstructured<'_>) -> Result<AnyEvent> {
     let consumers = [ConsumerInfo {
         max_unconfirmed_messages: limit(u)?,
         max_unconfirmed_bytes: limit(u)?,
-        consumer_priority: u.arbitrary()?,
+        consumer_priority: priority(u)?,
         consumer_priority_count: 1,
     }];
     let mut subscriptions = Vec::new();
@@ -95,6 +95,12 @@ fn configure(u: &mut Unstructured<'_>) -> Result<AnyEvent> {
     let stream_parameters =
         StreamParameters { subscriptions: Array::new(&subscriptions), ..StreamParameters::default() };
     control(ConfigureStream { q_id: queue_id(u)?, stream_parameters }.into(), u)
+}
+
+/// Returns mostly the default priority, because a server may refuse all others.
+fn priority(u: &mut Unstructured<'_>) -> Result<i32> {
+    let any: i32 = u.arbitrary()?;
+    Ok(if any.count_ones().is_multiple_of(4) { any } else { 0 })
 }
 
 /// Returns a limit of unconfirmed messages or bytes: a small one, or any.

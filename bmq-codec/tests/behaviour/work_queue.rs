@@ -325,6 +325,7 @@ fn refuses_what_it_would_not_obey_and_keeps_the_old_subscription() {
     let mut consumer = server.consumer(1, WIDE);
     assert!(!consumer.configure(&[subscription(2, 9, WIDE, 0, "price > 10")]));
     assert!(!consumer.configure(&[subscription(2, 9, WIDE, 1, "")]));
+    assert!(!consumer.configure(&[subscription(2, -1, WIDE, 0, "")]));
     assert!(!consumer.configure(&[subscription(2, 9, WIDE, 0, ""), subscription(3, 9, WIDE, 0, "")]));
     server.put(1..=2);
     assert_eq!(consumer.take(), [1]);

@@ -6,8 +6,8 @@ use std::fmt::Debug;
 use arbitrary::Unstructured;
 use bmq_codec::AckStatus;
 use bmq_codec::generate::{AnyEvent, FuzzError};
-use bmq_codec::schema::StatusCategory;
-use bmq_codec::session::{Credentials, broker as bmq};
+use bmq_codec::schema::{QueueFlags, StatusCategory};
+use bmq_codec::session::{Credentials, Subscription, broker as bmq};
 use fila_codec::generate::AnyMessage;
 use fila_codec::message::ConsumeOk;
 use fila_codec::session::server as fila;
@@ -208,19 +208,64 @@ fn a_refused_or_unanswered_login_is_an_error() {
 }
 
 #[test]
-fn a_refused_open_or_subscription_is_an_error() {
+fn a_refused_writer_or_an_unanswered_reader_is_an_error() {
     use bmq::BrokerEvent::*;
     for category in [StatusCategory::E_REFUSED, StatusCategory::E_NOT_READY] {
         for accepts_open in [false, true] {
             let result = fuzz_bmq(&[], |event, session| match event {
                 Connect(request, _) => session.accept(request),
                 Open(request, _) if accepts_open => session.accept(request),
-                Open(request, _) | Configure(request, _) => session.refuse(request, category, ""),
+                Open(request, _) => session.refuse(request, category, ""),
                 _ => {}
             });
             assert_eq!(result, Err(FuzzError::QueueNotAccepted));
         }
     }
+}
+
+fn random_bytes(seed: u64) -> Vec<u8> {
+    let mut random = fastrand::Rng::with_seed(seed);
+    (0..4096).map(|_| random.u8(..)).collect()
+}
+
+#[test]
+fn a_server_that_refuses_readers_gets_messages() {
+    use bmq::BrokerEvent::*;
+    let mut puts = 0;
+    for seed in 0..10 {
+        let result = fuzz_bmq(&random_bytes(seed), |event, session| match event {
+            Open(request, open) if open.flags.contains(QueueFlags::READ) => {
+                session.refuse(request, StatusCategory::E_REFUSED, "")
+            }
+            Connect(request, _) | Open(request, _) => session.accept(request),
+            Put(..) => puts += 1,
+            _ => {}
+        });
+        assert_eq!(result, Ok(()));
+    }
+    assert!(puts >= 10, "{puts}");
+}
+
+#[test]
+fn a_server_without_priorities_and_expressions_gets_other_windows() {
+    use bmq::BrokerEvent::*;
+    let is_plain = |one: &Subscription| one.priority == 0 && one.expression.is_empty();
+    let mut windows = 0;
+    for seed in 0..256 {
+        let result = fuzz_bmq(&random_bytes(seed), |event, session| match event {
+            Connect(request, _) | Open(request, _) => session.accept(request),
+            Configure(request, configure) => {
+                let one = &configure.subscriptions[..];
+                windows += usize::from(
+                    matches!(one, [one] if is_plain(one) && one.max_unconfirmed_messages != 1000),
+                );
+                session.accept(request);
+            }
+            _ => {}
+        });
+        assert_eq!(result, Ok(()));
+    }
+    assert!(windows >= 10, "{windows}");
 }
 
 #[test]
