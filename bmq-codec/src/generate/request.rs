@@ -100,7 +100,8 @@ fn configure(u: &mut Unstructured<'_>) -> Result<AnyEvent> {
 /// Returns mostly the default priority, because a server may refuse all others.
 fn priority(u: &mut Unstructured<'_>) -> Result<i32> {
     let any: i32 = u.arbitrary()?;
-    Ok(if any.count_ones().is_multiple_of(4) { any } else { 0 })
+    // Most random numbers have about half of their bits set, and the extreme ones do not.
+    Ok(if (13..=19).contains(&any.count_ones()) { 0 } else { any })
 }
 
 /// Returns a limit of unconfirmed messages or bytes: a small one, or any.

@@ -78,7 +78,7 @@ impl Output {
     }
 
     /// Returns true while a further open of a queue is unanswered: one that adds `READ`, or an application of a fan-out queue.
-    /// The official broker can crash if the connection ends meanwhile, so [`disconnect`](Self::disconnect) waits for it.
+    /// The official broker can crash if the connection ends meanwhile, so [`disconnect`](Self::disconnect) waits up to 1.5 seconds for it.
     #[must_use]
     pub fn is_opening_known_queue(&self) -> bool {
         self.queues.is_opening_known_id()
