@@ -84,11 +84,15 @@ async fn the_backoff_lies_between_rounds_and_each_counts_as_one_attempt() {
     let (broker, addresses) = cluster().await;
     let client =
         Options::new().backoff(SECOND, SECOND).max_reconnects(2).connect_any(addresses).await.unwrap();
-    let start = Instant::now();
     broker.go_down().await;
     soon(client.state().wait_for(|state| matches!(state, State::Closed(_)))).await.unwrap();
-    assert!(start.elapsed() >= SECOND);
-    assert_eq!(broker.state().attempts.len(), 3 * NODES);
+    let attempts = broker.state().attempts.clone();
+    let gaps: Vec<_> = attempts.windows(2).map(|pair| pair[1] - pair[0]).collect();
+    // On a machine that stalls, the first connection can last a second. It then does not count towards its round.
+    let was_stable = gaps[0] >= SECOND && attempts.len() == 3 * NODES + 1;
+    let gaps = &gaps[usize::from(was_stable)..];
+    assert_eq!(gaps.len() + 1, 3 * NODES, "{gaps:?}");
+    assert!(gaps[NODES - 1] >= SECOND / 2 && gaps[2 * NODES - 1] >= SECOND / 2, "{gaps:?}");
 }
 
 #[tokio::test(start_paused = true)]
