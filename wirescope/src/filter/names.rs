@@ -1,7 +1,7 @@
 //! The names that filters accept, and suggestions for misspelt ones.
 
 use super::fields::FIELDS;
-use super::{Check, Comparison, Expr, Value as Wanted};
+use super::{Check, Comparison, Expr, Path, Step, Value as Wanted};
 use bmq_codec::{OptionType, PropertyType};
 
 /// Returns an error if no frame and no control message has this type.
@@ -32,9 +32,18 @@ pub(super) fn check(expr: &Expr) -> Result<(), String> {
                 return Err(format!("unknown field `{}`: {text}", path.first));
             }
             let wrong = names.find(|name| !FIELDS.contains_key(name));
-            wrong.map_or(Ok(()), |name| Err(unknown("field", name, FIELDS.keys().copied())))
+            wrong.map_or(Ok(()), |name| Err(unknown_field(name, path)))
         }
     }
+}
+
+/// The name may be one of a payload even if a known name is similar, as MessageX's `requeue` is to `queue`.
+fn unknown_field(name: &str, path: &Path) -> String {
+    let names = path.names().skip_while(|known| *known != name);
+    let steps = names.map(|name| Step::Name(name.into())).collect();
+    let in_payload = Path { anchored: false, first: "payload".into(), steps };
+    let error = unknown("field", name, FIELDS.keys().copied());
+    format!("{error}\nfor a member of a JSON payload, write its path, such as `{in_payload}`")
 }
 
 fn unknown<'n>(what: &str, name: &str, known: impl Iterator<Item = &'n str>) -> String {
@@ -66,8 +75,13 @@ mod tests {
     fn suggests_the_nearest_name() {
         let check = |text: &str| Filter::checked(text).map(drop);
         assert_eq!(check("payload exists && type = put && openQueue exists"), Ok(()));
-        assert_eq!(check("! paylod exists"), Err("unknown field `paylod`; did you mean `payload`?".into()));
-        assert_eq!(check("a exists"), Err("unknown field `a`".into()));
+        let with_path = |error: &str, path: &str| {
+            Err(format!("{error}\nfor a member of a JSON payload, write its path, such as `{path}`"))
+        };
+        let misspelt = "unknown field `paylod`; did you mean `payload`?";
+        assert_eq!(check("! paylod exists"), with_path(misspelt, "payload.paylod"));
+        assert_eq!(check("a exists"), with_path("unknown field `a`", "payload.a"));
+        assert_eq!(check("message.a.b exists"), with_path("unknown field `a`", "payload.a.b"));
         assert_eq!(check("type = pusj"), Err("unknown type `pusj`; did you mean `PUSH`?".into()));
         assert_eq!(check_type("openqueue"), Ok(()));
         assert_eq!(check_type("63"), Ok(()));

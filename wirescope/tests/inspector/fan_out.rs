@@ -60,19 +60,48 @@ fn an_application_that_is_down_shows_in_the_number_of_confirmations() {
     assert!(run(&["messages", "-v", "-"], &input).text().contains("  confirmed by 1\n"));
 }
 
+/// Returns the fates of the messages that the manual's filter for fan-out queues selects.
+fn waiting(input: &[u8]) -> Value {
+    let filter = "confirmations < 2 and fate != confirmed and fate != refused";
+    let rows = rows(&["--where", filter, "-"], input);
+    rows.iter().map(|row| json!([row["fate"], row["confirmations"]])).collect()
+}
+
 #[test]
 fn the_filter_of_the_manual_finds_what_waits() {
     let input = late(&with_other_application(&[work(2, 1), vec![], vec![on(2, push(3))]]));
     assert_eq!(counted(&input), "1 confirmed by 1, 1 confirmed by 2, 1 unconfirmed");
-    let waiting = |input: &[u8]| -> Value {
-        let filter = "not fate starts with confirmed or confirmations < 2";
-        let rows = rows(&["--where", filter, "-"], input);
-        rows.iter().map(|row| json!([row["fate"], row["confirmations"]])).collect()
-    };
     assert_eq!(waiting(&input), json!([["confirmed_so_far", 1], ["unconfirmed", 1]]));
     // Other queues have no such member.
     let ordinary = [opened(&[""]), put(1).to_vec(), all_on(1, vec![push(1), confirm(1), push(2)])].concat();
-    assert_eq!(waiting(&capture(&ordinary)), json!([["unconfirmed", null]]));
+    assert_eq!(waiting(&capture(&ordinary)), json!([]));
+}
+
+#[test]
+fn a_filter_for_confirmed_messages_gets_a_hint_if_it_misses_those_of_a_fan_out_queue() {
+    const FAN_OUT: &str = "truth/confirm-right.pcap";
+    const ORDINARY: &str = "bmq/broker/flow.pcap";
+    for (file, filter, status, has_hint) in [
+        (FAN_OUT, "fate = confirmed", 0, true),
+        (FAN_OUT, "fate = CONFIRMED and size > 0", 0, true),
+        (FAN_OUT, "fate = confirmed by 1", 2, true),
+        (FAN_OUT, "fate = \"confirmed by 1\"", 2, true),
+        (FAN_OUT, "fate = confirmed_by_1", 2, true),
+        (FAN_OUT, "fate = confirmed or fate = unconfirmed", 0, false),
+        (FAN_OUT, "fate starts with confirmed and size = 0", 0, false),
+        (FAN_OUT, "fate = refused", 0, false),
+        (FAN_OUT, "fate = lost", 2, false),
+        (FAN_OUT, "payload contains \"confirmed by\"", 0, false),
+        (ORDINARY, "fate = confirmed and size = 0", 0, false),
+    ] {
+        let done = run(&["messages", "--where", filter, file], "");
+        let is_hinted = done.err.contains("`fate = confirmed_so_far and confirmations = 1`");
+        assert_eq!((done.status, is_hinted), (status, has_hint), "{filter}: {}", done.err);
+    }
+    for (file, has_hint) in [(ORDINARY, true), (FAN_OUT, false)] {
+        let done = run(&["messages", "--where", "confirmations > 5", file], "");
+        assert_eq!(done.err.contains("only the messages of fan-out queues"), has_hint, "{}", done.err);
+    }
 }
 
 #[test]
@@ -170,5 +199,6 @@ fn only_a_deletion_by_the_primary_makes_it_confirmed_and_an_expiry_does_not() {
         let input = capture(&[opened(&["a"]), with_other_application(&[to_replicas])].concat());
         assert_eq!(counted(&input), expected);
         assert_eq!(rows(&["-"], &input)[0]["confirmations"], 1);
+        assert_eq!(waiting(&input) == json!([]), reason == IMPLICIT_CONFIRM);
     }
 }

@@ -342,3 +342,11 @@ fn only_the_members_of_a_row_get_the_hints_about_status_and_address() {
         assert_eq!((done.status, done.err.contains(hint)), (0, is_expected), "{filter}: {}", done.err);
     }
 }
+
+#[test]
+fn an_unknown_field_gets_the_path_that_finds_it_in_a_payload() {
+    let list = |filter| run(&["--where", filter, "mx/live/example.pcap"], "");
+    let refused = list("routingKey = order.paid");
+    assert!(refused.status == 2 && refused.err.contains("`payload.routingKey`"), "{}", refused.err);
+    assert!(list("payload.routingKey = order.paid").text().contains("PUBLISH"));
+}

@@ -2,6 +2,7 @@
 
 #[cfg(feature = "cli")]
 mod client_table;
+pub(super) mod hints;
 pub(super) mod outline;
 pub(crate) mod payload;
 pub(super) mod row;
