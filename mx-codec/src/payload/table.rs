@@ -168,6 +168,9 @@ payloads! {
     ///
     /// Errors: `ERR_INVALID_EXCHANGE_NAME`, `ERR_INVALID_EXCHANGE_TYPE`, `ERR_INVALID_EXCHANGE_OPTIONS`;
     /// `ERR_EXCHANGE_DECLARE_FAILED` if the exchange has other options.
+    ///
+    /// The default has no `name` and no `type`, and the broker refuses it without either.
+    #[derive(Default)]
     ExchangeDeclare = EXCHANGE_DECLARE -> ExchangeDeclareOk {
         /// The name of the exchange.
         name: Text<'a>,
@@ -216,6 +219,7 @@ payloads! {
     ///
     /// Errors: `ERR_INVALID_EXCHANGE_NAME`, `ERR_INVALID_QUEUE_NAME`, `ERR_INVALID_ROUTING_KEY`, `ERR_INVALID_BINDING_ARGUMENTS`,
     /// `ERR_EXCLUSIVE_QUEUE_ACCESS`; `ERR_BIND_FAILED` if the exchange or the queue does not exist.
+    #[derive(Default)]
     Bind = BIND -> BindOk {
         /// The name of the exchange.
         exchange_name: Text<'a>,

@@ -139,6 +139,8 @@ fn payloads_are_read_as_the_official_broker_reads_them() {
         (QUEUE_DECLARE, &count("0"), ERR_INVALID_MAX_DELIVERY_COUNT),
         (QUEUE_DECLARE, &count("\"3\""), ERR_INVALID_MAX_DELIVERY_COUNT),
         (EXCHANGE_DECLARE, r#"{"name":"e","type":"other"}"#, ERR_INVALID_EXCHANGE_TYPE),
+        // What `ExchangeDeclare::default` gives if a program forgets the type.
+        (EXCHANGE_DECLARE, r#"{"name":"e","type":""}"#, ERR_INVALID_EXCHANGE_TYPE),
         (EXCHANGE_DELETE, "{}", ERR_INVALID_EXCHANGE_NAME),
         (PUBLISH, r#"{"exchangeName":"e"}"#, ERR_MISSING_MESSAGE),
         (ACK, r#"{"deliveryTag":" "}"#, ERR_INVALID_DELIVERY_TAG),

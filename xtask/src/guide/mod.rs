@@ -22,7 +22,10 @@ const REFERENCE: &str = "docs/reference/embedding.md";
 const ADDRESS: &str = "127.0.0.1:30114";
 
 /// The programs that do not simply run to their end, and so have checks of their own.
-const SPECIAL: [&str; 3] = ["server", "patient", "worker"];
+const SPECIAL: [&str; 7] = ["server", "patient", "worker", "service", "retrying", "mx_worker", "fila_worker"];
+
+/// The checks of the last four of these, which need a broker that a test controls.
+pub(crate) const LESSONS: &str = "xtask/guide/lessons.rs";
 
 /// Checks that all code of the guide compiles without a warning, that its tests pass, and that its programs print the shown output.
 pub(crate) fn check(ws: &Workspace) -> Result<()> {
@@ -32,7 +35,9 @@ pub(crate) fn check(ws: &Workspace) -> Result<()> {
     let package = check_echo(ws, &text, &ws.target.join("packages"))?;
     check_server(&package)?;
     check_refusal(&package)?;
+    package.add_test(&ws.root.join(LESSONS))?;
     package.cargo("test --test *").run()?;
+    package.cargo("clippy --all-targets").run()?;
 
     package.cargo("build --example broker").run()?;
     let mut broker = Program::start(&package.program("examples/broker"), "")?;

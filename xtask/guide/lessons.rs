@@ -1,0 +1,306 @@
+//! Tests the service and the workers of the guide with mini-broker. The step `guide` copies this file into their crate.
+
+use std::io::{BufRead, BufReader, Read, Write, copy, sink};
+use std::net::{SocketAddr, TcpListener, TcpStream};
+use std::process::{Child, Command, Stdio};
+use std::sync::mpsc::{Receiver, channel};
+use std::thread::{scope, sleep, spawn};
+use std::time::{Duration, Instant};
+
+use bmq_tokio::NewProperty;
+use mini_broker::MiniBroker;
+
+const SERVICE: &str = env!("CARGO_BIN_EXE_service");
+const RETRYING: &str = env!("CARGO_BIN_EXE_retrying");
+const MX_WORKER: &str = env!("CARGO_BIN_EXE_mx_worker");
+const FILA_WORKER: &str = env!("CARGO_BIN_EXE_fila_worker");
+
+const ORDERS: &str = "bmq://bmq.test.persistent.priority/orders";
+/// The queue `orders` of Fila and MessageX.
+const SHARED_ORDERS: &str = "bmq://bmq.test.mem.priority/orders";
+const FAILED: &str = "failed: invalid digit found in string\n";
+/// Turns a hang into a failure.
+const PATIENCE: Duration = Duration::from_secs(60);
+
+struct Program {
+    child: Child,
+    lines: Receiver<String>,
+}
+
+impl Program {
+    fn start(path: &str, broker: SocketAddr, arguments: &[&str]) -> Self {
+        let mut command = Command::new(path);
+        command.arg(broker.to_string()).args(arguments).envs([("MX_USER", "ada"), ("MX_PASSWORD", "secret")]);
+        let mut child = command.stdout(Stdio::piped()).spawn().unwrap();
+        let output = BufReader::new(child.stdout.take().unwrap());
+        let (sender, lines) = channel();
+        spawn(move || output.lines().try_for_each(|line| sender.send(line.unwrap())));
+        Self { child, lines }
+    }
+
+    fn line(&self) -> String {
+        self.lines.recv_timeout(PATIENCE).unwrap()
+    }
+
+    #[track_caller]
+    fn expect(&self, lines: &str) {
+        for line in lines.lines() {
+            assert_eq!(self.line(), line);
+        }
+    }
+
+    /// Skips other lines, because a job can run again after a lost connection.
+    fn wait_for(&self, line: &str) {
+        while self.line() != line {}
+    }
+
+    fn status(&mut self) -> Option<i32> {
+        eventually(|| self.child.try_wait().unwrap().is_some());
+        self.child.wait().unwrap().code()
+    }
+
+    /// Sends SIGTERM, checks that the program succeeds, and returns the rest of its output.
+    #[track_caller]
+    fn stop(mut self) -> String {
+        Command::new("sh").arg("-c").arg(format!("kill {}", self.child.id())).status().unwrap();
+        assert_eq!(self.status(), Some(0));
+        self.lines.iter().map(|line| line + "\n").collect()
+    }
+}
+
+impl Drop for Program {
+    fn drop(&mut self) {
+        _ = self.child.kill();
+        _ = self.child.wait();
+    }
+}
+
+#[track_caller]
+fn eventually(mut is_true: impl FnMut() -> bool) {
+    let start = Instant::now();
+    while !is_true() {
+        assert!(start.elapsed() < PATIENCE);
+        sleep(Duration::from_millis(20));
+    }
+}
+
+/// Returns the service and its address.
+fn service(broker: SocketAddr) -> (Program, String) {
+    let service = Program::start(SERVICE, broker, &["127.0.0.1:0"]);
+    let address = service.line().strip_prefix("listening on ").unwrap().to_owned();
+    assert_eq!(
+        include_str!("../shown/service").replace("127.0.0.1:8080", &address),
+        format!("listening on {address}\n")
+    );
+    (service, address)
+}
+
+fn request(address: &str, what: &str, body: &str) -> TcpStream {
+    let mut socket = TcpStream::connect(address).unwrap();
+    socket.set_read_timeout(Some(PATIENCE)).unwrap();
+    let head = format!("{what} HTTP/1.1\r\nhost: test\r\ncontent-length: {}\r\n\r\n", body.len());
+    socket.write_all((head + body).as_bytes()).unwrap();
+    socket
+}
+
+fn status(mut socket: TcpStream) -> u16 {
+    let mut start = [0; "HTTP/1.1 200".len()];
+    socket.read_exact(&mut start).unwrap();
+    str::from_utf8(&start[9..]).unwrap().parse().unwrap()
+}
+
+fn order(address: &str, body: &str) -> u16 {
+    status(request(address, "POST /orders", body))
+}
+
+fn readiness(address: &str) -> u16 {
+    status(request(address, "GET /ready", ""))
+}
+
+#[tokio::main(flavor = "current_thread")]
+async fn send(broker: &MiniBroker, uri: &str, properties: &[NewProperty<'_>], payload: &'static str) {
+    let client = bmq_tokio::connect(broker.bmq_address()).await.unwrap();
+    client.producer(uri).await.unwrap().post(properties, payload).await.unwrap().await.unwrap();
+    client.close().await.unwrap();
+}
+
+#[tokio::main(flavor = "current_thread")]
+async fn receive(broker: &MiniBroker, uri: &str, check: impl FnOnce(&bmq_tokio::Message)) {
+    let client = bmq_tokio::connect(broker.bmq_address()).await.unwrap();
+    let mut consumer = client.consumer(uri).await.unwrap();
+    let message = tokio::time::timeout(PATIENCE, consumer.receive()).await.unwrap().unwrap();
+    check(&message);
+    message.confirm();
+    client.close().await.unwrap();
+}
+
+#[test]
+fn orders_reach_the_worker_and_a_bad_one_becomes_a_dead_letter() {
+    let broker = MiniBroker::start().unwrap();
+    let (service, address) = service(broker.bmq_address());
+    assert_eq!([readiness(&address), order(&address, "7"), order(&address, "-1")], [200, 202, 202]);
+    let worker = Program::start(RETRYING, broker.bmq_address(), &[]);
+    worker.expect(include_str!("../shown/retrying"));
+    receive(&broker, &format!("{ORDERS}.dead"), |letter| assert_eq!(letter.payload(), "-1"));
+    assert_eq!(worker.stop(), "");
+
+    // Both jobs were confirmed, so this one is the first.
+    assert_eq!(order(&address, "8"), 202);
+    receive(&broker, ORDERS, |job| assert_eq!(job.payload(), "8"));
+    service.stop();
+}
+
+#[test]
+fn each_failure_has_its_status() {
+    let broker = MiniBroker::start().unwrap();
+    let (service, address) = service(broker.bmq_address());
+    assert_eq!(order(&address, ""), 400);
+    broker.start_refusals();
+    assert_eq!(order(&address, "7"), 503);
+    broker.end_refusals();
+
+    broker.start_outage();
+    eventually(|| readiness(&address) == 503);
+    // This caller hangs up before its order fails, which must not fail the close below.
+    let impatient = request(&address, "POST /orders", "7");
+    sleep(Duration::from_secs(1));
+    drop(impatient);
+    // Together, these exceed the client's 64 MiB.
+    let long = "7".repeat(2_000_000);
+    let callers: Vec<_> = (0..40).map(|_| request(&address, "POST /orders", &long)).collect();
+    let statuses: std::collections::BTreeSet<_> = callers.into_iter().map(status).collect();
+    assert_eq!(statuses, [429, 503].into());
+    broker.end_outage();
+    eventually(|| readiness(&address) == 200);
+    assert_eq!(order(&address, "7"), 202);
+    service.stop();
+}
+
+#[test]
+fn an_order_without_an_answer_is_unknown() {
+    let broker = MiniBroker::start().unwrap();
+    let relay = TcpListener::bind("127.0.0.1:0").unwrap();
+    let relay_address = relay.local_addr().unwrap();
+    let mut to_broker = TcpStream::connect(broker.bmq_address()).unwrap();
+    // The relay passes the login on, but only a part of the long order.
+    spawn(move || {
+        let (mut client, _) = relay.accept().unwrap();
+        let (mut from_client, mut from_broker) =
+            (client.try_clone().unwrap(), to_broker.try_clone().unwrap());
+        spawn(move || copy(&mut from_broker, &mut client));
+        copy(&mut (&from_client).take(10_000), &mut to_broker).unwrap();
+        copy(&mut from_client, &mut sink())
+    });
+    let (_service, address) = service(relay_address);
+    assert_eq!(order(&address, &"7".repeat(20_000)), 504);
+}
+
+#[test]
+fn a_dead_letter_that_fails_again_keeps_its_other_properties() {
+    let broker = MiniBroker::start().unwrap();
+    send(
+        &broker,
+        ORDERS,
+        &[NewProperty::new("error", "old".into()), NewProperty::new("price", 950.into())],
+        "-1",
+    );
+    let worker = Program::start(RETRYING, broker.bmq_address(), &[]);
+    // The drain waits for the other attempts, and lets the worker send.
+    worker.expect(FAILED);
+    assert_eq!(worker.stop(), FAILED.repeat(2) + "stored as a dead letter\n");
+    receive(&broker, &format!("{ORDERS}.dead"), |letter| {
+        assert_eq!(letter.property("error"), Some("invalid digit found in string".into()));
+        assert_eq!(letter.property("price"), Some(950.into()));
+    });
+}
+
+#[test]
+fn a_job_whose_dead_letter_is_refused_stays_in_its_queue() {
+    let broker = MiniBroker::start().unwrap();
+    send(&broker, ORDERS, &[], "-1");
+    send(&broker, ORDERS, &[], "7");
+    broker.start_refusals();
+    let worker = Program::start(RETRYING, broker.bmq_address(), &[]);
+    worker.expect(&(FAILED.repeat(3) + "order 7 is done"));
+    worker.stop();
+    receive(&broker, ORDERS, |job| assert_eq!(job.payload(), "-1"));
+}
+
+/// Returns each worker with a broker of its own, its address there, and the output that the guide shows.
+fn workers() -> [(&'static str, SocketAddr, MiniBroker, &'static str); 2] {
+    let [mx, fila] = [(); 2].map(|()| MiniBroker::start().unwrap());
+    [
+        (MX_WORKER, mx.mx_address(), mx, include_str!("../shown/mx_worker")),
+        (FILA_WORKER, fila.fila_address(), fila, include_str!("../shown/fila_worker")),
+    ]
+}
+
+#[test]
+fn a_worker_starts_before_its_broker_reconnects_and_stops_in_an_outage() {
+    for (path, address, broker, shown) in workers() {
+        broker.start_outage();
+        let worker = Program::start(path, address, &["7"]);
+        sleep(Duration::from_secs(2));
+        broker.end_outage();
+        worker.expect(shown);
+        broker.cut_connections();
+        send(&broker, SHARED_ORDERS, &[], "8");
+        worker.wait_for("order 8 is done");
+        broker.start_outage();
+        worker.stop();
+    }
+}
+
+#[test]
+fn a_worker_gets_its_job_and_stops_wherever_its_connection_is_cut() {
+    let try_cuts = |step: usize| {
+        // Fila's traffic is a fifth as long.
+        let cases = workers().into_iter().zip([step * 300, step * 60]);
+        let results = cases.map(|((path, address, broker, _), byte)| {
+            send(&broker, SHARED_ORDERS, &[], "7");
+            let cut = broker.cut_next_connection_at(byte);
+            let worker = Program::start(path, address, &[]);
+            worker.wait_for("order 7 is done");
+            worker.stop();
+            cut.has_happened()
+        });
+        results.collect::<Vec<_>>()
+    };
+    // After a failure, the scope waits for the other threads, so that each ends its worker.
+    let cuts: Vec<_> = scope(|scope| {
+        let threads: Vec<_> = (0..20).map(|step| scope.spawn(move || try_cuts(step))).collect();
+        threads.into_iter().map(|thread| thread.join().unwrap()).collect()
+    });
+    // The cuts reach from the start beyond the end.
+    assert!(cuts[7] == [true; 2] && cuts[19] == [false; 2], "{cuts:?}");
+}
+
+#[test]
+fn a_worker_settles_its_job_before_it_stops() {
+    for (path, address, broker, _) in workers() {
+        let worker = Program::start(path, address, &["7"]);
+        worker.expect("order 7 is done");
+        worker.stop();
+        let worker = Program::start(path, address, &["-1"]);
+        worker.expect(FAILED);
+        worker.stop();
+        receive(&broker, SHARED_ORDERS, |job| assert_eq!(job.payload(), "-1"));
+    }
+}
+
+#[test]
+fn messagex_keeps_a_job_that_fails_five_times() {
+    let broker = MiniBroker::start().unwrap();
+    let worker = Program::start(MX_WORKER, broker.mx_address(), &["-1"]);
+    worker.expect(&FAILED.repeat(5));
+    receive(&broker, &format!("{SHARED_ORDERS}.dead"), |letter| assert_eq!(letter.payload(), "-1"));
+    assert_eq!(worker.stop(), "");
+}
+
+#[test]
+fn a_worker_ends_with_an_error_after_a_refusal() {
+    for (path, address, broker, _) in workers() {
+        broker.start_refusals();
+        assert_eq!(Program::start(path, address, &["7"]).status(), Some(1));
+    }
+}
