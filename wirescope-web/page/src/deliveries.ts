@@ -9,6 +9,12 @@ export type PlacedConsumer = ConsumerRow & { conn: number | undefined; queueLabe
 /** The outcome of the deliveries that a problem counts. Only the stuck ones among the unconfirmed count. */
 export type Outcome = "unconfirmed" | "rejected";
 
+/** Returns true if `deliveredTo` can also select messages of another application, which has the same connection and queue. */
+export function sharesQueue(consumer: PlacedConsumer, all: readonly PlacedConsumer[]): boolean {
+  const isOther = (one: PlacedConsumer) => one.conn === consumer.conn && one.app !== consumer.app && inQueue(one) === inQueue(consumer);
+  return consumer.app !== undefined && all.some(isOther);
+}
+
 /** Returns a filter for the messages that a consumer got. */
 export function deliveredTo(consumer: PlacedConsumer): string {
   const { conn, app } = consumer;
@@ -17,14 +23,14 @@ export function deliveredTo(consumer: PlacedConsumer): string {
 }
 
 /** Returns a filter for the messages of a problem, and for others: each of its conditions may match another delivery. */
-export function broadFilter(consumer: PlacedConsumer, outcome: Outcome): string {
-  return `${deliveredTo(consumer)} and outcome = ${outcome}`;
+export function broadFilter(consumer: PlacedConsumer, outcome: Outcome | undefined): string {
+  return allOf([deliveredTo(consumer), outcome && `outcome = ${outcome}`]);
 }
 
-/** Returns a filter for exactly the messages of a problem. `rows` are those that `broadFilter` selects. */
-export function exactFilter(consumer: PlacedConsumer, outcome: Outcome, rows: MessageRow[]): string {
+/** Returns a filter for exactly the messages of a problem, or without `outcome` of a consumer. `rows` are those that `broadFilter` selects. */
+export function exactFilter(consumer: PlacedConsumer, outcome: Outcome | undefined, rows: MessageRow[]): string {
   const { conn, app, stuck = 0 } = consumer;
-  const isOwn = (one: DeliveryRow) => one.conn === conn && one.app === app && one.outcome === outcome;
+  const isOwn = (one: DeliveryRow) => one.conn === conn && one.app === app && (outcome === undefined || one.outcome === outcome);
   // No consumer holds a Fila message that another one has confirmed.
   const mayBeReleased = outcome === "unconfirmed" && rows[0]?.protocol === "fila";
   const isReleased = (row: MessageRow, at: number) => mayBeReleased && row.fate === "confirmed" && at === row.deliveries.length - 1;
@@ -39,7 +45,7 @@ export function exactFilter(consumer: PlacedConsumer, outcome: Outcome, rows: Me
     allOf([
       conn !== undefined && `deliveries[${at}].conn = ${conn}`,
       app !== undefined && `deliveries[${at}].app = ${literal(app)}`,
-      `deliveries[${at}].outcome = ${outcome}`,
+      outcome && `deliveries[${at}].outcome = ${outcome}`,
       latest && `deliveries[${at}].time <= ${latest}`,
       mayBeReleased && `(fate != confirmed or deliveries[${at + 1}] exists)`,
     ]);

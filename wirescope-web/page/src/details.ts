@@ -1,6 +1,6 @@
 /** The fields and the bytes of the selected frame. */
 
-import { parse, toHex, type Field, type JsonObject, type Range } from "broker-codecs";
+import { toHex, type Field, type Range } from "broker-codecs";
 import { pointerOf } from "./batch";
 import { byId } from "./dom";
 import { EditEffects } from "./effects";
@@ -58,7 +58,9 @@ export class Details {
 
   /** The editor can lose the focus without a decision, such as by Back and Forward. Its frame can then be left. */
   #leave(): void {
-    if (this.frame !== undefined && this.tree.hasTypedText) this.effects.refuse(this.frame, "you left the frame without applying it.");
+    const { editedPath, hasTypedText } = this.tree;
+    if (this.frame === undefined || editedPath === undefined || !hasTypedText) return;
+    this.effects.refuse(this.frame, editedPath, "you left the frame without applying it.");
   }
 
   /** Shows a frame. With `key`, it selects that message. */
@@ -69,7 +71,7 @@ export class Details {
     this.#shown = { frame, detail };
     // This takes its room from the bytes, so it comes before they are scrolled.
     this.effects.show(frame);
-    tree.show(parse(detail.text) as JsonObject, detail.ranges, isSameFrame);
+    tree.show(detail.text, detail.ranges, isSameFrame);
     const chosen = key && pointerOf(key, tree.line);
     if (chosen !== undefined) tree.reveal(chosen);
     this.hex.show(detail.bytes, detail.original, detail.hidden);

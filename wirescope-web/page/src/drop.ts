@@ -6,11 +6,14 @@ import type { InputFile } from "./messages";
 export function listenForDrops(open: (files: InputFile[]) => void): void {
   const overlay = byId("overlay");
   const hasFiles = (event: DragEvent) => event.dataTransfer?.types.includes("Files") ?? false;
-  document.addEventListener("dragover", (event) => {
+  const accept = (event: DragEvent) => {
     if (!hasFiles(event)) return;
     event.preventDefault();
     overlay.hidden = false;
-  });
+  };
+  // A move into another element sends only `dragenter`. If the file is dropped right then, that event decides who gets it.
+  document.addEventListener("dragenter", accept);
+  document.addEventListener("dragover", accept);
   document.addEventListener("dragleave", (event) => {
     if (event.relatedTarget === null) overlay.hidden = true;
   });

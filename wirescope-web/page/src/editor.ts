@@ -1,58 +1,60 @@
-/** The editor of one field: its text, and for bytes the switch between text and hexadecimal digits. */
+/** The editor of one field: its text, and the switch between two forms of it. */
 
-import { stringify, type Json } from "broker-codecs";
+import { stringify } from "broker-codecs";
 import { make, showText } from "./dom";
 import { fromEditable, plain, toEditable } from "./text";
-import { describeTyped, fromTyped, isHex, toTyped, type Form } from "./typed";
+import { convert, describeTyped, fromTyped, isForBytes, isHex, readTyped, toTyped, type Form, type Typed } from "./typed";
 
-const LABELS: Record<Form, string> = { text: "Text", hex: "Hex" };
+const LABELS: Partial<Record<Form, string>> = { text: "Text", hex: "Hex", string: "String", number: "Number", boolean: "Boolean", json: "JSON" };
 
 export class Editor {
   readonly input = make("input");
   /** The input, with the switch if there is one. */
   readonly element = make("span", "editor", this.input);
 
-  readonly #value: Json;
   readonly #buttons = new Map<Form, HTMLElement>();
-  /** The form of bytes, or undefined for another value. */
-  #form: Form | undefined;
+  #form: Form;
   /** Bytes that are not UTF-8, while the form is text. They stay the value until something is typed. */
   #unshown: string | undefined;
+  /** False until something is typed. */
+  #isTouched = false;
   /** The value with which it was opened or refused. */
   #decided: string;
 
-  /** With a `form`, the value is hexadecimal bytes. Those that are not UTF-8 open as digits. */
-  constructor(name: string, value: Json, form: Form | undefined) {
-    this.#value = value;
+  /** `text` is the value without quotes, or hexadecimal bytes. It opens in `form`, but bytes that are not UTF-8 open as digits. */
+  constructor(name: string, text: string, form: Form, other: Form | undefined) {
+    this.#form = form;
     this.input.setAttribute("aria-label", `Value of ${plain(name)}`);
     this.input.addEventListener("input", () => {
       this.#unshown = undefined;
+      this.#isTouched = true;
       this.showHint();
     });
-    const text = typeof value === "string" ? value : stringify(value);
-    if (form === undefined) {
-      this.input.value = toEditable(text);
-    } else {
-      this.#addSwitch();
-      const typed = toTyped(text, form);
-      this.#show(typed === undefined ? "hex" : form, typed ?? text);
-    }
-    this.#decided = this.json;
+    this.#listenToClipboard();
+    if (other !== undefined) this.#addSwitch(isForBytes(form) ? ["text", "hex"] : [form, other]);
+    const typed = isForBytes(form) ? toTyped(text, form) : toEditable(text);
+    this.#show(typed === undefined ? "hex" : form, typed ?? text);
+    this.#decided = this.#meaning;
   }
 
-  /** The typed value as JSON text. */
-  get json(): string {
-    if (this.#form !== undefined) return stringify(this.#unshown ?? fromTyped(this.input.value, this.#form));
-    const text = fromEditable(this.input.value);
-    if (typeof this.#value === "string") return stringify(text);
-    // JSON has no leading zeros, so `007` would become a string.
-    const isNumber = typeof this.#value === "number" || typeof this.#value === "bigint";
-    return asJson(isNumber ? text.replace(/^\s*(-?)0+(\d+(?:\.\d+)?)\s*$/, "$1$2") : text);
+  /** The typed value, or undefined if nothing was typed. */
+  get typed(): Typed | undefined {
+    return this.#isTouched ? this.#read() : undefined;
+  }
+
+  #read(): Typed {
+    return this.#unshown === undefined ? readTyped(this.input.value, this.#form) : { values: [stringify(this.#unshown)] };
+  }
+
+  /** A text that is the same for the same value in either form. */
+  get #meaning(): string {
+    const typed = this.#read();
+    return "values" in typed ? typed.values.join() : `invalid ${this.input.value}`;
   }
 
   /** True if it has a value about which the user has not decided yet. */
   get isChanged(): boolean {
-    return this.json !== this.#decided;
+    return this.#meaning !== this.#decided;
   }
 
   /** True once a value was refused. */
@@ -61,27 +63,48 @@ export class Editor {
   }
 
   refuse(): void {
-    this.#decided = this.json;
+    this.#decided = this.#meaning;
     this.input.setAttribute("aria-invalid", "true");
   }
 
-  /** Switches bytes to the other form. */
+  /** Switches to the other form. */
   toggle(): void {
-    this.#switchTo(this.#form === "text" ? "hex" : "text");
+    const other = [...this.#buttons.keys()].find((form) => form !== this.#form);
+    if (other !== undefined) this.#switchTo(other);
   }
 
   showHint(): void {
     const isUnshown = this.#unshown !== undefined;
-    const hint = this.#form && describeTyped(this.input.value, this.#form);
+    const hint = this.#buttons.size > 0 || this.#form === "json" ? describeTyped(this.input.value, this.#form) : undefined;
     showText("edit-hint", isUnshown ? "These bytes are not UTF-8. Type a text to replace them, or switch back with F2." : hint);
   }
 
-  #addSwitch(): void {
-    for (const form of ["text", "hex"] as const) {
-      const button = make("button", "", LABELS[form]);
+  /** An input element drops line breaks, so it has escapes where the clipboard has the characters themselves. */
+  #listenToClipboard(): void {
+    // Unlike `setRangeText`, this can be undone, and sends the event `input`.
+    const replace = (text: string) => document.execCommand("insertText", false, text);
+    this.input.onpaste = (event) => {
+      const text = event.clipboardData?.getData("text/plain");
+      if (!text || this.#form === "hex") return;
+      event.preventDefault();
+      replace(toEditable(text));
+    };
+    this.input.oncopy = this.input.oncut = (event) => {
+      const { value, selectionStart, selectionEnd } = this.input;
+      const selected = value.slice(selectionStart ?? 0, selectionEnd ?? 0);
+      if (selected === fromEditable(selected)) return;
+      event.preventDefault();
+      event.clipboardData?.setData("text/plain", fromEditable(selected));
+      if (event.type === "cut") replace("");
+    };
+  }
+
+  #addSwitch(forms: Form[]): void {
+    for (const form of forms) {
+      const button = make("button", "", LABELS[form] ?? form);
       // Tab applies the edit, so the switch has a key instead.
       button.tabIndex = -1;
-      button.title = `Edit the bytes as ${form === "text" ? "text" : "hexadecimal digits"} (F2)`;
+      button.title = "Edit the value in this form (F2)";
       // The switch takes the place of the button Edit, and would get the second half of a double click on it.
       button.onclick = ({ detail }) => (detail > 1 ? this.input.focus() : this.#switchTo(form));
       this.#buttons.set(form, button);
@@ -90,19 +113,23 @@ export class Editor {
     // The input keeps the focus, because only it handles Enter and Esc.
     group.onmousedown = (event) => event.preventDefault();
     group.setAttribute("role", "group");
-    group.setAttribute("aria-label", "Form of the bytes");
+    group.setAttribute("aria-label", "Form of the value");
     this.element.append(group);
   }
 
-  /** Shows the same bytes in a form. What is no valid digits stays as it is, because it was meant as text. */
+  /** Shows the same value in a form. What is no valid digits stays as it is, because it was meant as text. */
   #switchTo(form: Form): void {
-    if (this.#form === undefined) return;
+    const old = this.#form;
     this.input.focus();
-    if (form === this.#form) return;
-    const digits = this.#unshown ?? fromTyped(this.input.value, this.#form);
-    const typed = isHex(digits) ? toTyped(digits, form) : this.input.value;
-    this.#unshown = typed === undefined ? digits : undefined;
-    this.#show(form, typed ?? "");
+    if (form === old) return;
+    if (isForBytes(old) && isForBytes(form)) {
+      const digits = this.#unshown ?? fromTyped(this.input.value, old);
+      const typed = isHex(digits) ? toTyped(digits, form) : this.input.value;
+      this.#unshown = typed === undefined ? digits : undefined;
+      this.#show(form, typed ?? "");
+    } else {
+      this.#show(form, convert(this.input.value, old, form));
+    }
     this.input.select();
     this.showHint();
   }
@@ -111,15 +138,5 @@ export class Editor {
     this.#form = form;
     this.input.value = typed;
     for (const [own, button] of this.#buttons) button.setAttribute("aria-pressed", String(own === form));
-  }
-}
-
-/** Returns text that is valid JSON unchanged, and other text as a JSON string. */
-function asJson(text: string): string {
-  try {
-    JSON.parse(text);
-    return text;
-  } catch {
-    return stringify(text);
   }
 }

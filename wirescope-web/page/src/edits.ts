@@ -8,6 +8,7 @@ import type { Changed } from "./messages";
 import type { Notes } from "./notes";
 import { say, unsay } from "./status";
 import { count, messageOf } from "./text";
+import type { Typed } from "./typed";
 
 /** The extensions of an input, which that of the saved file replaces. */
 const EXTENSIONS = /(\.(pcap|pcapng|cap|txt|hex|bin))?(\.(gz|zst))?$/i;
@@ -33,15 +34,20 @@ export class Edits {
   /** The number of changes so far, and at the last save. */
   #changes = 0;
   #savedChanges = 0;
-  /** The last edit, which may still be on its way. */
+  /** The edits, which may still be on their way. */
   #applying: Promise<unknown> = Promise.resolve();
 
   constructor(client: Client, details: Details, notes: Notes) {
     this.#client = client;
     this.#details = details;
     this.#notes = notes;
-    details.tree.onEdit = (path, value) => (this.#applying = this.#edit(path, value));
-    details.tree.onCancel = () => details.effects.dismiss();
+    details.tree.onEdit = (path, typed) => {
+      const editing = this.#edit(path, typed);
+      this.#applying = Promise.all([this.#applying, editing]);
+      return editing;
+    };
+    details.tree.onCancel = (path) => details.effects.dismiss(details.frame ?? -1, path);
+    details.effects.onRefusals = () => this.#showState();
     byId("revert").onclick = () => void this.#revert();
     byId("save").onclick = () => void this.#save();
     window.addEventListener("beforeunload", (event) => {
@@ -56,6 +62,11 @@ export class Edits {
   /** True if leaving the capture would lose an edit, or a text in the editor. */
   get areAtRisk(): boolean {
     return this.areUnsaved || this.#details.tree.hasTypedText;
+  }
+
+  /** True if the user has typed a value that a saved file would lack. */
+  get #hasUnapplied(): boolean {
+    return this.#details.tree.hasUnappliedText || this.#details.effects.hasRefusals;
   }
 
   /** Forgets the edits, because another capture is read. The saved file is named after `name`. */
@@ -79,15 +90,16 @@ export class Edits {
   }
 
   /** Returns false if the value is refused while its frame is still shown. */
-  async #edit(path: Path, value: string): Promise<boolean> {
+  async #edit(path: Path, typed: Typed | undefined): Promise<boolean> {
     const { frame, effects } = this.#details;
     const frames = this.#frames;
     if (frame === undefined) return true;
     try {
-      const changed = await this.#client.ask("edit", frame, path, value);
+      if (typed !== undefined && "refusal" in typed) throw new Error(`${path.at(-1)}: ${typed.refusal}`);
+      const changed = typed && (await this.#client.ask("edit", frame, path, typed.values));
       if (frames !== this.#frames) return true;
       if (changed === undefined) {
-        effects.refuse(frame, "This does not change the bytes.");
+        effects.showUnchanged(frame, path);
       } else {
         effects.add(frame, path, changed.others);
         this.#take(frame, changed);
@@ -95,7 +107,7 @@ export class Edits {
       return true;
     } catch (error) {
       if (frames !== this.#frames) return true;
-      effects.refuse(frame, messageOf(error).replace(SHOW_SECRETS, "turn on “Show secrets” in Options to edit this frame"));
+      effects.refuse(frame, path, messageOf(error).replace(SHOW_SECRETS, "turn on “Show secrets” in Options to edit this frame"));
       return this.#details.frame !== frame;
     }
   }
@@ -105,7 +117,9 @@ export class Edits {
     const frames = this.#frames;
     if (frame === undefined) return;
     const changed = await this.#client.ask("revert", frame);
-    if (frames === this.#frames) this.#take(frame, changed);
+    if (frames !== this.#frames) return;
+    this.#details.effects.dismissAll(frame);
+    this.#take(frame, changed);
   }
 
   #take(frame: number, changed: Changed): void {
@@ -123,8 +137,9 @@ export class Edits {
   /** Offers to save, and says whether that is needed, and which parts of the page do not follow the edits. */
   #showState(): void {
     byId("saving").hidden = this.#frames.size === 0;
-    byId("saving").classList.toggle("unsaved", this.areUnsaved);
-    byId("save-state").textContent = this.areUnsaved ? "Unsaved edits" : "All edits are saved";
+    byId("saving").classList.toggle("unsaved", this.areUnsaved || this.#hasUnapplied);
+    const whenSaved = this.#hasUnapplied ? "A value is not applied" : "All edits are saved";
+    byId("save-state").textContent = this.areUnsaved ? "Unsaved edits" : whenSaved;
     this.#details.related.areOfInput = this.#frames.size > 0;
   }
 
@@ -142,7 +157,7 @@ export class Edits {
       const caveats = this.#notes.hasMixedConnections ? `${UNMIXED} ${CREDENTIALS}` : CREDENTIALS;
       this.#saved = `Saved. ${caveats}`;
       if (this.areUnsaved) say(`The file lacks the edits that were made while it was saved. ${caveats}`);
-      else if (this.#details.tree.hasUnappliedText) say(`The file lacks the value that you have typed in Frames, which is not applied. ${caveats}`);
+      else if (this.#hasUnapplied) say(`The file lacks the value that you have typed in Frames, which is not applied. ${caveats}`);
       else say(this.#saved);
     } catch (error) {
       say(`Cannot save: ${messageOf(error)}`);

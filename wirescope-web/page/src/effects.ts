@@ -1,4 +1,4 @@
-/** What the edits have done besides their own values, and why the last one was refused. */
+/** What the edits have done besides their own values, and why others were refused. */
 
 import { pointer, stringify, type Change, type Json, type Path } from "broker-codecs";
 import { byId, make } from "./dom";
@@ -10,19 +10,42 @@ const ERROR = 200;
 /** The maximum number of changes that are listed. */
 const LISTED = 1000;
 
+/** What the page says about an edit that has changed nothing. */
+interface Refusal {
+  frame: number;
+  text: string;
+}
+
+const keyOf = (frame: number, path: Path): string => `${frame}${pointer(path)}`;
+
 export class EditEffects {
+  /** Called when a refusal has come or gone. */
+  onRefusals: () => void = () => {};
+
   #frame: number | undefined;
   /** For each edited frame, the other values that differ from the input. */
   readonly #changes = new Map<number, Map<string, Change>>();
-  #refusal: { frame: number; text: string } | undefined;
+  /** The refusal of each field whose typed value is not applied. The last one is shown. */
+  readonly #refusals = new Map<string, Refusal>();
+  /** The frame of the last edit, if that had the same value and so has lost nothing. */
+  #unchanged: number | undefined;
 
   constructor() {
-    byId("dismiss").onclick = () => this.dismiss();
+    byId("dismiss").onclick = () => {
+      if (this.#unchanged === undefined) this.#refusals.delete([...this.#refusals.keys()].at(-1) ?? "");
+      this.#update(undefined);
+    };
+  }
+
+  /** True if a typed value was refused, and the user has neither corrected it nor given it up. */
+  get hasRefusals(): boolean {
+    return this.#refusals.size > 0;
   }
 
   clear(): void {
     this.#changes.clear();
-    this.#refusal = undefined;
+    this.#refusals.clear();
+    this.#unchanged = undefined;
     this.show(undefined);
   }
 
@@ -30,9 +53,10 @@ export class EditEffects {
   add(frame: number, edited: Path, changes: readonly Change[]): void {
     const all = this.#changes.get(frame) ?? new Map<string, Change>();
     this.#changes.set(frame, all);
-    all.delete(`${frame}${pointer(edited)}`);
+    all.delete(keyOf(frame, edited));
+    this.#refusals.delete(keyOf(frame, edited));
     for (const change of changes) {
-      const key = `${change.frame}${pointer(change.path)}`;
+      const key = keyOf(change.frame, change.path);
       const { before } = all.get(key) ?? change;
       if (textOf(before) === textOf(change.after)) all.delete(key);
       else all.set(key, { ...change, before });
@@ -42,18 +66,37 @@ export class EditEffects {
   /** Forgets the changes of the frames that have the bytes of the input again. */
   keep(edited: ReadonlySet<number>): void {
     for (const frame of this.#changes.keys()) if (!edited.has(frame)) this.#changes.delete(frame);
-    this.dismiss();
+    this.#update(undefined);
   }
 
   /** Shows why an edit was refused. That stays in other frames too, because a click on one of them applies an edit. */
-  refuse(frame: number, text: string): void {
-    this.#refusal = { frame, text };
-    this.show(this.#frame);
+  refuse(frame: number, path: Path, text: string): void {
+    this.#refusals.delete(keyOf(frame, path));
+    this.#refusals.set(keyOf(frame, path), { frame, text });
+    this.#update(undefined);
   }
 
-  dismiss(): void {
-    this.#refusal = undefined;
+  /** Says that a field already has the confirmed value. */
+  showUnchanged(frame: number, path: Path): void {
+    this.#refusals.delete(keyOf(frame, path));
+    this.#update(frame);
+  }
+
+  /** Forgets the refusal of a field. */
+  dismiss(frame: number, path: Path): void {
+    this.#refusals.delete(keyOf(frame, path));
+    this.#update(undefined);
+  }
+
+  /** Forgets the refusals of all fields of a frame. */
+  dismissAll(frame: number): void {
+    for (const [key, refusal] of this.#refusals) if (refusal.frame === frame) this.#refusals.delete(key);
+  }
+
+  #update(unchanged: number | undefined): void {
+    this.#unchanged = unchanged;
     this.show(this.#frame);
+    this.onRefusals();
   }
 
   show(frame: number | undefined): void {
@@ -65,7 +108,8 @@ export class EditEffects {
     byId("changes-title").textContent = `Your edits also changed ${count(changes.length, "value", "values")}:`;
     byId("change-list").replaceChildren(...items);
 
-    const refusal = this.#refusal;
+    const notice = this.#unchanged === undefined ? undefined : { frame: this.#unchanged, text: "This does not change the bytes." };
+    const refusal = notice ?? [...this.#refusals.values()].at(-1);
     let text = refusal?.text ?? "";
     if (refusal !== undefined && refusal.frame !== frame) text = `Frame ${number(refusal.frame + 1)} did not take your edit: ${text}`;
     byId("refusal").hidden = refusal === undefined;

@@ -9,6 +9,36 @@ import type { Found } from "./messages";
 import { say } from "./status";
 import { caseAdvice, fromEditable, messageOf, number } from "./text";
 
+const BYTES = /^0x(\s*[0-9a-f]\s*[0-9a-f])+\s*$/i;
+/** Bytes as the page shows them. */
+const PAIRS = /^[0-9a-f]{2}(\s+[0-9a-f]{2})+$/i;
+
+/** What a typed text can mean, with the words that tell the user so. */
+interface Reading {
+  text: string;
+  bytes: Uint8Array;
+  note: string;
+}
+
+/** Returns the meanings of a text in the order in which they are tried. Each is also text, because a payload can contain "0xCAFE". */
+function readingsOf(text: string): Reading[] {
+  const asText = (text: string, note: string): Reading => ({ text, bytes: new TextEncoder().encode(text), note });
+  const asTyped = asText(text, "");
+  if (BYTES.test(text)) return [{ text, bytes: fromHex(text.slice(2)), note: "" }, asTyped];
+  if (PAIRS.test(text)) return [asTyped, { text, bytes: fromHex(text), note: ", as bytes" }];
+  // The fields show the text of bytes in quotes.
+  if (/^".+"$/s.test(text)) return [asTyped, asText(text.slice(1, -1), ", without the quotes")];
+  return [asTyped];
+}
+
+/** Returns a sentence for a text that was not found. */
+function adviceFor(text: string): string {
+  if (BYTES.test(text) || PAIRS.test(text)) return "";
+  const forBytes = " For bytes, type pairs of hexadecimal digits after 0x.";
+  if (/^0x/i.test(text)) return forBytes;
+  return BYTES.test(`0x${text}`) ? forBytes + caseAdvice(text) : caseAdvice(text);
+}
+
 export class FindBox {
   readonly element = byId<HTMLInputElement>("find");
   readonly #client: Client;
@@ -60,18 +90,19 @@ export class FindBox {
     try {
       // Copied text often has a space at one end. `\u{20}` still finds one there.
       const text = fromEditable(typed.trim() || typed);
-      const isBytes = /^0x(\s*[0-9a-f]\s*[0-9a-f])+\s*$/i.test(text);
-      const find = (bytes: Uint8Array) => this.#client.ask("find", { text, bytes, from, step, within: this.#list.shown });
       say("Searching…");
-      let found = isBytes ? await find(fromHex(text.slice(2))) : undefined;
-      // A payload can also have "0xCAFE" as text.
-      if (turn === this.#turn) found ??= await find(new TextEncoder().encode(text));
-      if (turn !== this.#turn) return;
+      let found: Found | undefined;
+      let note = "";
+      for (const reading of readingsOf(text)) {
+        found = await this.#client.ask("find", { text: reading.text, bytes: reading.bytes, from, step, within: this.#list.shown });
+        if (turn !== this.#turn) return;
+        note = reading.note;
+        if (found !== undefined) break;
+      }
       this.element.setAttribute("aria-invalid", String(found === undefined));
-      const advice = /^0x/i.test(text) ? " For bytes, type pairs of hexadecimal digits after 0x." : caseAdvice(text);
-      if (found === undefined) return say(`${typed} was not found in the frames shown.${isBytes ? "" : advice}`);
+      if (found === undefined) return say(`${typed} was not found in the frames shown.${adviceFor(text)}`);
       this.#found = found;
-      say(`Found in frame ${number(found.frame + 1)}${found.isCompressed ? ", in a compressed payload" : ""}.`);
+      say(`Found in frame ${number(found.frame + 1)}${note}${found.isCompressed ? ", in a compressed payload" : ""}.`);
       if (found.frame === this.#details.frame) this.reveal();
       else this.#list.select(found.frame);
     } catch (error) {

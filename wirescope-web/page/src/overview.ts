@@ -2,11 +2,10 @@
 
 import type { ClientRow, Fate, Overview } from "broker-codecs";
 import { cut } from "./cut";
-import { deliveredTo } from "./deliveries";
 import { byId, make, showText } from "./dom";
 import { confirmedBy, connection } from "./expression";
 import { showGraph } from "./graph";
-import { consumersOf, explainCounts, problemsOf, type Actions, type Consumer, type Place, type Problem, type Summary } from "./problems";
+import { consumersOf, explainCounts, problemsOf, showMessagesOf, type Actions, type Consumer, type Place, type Problem, type Summary } from "./problems";
 import { count, duration, number, plain, shorten, verdict } from "./text";
 
 /** The number of problems of one kind, and of rows of a table, that are listed at first. */
@@ -23,7 +22,9 @@ const FATES: Record<Fate, string> = {
   confirmed: "A consumer has confirmed them. In a fan-out queue, the primary has also deleted them.",
   confirmed_so_far: "At least this many applications of their fan-out queue have confirmed them. If it has more, they may wait for the others.",
   delivered: "They need no confirmation, as in a broadcast",
-  accepted: "The broker accepted them, and no delivery was seen. A consumer outside the capture may have got them.",
+  accepted:
+    "The broker accepted them, and they wait for an application, unless it got them outside the capture. " +
+    "In a fan-out queue, other applications may have confirmed them.",
   unconfirmed: "An application that got them had not settled them when the capture ended",
   rejected: "An application rejected them",
   refused: "The broker answered the producer with an error",
@@ -84,7 +85,7 @@ export function showOverview(summary: Summary, actions: Actions): void {
   const consumers = consumersOf(summary.clients);
   const showFrames = ({ conn }: ClientRow) => actions.frames(conn === undefined ? "" : connection(conn));
   table("client", CLIENT_COLUMNS, clients, "frames", showFrames);
-  table("consumer", CONSUMER_COLUMNS, consumers, "messages", (consumer) => actions.messages(deliveredTo(consumer)));
+  table("consumer", CONSUMER_COLUMNS, consumers, "messages", (consumer) => showMessagesOf(consumer, consumers, actions));
   byId("overview-body").hidden = false;
 }
 

@@ -1,7 +1,7 @@
 /** Finds the problems of a capture, and the filter that shows each of them. */
 
 import type { ClientRow, Note, Overview, ProtocolName } from "broker-codecs";
-import { deliveredTo, type Outcome, type PlacedConsumer } from "./deliveries";
+import { deliveredTo, sharesQueue, type Outcome, type PlacedConsumer } from "./deliveries";
 import { count, duration, number, queueName } from "./text";
 
 /** The seconds for which a window may hold messages back without being a problem. */
@@ -32,8 +32,8 @@ export interface Actions {
   frames(filter: string, onlyErrors?: boolean): void;
   /** Shows the notes, the wanted ones first. */
   notes(isWanted?: (note: Note) => boolean): void;
-  /** Shows the messages whose deliveries a problem of a consumer counts. */
-  deliveries(consumer: PlacedConsumer, outcome: Outcome): void;
+  /** Shows the messages whose deliveries a problem of a consumer counts, or without `outcome` all that it got. */
+  deliveries(consumer: PlacedConsumer, outcome?: Outcome): void;
 }
 
 export type Place = "messages" | "frames" | "notes";
@@ -71,6 +71,12 @@ export function consumersOf(clients: ClientRow[]): Consumer[] {
   const shared = new Set(all.filter(({ shortQueue, queue }) => uris.get(shortQueue) !== queue).map(({ shortQueue }) => shortQueue));
   for (const consumer of all) if (shared.has(consumer.shortQueue)) consumer.shortQueue = consumer.queue ?? consumer.shortQueue;
   return all.sort((a, b) => b.trouble?.map((value, at) => value - (a.trouble?.[at] ?? 0)).find(Boolean) ?? 0);
+}
+
+/** Shows the messages that one of these consumers got. The exact filter takes a look at each message, so it is made only if needed. */
+export function showMessagesOf(consumer: Consumer, all: readonly Consumer[], actions: Actions): void {
+  if (sharesQueue(consumer, all)) actions.deliveries(consumer);
+  else actions.messages(deliveredTo(consumer));
 }
 
 function nameOf(consumer: Consumer): string {
@@ -114,10 +120,11 @@ export function problemsOf({ overview: { fates, tooRecent }, clients, malformed,
   const ofStuck = (consumer: Consumer) => ofDeliveries(describeStuck(consumer), consumer, "unconfirmed");
   const ofRejected = (consumer: Consumer) => ofDeliveries(`${count(consumer.rejected, "delivery", "deliveries")} rejected`, consumer, "rejected");
   const ofWarning = ({ shown }: Note) => problem(capitalised(shown), "notes");
-  const ofWindow = (consumer: Consumer) => {
+  const ofWindow = (consumer: Consumer): Problem => {
     const { fullWindow = 0, heldBack = 0 } = consumer;
     const held = heldBack > fullWindow ? `; it held messages back for ${duration(heldBack)}` : "";
-    return problem(`Full window for ${duration(fullWindow)}: ${nameOf(consumer)}${held}`, "messages", deliveredTo(consumer));
+    const text = `Full window for ${duration(fullWindow)}: ${nameOf(consumer)}${held}`;
+    return { text, place: "messages", show: () => showMessagesOf(consumer, consumers, actions) };
   };
   const consumers = consumersOf(clients);
   // Every busy consumer has unconfirmed messages, so only the stuck ones count.

@@ -1,4 +1,4 @@
-/** Finds text in JSON as the filters do: with its escapes resolved, and with other white space. */
+/** The spellings of JSON. Text is found as the filters do: with its escapes resolved, and with other white space. */
 
 import { toHex } from "broker-codecs";
 
@@ -8,6 +8,18 @@ const PUNCTUATION = /["{}[\],: ]/;
 const STRING = /"[^"\\]*(?:\\.[^"\\]*)*"/g;
 const STRING_OR_SPACE = new RegExp(`${STRING.source}|\\s+`, "g");
 const STRING_OR_COLON = new RegExp(`${STRING.source}|:`, "g");
+
+/** Finds escapes, quotes, and numbers with a fraction or an exponent. A pattern for whole strings can overflow the stack. */
+const FLOAT_OR_QUOTE = /\\.|"|(?<=[:,[])-?\d+[.e][\de+-]*/g;
+
+/** Puts the floats of a line in quotes, because JavaScript would write `20.0` as `20`. */
+export function quoteFloats(line: string): string {
+  let isInString = false;
+  return line.replace(FLOAT_OR_QUOTE, (token) => {
+    if (token === '"') isInString = !isInString;
+    return isInString || token === '"' ? token : `"${token}"`;
+  });
+}
 
 /** A search asks about the same text for each frame. */
 let last: { wanted: string; escapes: RegExp } | undefined;

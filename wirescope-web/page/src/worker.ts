@@ -3,6 +3,7 @@
 import { Capture, load, locate, parse, type CaptureOptions, type Change, type Filter, type Path, type Range } from "broker-codecs";
 import { broadFilter, exactFilter, type Outcome, type PlacedConsumer } from "./deliveries";
 import { cellsOf, detailOf } from "./describe";
+import { containing, deliveryIn } from "./expression";
 import { Files } from "./files";
 import type { Answer, Changed, Detail, Found, InputFile, MessagePlace, Request, RowText, Search } from "./messages";
 import { BUSY, FILTERED, pause, scan } from "./pace";
@@ -53,6 +54,8 @@ const requests = {
   messageFrames,
   payload: (index: number) => new Blob([opened().payload(index) ?? ""]),
   filterMessages,
+  searchMessages,
+  messageHints: (filter: string) => opened().messageHints(filter),
   problemFilter,
   save,
 };
@@ -193,14 +196,24 @@ function hiddenIn(shown: Uint8Array, bytes: Uint8Array): Range[] {
   return ranges;
 }
 
-/** Returns undefined if the bytes stay the same. */
-async function edit(index: number, path: Path, value: string): Promise<Changed | undefined> {
+/** Gives a field the first of the values that it can have. Returns undefined if the bytes stay the same. */
+async function edit(index: number, path: Path, values: string[]): Promise<Changed | undefined> {
   const capture = opened();
   await files.keep();
   const before = capture.saved(index);
-  const others = capture.editText(index, path, value);
+  const others = editWithFirst(capture, index, path, values);
   const after = capture.saved(index);
   return before.length === after.length && before.every((byte, at) => byte === after[at]) ? undefined : changed(index, others);
+}
+
+/** If all values are refused, the error is that of the last one. */
+function editWithFirst(capture: Capture, index: number, path: Path, [value = "", ...others]: string[]): Change[] {
+  try {
+    return capture.editText(index, path, value);
+  } catch (error) {
+    if (isTrap(error) || others.length === 0) throw error;
+    return editWithFirst(capture, index, path, others);
+  }
 }
 
 async function revert(index: number): Promise<Changed> {
@@ -243,11 +256,28 @@ async function filter(text: string, number: number): Promise<void> {
 }
 
 /** Returns the messages that match. The result is incomplete if another filter or capture has followed. */
-async function filterMessages(text: string): Promise<Uint32Array> {
-  const turn = ++filteringMessages;
+function filterMessages(text: string): Promise<Uint32Array> {
   const capture = opened();
-  const find = (from: number, to: number) => capture.matchingMessages(text, from, to);
-  return Uint32Array.from(await scan(capture.messageCount, find, { isWanted: () => turn === filteringMessages }));
+  return scanMessages((from, to) => capture.matchingMessages(text, from, to));
+}
+
+/** Like `filterMessages`, for the messages that show a text. */
+function searchMessages(text: string): Promise<Uint32Array> {
+  const capture = opened();
+  const filter = containing(text);
+  const delivery = deliveryIn(text);
+  if (delivery === undefined) return filterMessages(filter);
+  // Each condition of a filter may match another delivery, so it only finds the candidates.
+  const hasDelivery = (index: number) => capture.message(index).deliveries.some(delivery.matches);
+  return scanMessages((from, to) => {
+    const delivered = capture.matchingMessages(delivery.candidates, from, to).filter(hasDelivery);
+    return Uint32Array.from(new Set([...capture.matchingMessages(filter, from, to), ...delivered])).sort();
+  });
+}
+
+async function scanMessages(find: (from: number, to: number) => Uint32Array): Promise<Uint32Array> {
+  const turn = ++filteringMessages;
+  return Uint32Array.from(await scan(opened().messageCount, find, { isWanted: () => turn === filteringMessages }));
 }
 
 /** Returns a filter for the frames that decide the fate of a message. */
@@ -259,7 +289,7 @@ async function messageFrames(place: MessagePlace): Promise<string> {
 }
 
 /** Returns a filter for exactly the messages whose deliveries a problem counts. */
-async function problemFilter(consumer: PlacedConsumer, outcome: Outcome): Promise<string> {
+async function problemFilter(consumer: PlacedConsumer, outcome: Outcome | undefined): Promise<string> {
   const capture = opened();
   const found = await filterMessages(broadFilter(consumer, outcome));
   // The payloads are not needed, and could fill the memory.

@@ -45,10 +45,10 @@ const FILTERS = [
   ["decode", THREE, [
     "type = PUT", "type = put or type = Enqueue", "type = PUBLISH", "type = openQueue", 'payload contains "payload"', "queueId = 0 and length > 1KiB",
     'conn = "1"', "latency > 1ms", 'qeueu = "x"', "type = PUSJ", "fate = unconfirmed", "dir = up", "not answers exists", "length >", "orders",
-    'payload matches "("',
+    'payload matches "("', "routingKey = order.paid",
     "file = three-protocols.pcap", "file = other.pcap",
   ]],
-  ["messages", THREE, ["fate = confirmed", 'payload contains "payload"', "size > 10", "fate = lost", 'qeueu = "x"', "orders"]],
+  ["messages", THREE, ["fate = confirmed", 'payload contains "payload"', "size > 10", "fate = lost", "fate = confirmed by 1", 'qeueu = "x"', "orders"]],
   ["decode", [named("operators/producer.pcap"), named("operators/consumer.pcap")], ["file = producer.pcap", "file starts with con and type = PUSH"]],
   [
     "decode",

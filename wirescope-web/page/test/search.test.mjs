@@ -98,6 +98,13 @@ test("Messages finds the other texts of the rows and the details", async () => {
   }
 });
 
+test("the words of a search for a delivery match the same one", async () => {
+  await openMessages("two-apps.pcap", data("bmq/broker/two-apps.pcap"));
+  for (const [text, found] of [["foo unconfirmed", 0], ["conn 0 bar confirmed", 0], ["bar unconfirmed", 3], ["conn 0 foo confirmed", 3]]) {
+    assert.equal(await search(text), found, text);
+  }
+});
+
 test("the box keeps the text of a search, and the next search replaces it", async () => {
   const deploy = gunzipSync(data("truth/runs/deploy.pcap.gz"));
   await openMessages("deploy.pcap", deploy);
@@ -168,6 +175,18 @@ test("Find sees JSON as the filters do", async () => {
     await page.waitForSelector('#tree .row.selected:not([hidden])[data-pointer*="/payload"]');
     for (const text of ["München", '"city":"Kiel"']) assert.match(await find(text), /was not found/);
   }
+});
+
+test("Find takes bytes and text as the page shows them", async () => {
+  await openFrame("python.pcap", data("bmq/broker/python.pcap"));
+  const [frame] = /^Found in frame \d+/.exec(await find("noack"));
+  assert.equal(await find("6e 6f 61 63 6b"), `${frame}, as bytes.`);
+  assert.equal(await find('"noack"'), `${frame}, without the quotes.`);
+  assert.match(await find("6e6f61636b"), /was not found.* after 0x/);
+  assert.match(await find("6e 6f 61 63 6c"), /was not found in the frames shown\.$/);
+  // The text itself comes first.
+  await openFrame("texts.bin", Buffer.concat([put("ab"), put('61 62 "ab"')]));
+  for (const text of ["61 62", '"ab"']) assert.equal(await find(text), "Found in frame 2.");
 });
 
 test("Find ignores the spaces around a copied text", async () => {

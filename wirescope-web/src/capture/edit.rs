@@ -5,7 +5,7 @@ use super::{Capture, frames, mark};
 use crate::Failure;
 use serde_json::{Map, Value};
 use wasm_bindgen::prelude::wasm_bindgen;
-use wirescope::{Audit, Encoder, Ignored, parse_line};
+use wirescope::{Audit, Encoder, Ignored, parse_spelled};
 
 #[wasm_bindgen]
 impl Capture {
@@ -24,7 +24,8 @@ impl Capture {
         let mut line = self.object(index)?;
         let new = parse_value(&line, value)?;
         let old = std::mem::replace(member(&mut line, &path)?, new.clone());
-        if old == new {
+        // As values, 0.0 and -0.0 are equal.
+        if old == new && old.as_f64().map(f64::to_bits) == new.as_f64().map(f64::to_bits) {
             return Ok(());
         }
         let bytes = self.encode(index, &line)?;
@@ -134,12 +135,11 @@ impl Capture {
     }
 }
 
-/// Parses a value for a member of this line. As a part of a line, a long number keeps its digits.
+/// Parses a value for a member of this line. MessageX sends JSON, so its numbers stay as they were typed.
 fn parse_value(line: &Map<String, Value>, text: &str) -> Result<Value, Failure> {
-    let protocol = line.get("protocol").unwrap_or(&Value::Null);
-    let mut parsed = parse_line(&format!(r#"{{"protocol":{protocol},"message":{text}}}"#))
-        .map_err(|_| "the value is not valid JSON")?;
-    Ok(parsed.get_mut("message").map(Value::take).unwrap_or_default())
+    let is_mx = line.get("protocol").is_some_and(|protocol| protocol == "mx");
+    let value = if is_mx { parse_spelled(text) } else { serde_json::from_str(text).ok() };
+    value.ok_or_else(|| "the value is not valid JSON".into())
 }
 
 /// Returns true if two values may be spellings of one: digits in both cases, a name and its number, or a number and its digits.

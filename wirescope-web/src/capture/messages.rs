@@ -5,7 +5,7 @@ use crate::Failure;
 use serde_json::{Map, Value};
 use wasm_bindgen::prelude::wasm_bindgen;
 use wirescope::filter::MessageFilter;
-use wirescope::messages::{Fate, Ledger, Message};
+use wirescope::messages::{Fate, Hints, Ledger, Message};
 use wirescope::time::Time;
 
 /// The number of periods in the overview.
@@ -152,6 +152,20 @@ impl Capture {
         let Messages { ledger, all, .. } = self.messages()?;
         let range = (0..).zip(all).take(to).skip(from);
         Ok(range.filter(|(_, message)| ledger.matches(message, &filter)).map(|(index, _)| index).collect())
+    }
+
+    /// Returns the likely reasons why a filter selects no message.
+    ///
+    /// # Errors
+    /// Returns an error if the filter is invalid.
+    #[wasm_bindgen(js_name = messageHints)]
+    pub fn message_hints(&self, filter: &str) -> Result<Vec<String>, Failure> {
+        let Messages { ledger, all, .. } = self.messages()?;
+        let mut hints = Hints::default();
+        for message in all {
+            hints.add(ledger, message);
+        }
+        Ok(hints.for_filters(&[filter.parse()?]).into_iter().map(String::from).collect())
     }
 
     /// Returns the connections with their consumers as a JSON array.
