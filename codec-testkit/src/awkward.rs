@@ -38,6 +38,11 @@ pub fn generated<T: Debug>(
     })
 }
 
+/// Returns a text of `len` bytes, with letters of two bytes, so that a test notices a limit that counts characters.
+pub fn long_text(len: usize) -> String {
+    "å".repeat(len / 2) + &"v".repeat(len % 2)
+}
+
 /// Returns texts that are empty, long, or special to a broker.
 pub fn text() -> impl Strategy<Value = String> {
     prop_oneof![
@@ -45,7 +50,7 @@ pub fn text() -> impl Strategy<Value = String> {
         15 => select(&CHARACTERS[..]).prop_map(String::from),
         10 => select(&WORDS[..]).prop_map(String::from),
         6 => select(&[128, 129, 200, 201, 255, 256][..]).prop_map(|len| "/".repeat(len)),
-        2 => select(&[30_000, 65_535, 65_536, 140_000][..]).prop_map(|len| "v".repeat(len)),
+        2 => select(&[30_000, 65_535, 65_536, 140_000][..]).prop_map(long_text),
         1 => Just("\0".to_owned()),
     ]
 }

@@ -4,6 +4,7 @@ use bridge_codec::{
     Code, Counter, MqttPacket, MqttPacketError, MqttPublish, MqttReceiver, PoisonClass, Settle, Timestamp,
     mqtt::packet_len, mqtt_to_envelope,
 };
+use codec_testkit::awkward::long_text;
 use codec_testkit::fixtures::hex;
 use std::num::NonZeroU16;
 
@@ -174,7 +175,7 @@ fn detects_too_many_properties_before_collecting_them() {
 
 #[test]
 fn refuses_packets_that_brokers_reject() {
-    let long = "a".repeat(65_536);
+    let long = long_text(65_536);
     let packet = |publish| MqttPacket::from(publish);
     let cases = [
         (packet(MqttPublish { topic: long.clone(), ..publish() }), Code::PayloadTooLarge),
@@ -220,7 +221,7 @@ fn refuses_packets_that_brokers_reject() {
         assert_eq!(packet.encode().map_err(|error| error.code()), Err(code), "{packet:?}");
     }
     // Fields of the maximum length are accepted.
-    let longest = packet(MqttPublish { content_type: Some("a".repeat(65_535)), ..publish() });
+    let longest = packet(MqttPublish { content_type: Some(long_text(65_535)), ..publish() });
     assert_eq!(decode(&longest.encode().unwrap()), Ok(longest));
     let huge = packet(MqttPublish { payload: vec![0; 268_435_455].into(), ..publish() });
     assert_eq!(huge.encode().unwrap_err().code(), Code::PayloadTooLarge);

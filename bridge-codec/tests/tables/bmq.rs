@@ -1,6 +1,6 @@
 //! Converts BlazingMQ messages to envelopes and back.
 
-use super::{NOW, bytes, envelope, lost, new_id, no_id, text};
+use super::{NOW, bytes, envelope, long_text, lost, new_id, no_id, text};
 use bridge_codec::{
     BmqMessage, BmqSender, BmqValue, Code, Envelope, HeaderValue, Identity, Mapped, bmq_to_envelope,
     envelope_to_bmq,
@@ -125,7 +125,7 @@ fn rejects_an_empty_payload_and_a_missing_queue() {
 
 #[test]
 fn other_headers_are_properties_by_type() {
-    let long = "n".repeat(4096);
+    let long = long_text(4096);
     let sent = send(&envelope(&[
         ("t", text("")),
         ("b", HeaderValue::Bool(false)),

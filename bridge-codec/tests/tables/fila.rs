@@ -1,6 +1,6 @@
 //! Converts Fila messages to envelopes and back.
 
-use super::{NOW, bytes, envelope, lost, text};
+use super::{NOW, bytes, envelope, long_text, lost, text};
 use bridge_codec::{
     Code, Envelope, FilaDelivery, FilaEnqueue, FilaSender, HeaderValue, Mapped, RetryCount, Rules, Timestamp,
     envelope_to_fila, fila_to_envelope,
@@ -160,12 +160,12 @@ fn other_headers_are_text() {
 
 #[test]
 fn rejects_strings_over_65535_bytes() {
-    let long = "v".repeat(65_536);
+    let long = long_text(65_536);
     let failed = |made: &Envelope| {
         envelope_to_fila(made, &FilaSender { default_queue: Some("q".into()), address: None })
             .map_err(|e| e.code())
     };
-    assert!(failed(&envelope(&[("k", text(&long[1..]))])).is_ok());
+    assert!(failed(&envelope(&[("k", text(&long_text(65_535)))])).is_ok());
     for name in ["k", "fila.fairness-key", "x-bridge.idempotency-key", &long] {
         assert_eq!(failed(&envelope(&[(name, text(&long))])), Err(Code::PayloadTooLarge));
     }

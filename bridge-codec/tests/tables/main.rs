@@ -30,6 +30,7 @@ mod sqs_in;
 mod sqs_out;
 
 use bridge_codec::{Envelope, HeaderValue, Identity, Mapped, Timestamp};
+use codec_testkit::awkward::long_text;
 
 /// The current time in all tests.
 const NOW: Timestamp = Timestamp::from_millis(1_772_366_400_000);

@@ -1,6 +1,6 @@
 //! Converts MQTT messages to envelopes, with gobridge's rules. The module `rules` has the differences.
 
-use super::{NOW, lost, new_id, no_id, text};
+use super::{NOW, long_text, lost, new_id, no_id, text};
 use bridge_codec::Rules::Gobridge;
 use bridge_codec::{
     Code, ContentHash, Counter, Envelope, HeaderValue, Mapped, MqttProtocol, MqttPublish, MqttReceiver,
@@ -39,7 +39,7 @@ fn message_id_is_checked_first() {
     let got = receive(MqttPublish { correlation_data: Some("c-1".into()), ..publish(&[]) }).value;
     assert_eq!(*got.id(), *"m-1");
     assert_eq!(got.headers.text("mqtt.message-id"), Some("m-1"));
-    let long = "x".repeat(257);
+    let long = long_text(257);
     let got = receive(publish(&[
         ("mqtt.message-id", "m-2"),
         ("mqtt.message-id", &long),
@@ -111,8 +111,8 @@ fn qos_and_retain_are_headers() {
 
 #[test]
 fn gobridge_subject_is_the_subject_and_not_a_header() {
-    let longest = "s".repeat(256);
-    let long = "s".repeat(257);
+    let longest = long_text(256);
+    let long = long_text(257);
     let got = receive(publish(&[
         ("gobridge.subject", "a"),
         ("gobridge.subject", &longest),
@@ -128,7 +128,7 @@ fn gobridge_subject_is_the_subject_and_not_a_header() {
 fn content_type_is_a_header() {
     let got = receive(MqttPublish { content_type: Some("text/plain".into()), ..publish(&[]) });
     assert_eq!(got.value.headers.text("x-bridge.content-type"), Some("text/plain"));
-    let got = receive(MqttPublish { content_type: Some("t".repeat(257)), ..publish(&[]) });
+    let got = receive(MqttPublish { content_type: Some(long_text(257)), ..publish(&[]) });
     assert_eq!((got.value.headers.text("x-bridge.content-type"), counted(&got)), (None, 1));
 }
 
@@ -185,7 +185,7 @@ fn expiry_is_receive_time_plus_interval() {
 
 #[test]
 fn other_user_properties_are_headers() {
-    let longest = "x".repeat(256);
+    let longest = long_text(256);
     let got =
         receive(publish(&[("stad", "Malmö"), ("k", "first"), ("k", "last"), ("empty", ""), ("l", &longest)]));
     assert_eq!(got.value.headers.text("stad"), Some("Malmö"));
@@ -197,7 +197,7 @@ fn other_user_properties_are_headers() {
 
 #[test]
 fn reserved_and_unsafe_user_properties_are_left_out() {
-    let long = "k".repeat(257);
+    let long = long_text(257);
     let mut made = publish(&[
         ("x-bridge.tenant-id", "t"),
         ("X-Bridge.x\n", "t"),
@@ -238,10 +238,10 @@ fn drops_payloads_over_the_limit() {
 #[test]
 fn drops_publishes_with_more_than_128_kib_of_metadata() {
     let sized = |last| {
-        let value = "a".repeat(43_680);
+        let value = long_text(43_680);
         let mut made = anonymous(&[("a", &value), ("b", &value)]);
         made.topic = "t".into();
-        made.user_properties.push(("c".into(), "a".repeat(last).into()));
+        made.user_properties.push(("c".into(), long_text(last).into()));
         Gobridge.mqtt_to_envelope(made, &MqttReceiver::default(), NOW, new_id)
     };
     assert!(sized(43_680).is_ok());

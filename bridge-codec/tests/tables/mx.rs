@@ -1,6 +1,6 @@
 //! Converts MessageX messages to envelopes and back.
 
-use super::{NOW, at, bytes, envelope, lost, new_id, no_id, text};
+use super::{NOW, at, bytes, envelope, long_text, lost, new_id, no_id, text};
 use bridge_codec::{Code, Envelope, HeaderValue, Identity, Mapped, MxSender, envelope_to_mx, mx_to_envelope};
 use mx_codec::json::Object;
 
@@ -160,7 +160,7 @@ fn rejects_messages_that_the_broker_would_refuse_or_never_deliver() {
         let sender = MxSender { exchange: exchange.into(), ..MxSender::default() };
         assert_eq!(envelope_to_mx(&envelope(&[]), &sender).unwrap_err().code(), Code::InvalidConfig);
     }
-    let large = Envelope::new(Identity::new("i").unwrap(), "x".repeat(1_048_576 - 4_096), NOW);
+    let large = Envelope::new(Identity::new("i").unwrap(), long_text(1_048_576 - 4_096), NOW);
     assert_eq!(envelope_to_mx(&large, &sender()).unwrap_err().code(), Code::PayloadTooLarge);
 }
 

@@ -1,6 +1,6 @@
 //! Converts envelopes to SQS messages.
 
-use super::{at, bytes, envelope, lost, text};
+use super::{at, bytes, envelope, long_text, lost, text};
 use bridge_codec::{
     Code, Counter, Envelope, HeaderValue, Identity, Mapped, Rules, SqsMessage, SqsSender, envelope_to_sqs,
 };
@@ -174,7 +174,7 @@ fn body_and_attributes_stay_within_the_size_limit() {
 #[test]
 fn skips_attributes_that_do_not_fit_and_keeps_smaller_ones() {
     let mut made = envelope(&[
-        ("a", text(&"x".repeat(40))),
+        ("a", text(&long_text(40))),
         ("b", text("v")),
         ("c", text("0123456789")),
         ("d", text("v")),

@@ -2,7 +2,7 @@
 
 use bridge_codec::AmqpValue as V;
 use bridge_codec::*;
-use codec_testkit::awkward::{self, generated};
+use codec_testkit::awkward::{self, generated, long_text};
 use codec_testkit::generate::bridge as generate;
 use codec_testkit::specified::{self, Message, described, string};
 use mx_codec::json::Object;
@@ -32,7 +32,7 @@ const HEADERS: &str = "k å x-k x-å CC BCC x-cc x-death x-first-death-queue x-o
 
 fn places() -> Vec<String> {
     let names = FIELDS.split(' ').chain(HEADERS.split(' ')).map(String::from);
-    names.chain([String::new(), "n".repeat(255), "n".repeat(256)]).collect()
+    names.chain([String::new(), long_text(255), long_text(256), "n".repeat(256)]).collect()
 }
 
 /// Returns values of each type of AMQP 1.0, with the extremes of each.
@@ -53,7 +53,7 @@ fn values() -> Vec<V> {
         [i64::MIN, -1000, 0, 1500, i64::MAX].map(|millis| V::Timestamp(Timestamp::from_millis(millis))),
     );
     values.extend([vec![], vec![0, 255], vec![255; 256]].map(|bytes| V::Binary(bytes.into())));
-    values.extend(["", "text", "å\n", "\0", "\u{FFFF}", &"v".repeat(256)].map(string));
+    values.extend(["", "text", "å\n", "\0", "\u{FFFF}", &long_text(256)].map(string));
     values.extend(["", "symbol", "å", &"s".repeat(256)].map(|text| V::Symbol(text.into())));
     values.extend([
         described("com.microsoft:datetime-offset", V::Long(639_000_000_000_000_000)),
