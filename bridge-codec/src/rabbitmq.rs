@@ -1,7 +1,8 @@
 //! The values that RabbitMQ accepts, but cannot convert for a stream or between its protocols.
 //!
-//! For such a value it disconnects the publisher, or each consumer, which blocks the queue. Senders ask these functions under the
-//! default rules. Sources: tests with RabbitMQ 4.2.5, and its files `mc_amqp.erl` and `mc_amqpl.erl`.
+//! For such a value it disconnects the publisher or each consumer, or it delivers something that the consumer's protocol forbids.
+//! Both block the queue. Senders ask these functions under the default rules. Sources: tests with RabbitMQ 4.2.5, and its files
+//! `mc_amqp.erl`, `mc_amqpl.erl` and `mc_mqtt.erl`.
 
 use alloc::{string::String, vec::Vec};
 use bytes::Bytes;
@@ -9,8 +10,10 @@ use codec_common::Limits;
 
 use crate::amqp::{is_simple, sections::AmqpSections};
 use crate::amqp091::{MAX_EXPIRATION, MAX_SHORT, entry_len};
+use crate::mqtt::MAX_FIELD;
+use crate::names::LIFTED;
 use crate::room::total;
-use crate::{AmqpBody, AmqpMessage, AmqpValue, Payload, Why};
+use crate::{AmqpBody, AmqpId, AmqpMessage, AmqpValue, Payload, Report, Why};
 
 /// The longest text of AMQP 0.9.1 that RabbitMQ converts to a string of AMQP 1.0. A longer one becomes binary.
 const MAX_STRING_BYTES: usize = 4096;
@@ -32,13 +35,82 @@ pub(crate) fn check_content(text: &str) -> Result<(), Why> {
     require(text.len() <= MAX_SHORT, Why::TooLong)
 }
 
+/// Checks a `content-encoding` of AMQP, which becomes a symbol of AMQP 1.0 and a short string of AMQP 0.9.1.
+pub(crate) fn check_content_encoding(text: &str) -> Result<(), Why> {
+    require(text.is_ascii(), Why::Characters)?;
+    check_content(text)
+}
+
+/// Checks a `content-type` of AMQP, which also becomes a string of MQTT.
+pub(crate) fn check_content_type(text: &str) -> Result<(), Why> {
+    check_content_encoding(text)?;
+    check_mqtt_string(text)
+}
+
 /// Checks a message id or correlation id of AMQP 0.9.1, or MQTT's Correlation Data.
 ///
-/// RabbitMQ converts one that starts with `urn:uuid:` to a UUID.
-pub(crate) fn check_id(id: &str) -> Result<(), Why> {
-    let Some(uuid) = id.strip_prefix("urn:uuid:") else { return Ok(()) };
-    let is_grouped = uuid.split('-').map(str::len).eq([8, 4, 4, 4, 12]);
-    require(is_grouped && uuid.bytes().all(|byte| byte == b'-' || byte.is_ascii_hexdigit()), Why::Undecodable)
+/// RabbitMQ converts one to a UUID if exactly 36 bytes follow `urn:uuid:`. It leaves any other id unchanged.
+pub(crate) fn check_id(id: &[u8]) -> Result<(), Why> {
+    const UUID_BYTES: usize = 36;
+    match id.strip_prefix(b"urn:uuid:") {
+        Some(uuid) if uuid.len() == UUID_BYTES => {
+            let groups = || uuid.split(|byte| *byte == b'-');
+            let is_grouped = groups().map(<[u8]>::len).eq([8, 4, 4, 4, 12]);
+            require(is_grouped && groups().flatten().all(u8::is_ascii_hexdigit), Why::Undecodable)
+        }
+        _ => Ok(()),
+    }
+}
+
+/// Checks a `correlation-id` of AMQP 1.0, which becomes MQTT's Correlation Data.
+pub(crate) fn check_correlation_id(id: &AmqpId) -> Result<(), Why> {
+    match id {
+        AmqpId::String(text) => check_mqtt_len(text.len()),
+        AmqpId::Binary(bytes) => check_mqtt_len(bytes.len()),
+        AmqpId::Uuid(_) | AmqpId::Ulong(_) => Ok(()),
+    }
+}
+
+/// Checks a `reply-to` of AMQP 1.0. If it names MQTT's exchange, its routing key becomes the Response Topic.
+pub(crate) fn check_reply_to(address: &str) -> Result<(), Why> {
+    // The broker's configuration can make any exchange that of MQTT.
+    let parts = address.strip_prefix("/exchanges/").and_then(|rest| rest.split_once('/'));
+    // RabbitMQ ignores a key that it cannot decode.
+    let Some(key) = parts.and_then(|(_, key)| percent_decoded(key)) else { return Ok(()) };
+    check_mqtt_string(str::from_utf8(&key).map_err(|_| Why::Characters)?)
+}
+
+/// Checks an application property of AMQP 1.0, which becomes a user property of MQTT.
+pub(crate) fn check_application_property(name: &str, value: &AmqpValue) -> Result<(), Why> {
+    check_mqtt_string(name)?;
+    match value {
+        AmqpValue::String(text) | AmqpValue::Symbol(text) => check_mqtt_string(text),
+        AmqpValue::Float(number) => require(number.is_finite(), Why::OutOfRange),
+        AmqpValue::Double(number) => require(number.is_finite(), Why::OutOfRange),
+        _ => Ok(()),
+    }
+}
+
+/// The check of a sender for one header: [`check_header`] or [`check_application_property`].
+type Check = fn(&str, &AmqpValue) -> Result<(), Why>;
+
+/// Applies a check to a header, except to the text of a key. A key must not be lost, so [`convert_keys`] repairs it later.
+pub(crate) fn check_unless_key(name: &str, value: &AmqpValue, check: Check) -> Result<(), Why> {
+    if key_text(name, value).is_some() { Ok(()) } else { check(name, value) }
+}
+
+/// Converts the keys whose text fails a check to bytes, which RabbitMQ does not give to consumers of MQTT, and reports them.
+///
+/// Call it after the headers without room are removed, so that no key is reported twice. Bytes take the same room as text.
+pub(crate) fn convert_keys(entries: &mut [(String, AmqpValue)], check: Check, report: &mut Report) {
+    for (name, value) in entries {
+        if let Some(text) = key_text(name, value)
+            && check(name, value).is_err()
+        {
+            *value = AmqpValue::Binary(text.as_bytes().into());
+            report.leave_out(name.as_str(), Why::UnsupportedType);
+        }
+    }
 }
 
 /// Checks the `type` of AMQP 0.9.1. For `amqp-1.0`, RabbitMQ reads the payload as the body sections of AMQP 1.0.
@@ -49,10 +121,15 @@ pub(crate) fn check_type(kind: &str, payload: &Payload) -> Result<(), Why> {
 /// Checks an entry of the table `headers` of AMQP 0.9.1.
 pub(crate) fn check_header(name: &str, value: &AmqpValue) -> Result<(), Why> {
     match Packed::of(name, value) {
-        Some((section, bytes)) => require(section.is_in(bytes), Why::Undecodable),
-        None if name.starts_with("x-") => check_annotation(name, value),
-        None => Ok(()),
+        Some((section, bytes)) => require(section.is_in(bytes), Why::Undecodable)?,
+        // `CC` becomes the annotation `x-cc`.
+        None if name.starts_with("x-") || name == "CC" => {
+            check_annotation(name, value)?;
+            require(name.is_ascii() && has_ascii_names(value), Why::InvalidName)?;
+        }
+        None => {}
     }
+    check_header_for_mqtt(name, value)
 }
 
 /// Checks a user property of MQTT. RabbitMQ gives a stream its text unchanged, and unpacks nothing from it.
@@ -99,6 +176,60 @@ fn check_annotation(name: &str, value: &AmqpValue) -> Result<(), Why> {
         }
         _ => Ok(()),
     }
+}
+
+/// Returns true if all names in the tables of a value are ASCII. In an annotation, RabbitMQ writes them as symbols.
+fn has_ascii_names(value: &AmqpValue) -> bool {
+    match value {
+        AmqpValue::List(items) => items.iter().all(has_ascii_names),
+        AmqpValue::Map(entries) => entries.iter().all(|(name, value)| {
+            matches!(name, AmqpValue::String(name) if name.is_ascii()) && has_ascii_names(value)
+        }),
+        _ => true,
+    }
+}
+
+/// Checks a header of AMQP 0.9.1, which becomes a user property, the Response Topic or the Correlation Data of MQTT.
+fn check_header_for_mqtt(name: &str, value: &AmqpValue) -> Result<(), Why> {
+    check_mqtt_string(name)?;
+    match (name, value) {
+        ("x-reply-to-topic", AmqpValue::String(text)) => check_mqtt_string(text),
+        // U+0000 does no harm here: Correlation Data is binary, and RabbitMQ makes no user property of such a text.
+        (_, AmqpValue::String(text)) => check_mqtt_len(text.len()),
+        ("x-correlation-id" | "x-reply-to-topic", _) => Err(Why::NotText),
+        _ => Ok(()),
+    }
+}
+
+/// Checks a text that RabbitMQ copies to a string of MQTT. With U+0000 the packet is malformed, so the client must disconnect.
+fn check_mqtt_string(text: &str) -> Result<(), Why> {
+    require(!text.contains('\0'), Why::Characters)?;
+    check_mqtt_len(text.len())
+}
+
+/// Checks the length of a field of MQTT. RabbitMQ disconnects a subscriber if it cannot write that length.
+const fn check_mqtt_len(len: usize) -> Result<(), Why> {
+    require(len <= MAX_FIELD, Why::TooLong)
+}
+
+/// Returns the text of an ordering key, a deduplication id or an idempotency key.
+fn key_text<'v>(name: &str, value: &'v AmqpValue) -> Option<&'v str> {
+    match value {
+        AmqpValue::String(text) | AmqpValue::Symbol(text) if LIFTED.contains(&name) => Some(text),
+        _ => None,
+    }
+}
+
+/// Returns the bytes of a text with escapes such as `%2F`, or `None` if an escape is invalid.
+fn percent_decoded(text: &str) -> Option<Vec<u8>> {
+    let mut parts = text.split('%');
+    let mut bytes = Vec::from(parts.next()?);
+    for part in parts {
+        let (digits, rest) = part.split_at_checked(2)?;
+        bytes.push(u8::from_str_radix(digits, 16).ok()?);
+        bytes.extend_from_slice(rest.as_bytes());
+    }
+    Some(bytes)
 }
 
 /// A section of AMQP 1.0 that RabbitMQ 3 packs into a header of AMQP 0.9.1. RabbitMQ 4 still unpacks it.

@@ -245,8 +245,8 @@ proptest! {
         let after = sent.properties.unwrap();
         let subject = before.subject.filter(|subject| !subject.is_empty());
         prop_assert_eq!(after.subject, subject);
-        // Symbols are ASCII. Other text that a peer sent as a symbol is left out, as is one that is too long for RabbitMQ.
-        let content_type = before.content_type.filter(|text| text.is_ascii() && text.len() <= 255);
+        // Symbols are ASCII. Other text that a peer sent as a symbol is left out, as is one that RabbitMQ cannot convert.
+        let content_type = before.content_type.filter(|text| text.is_ascii() && text.len() <= 255 && !text.contains('\0'));
         prop_assert_eq!((&after.to, &after.content_type), (&before.to, &content_type));
         prop_assert_eq!(after.group_sequence, before.group_sequence);
         prop_assert_eq!(after.creation_time, before.creation_time.or(Some(NOW)));

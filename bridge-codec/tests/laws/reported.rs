@@ -48,7 +48,10 @@ fn check<M: Debug>(
         let mut without = made.clone();
         without.headers.remove(name);
         let is_lost = send(&without).is_ok_and(|other| format!("{:?}", other.value) == message);
-        assert_eq!(names(&sent.report, &[name]), is_lost, "{name}");
+        let became_bytes = names::LIFTED.contains(&name)
+            && value.as_text().is_some()
+            && message.contains(&format!("({name:?}, Binary("));
+        assert_eq!(names(&sent.report, &[name]), is_lost || became_bytes, "{name}");
     }
     let mut back = receive(sent.value)?;
     back.report.append(sent.report);
