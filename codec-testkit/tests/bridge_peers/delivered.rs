@@ -8,7 +8,7 @@ use bridge_codec::sqs::api::{SqsDestination, read_error, read_send_message, send
 use bridge_codec::*;
 use codec_testkit::fixtures::to_hex;
 use codec_testkit::peers::mosquitto;
-use codec_testkit::peers::process::{run, script};
+use codec_testkit::peers::process::{free_port, run, script};
 use codec_testkit::unconvertible;
 use serde_json::{Value, json};
 use std::collections::BTreeMap;
@@ -17,6 +17,16 @@ use std::num::NonZeroU16;
 use std::time::SystemTime;
 
 const QUEUE_TYPES: [&str; 3] = ["classic", "quorum", "stream"];
+
+/// The headers that RabbitMQ converts to properties of MQTT. As text, they must reach each consumer.
+const REQUEST_HEADERS: [(&str, &str); 2] = [("x-correlation-id", "c-1"), ("x-reply-to-topic", "back")];
+
+/// The ports of RabbitMQ.
+#[derive(Clone, Copy)]
+struct Ports<'p> {
+    amqp: &'p str,
+    mqtt: &'p str,
+}
 
 /// Returns the messages that a sender makes of the envelopes.
 fn sent<M>(send: impl Fn(&Envelope, Timestamp) -> Result<Mapped<M>, MapError>) -> Vec<M> {
@@ -33,11 +43,31 @@ fn sent<M>(send: impl Fn(&Envelope, Timestamp) -> Result<Mapped<M>, MapError>) -
 fn for_rabbitmq(send: fn(&Envelope, Timestamp) -> Result<Mapped<Value>, MapError>) -> Vec<Value> {
     let now = SystemTime::now().into();
     let mut messages = largest(now, send);
-    let cases = [unconvertible::for_amqp(), unconvertible::for_amqp091()].concat();
+    let cases = [
+        unconvertible::for_amqp(),
+        unconvertible::for_amqp_alone(),
+        unconvertible::for_amqp091(),
+        unconvertible::for_amqp091_alone(),
+        unconvertible::for_both_amqps(),
+    ]
+    .concat();
     messages.extend(cases.iter().map(|case| send(&case.envelope, now).unwrap().value));
     let with_id = |id| Envelope::new(Identity::new(id).unwrap(), "p", now);
-    messages.push(send(&with_id(unconvertible::UUID_URN), now).unwrap().value);
+    for id in unconvertible::RIGHT_IDS {
+        let mut envelope = with_id(id);
+        envelope.headers =
+            ["amqp091.correlation-id", "amqp10.correlation-id"].map(|name| (name, id)).into_iter().collect();
+        let mut message = send(&envelope, now).unwrap().value;
+        message["expected"]["correlation"] = to_hex(id.as_bytes()).into();
+        messages.push(message);
+    }
     messages.extend(send(&with_id(unconvertible::FALSE_URN), now).map(|sent| sent.value));
+    messages.extend(unconvertible::keys().iter().map(|envelope| send(envelope, now).unwrap().value));
+    let mut request = with_id("request");
+    request.headers = REQUEST_HEADERS.into_iter().collect();
+    let mut message = send(&request, now).unwrap().value;
+    message["expected"]["keys"] = REQUEST_HEADERS.into_iter().collect();
+    messages.push(message);
     messages.extend(sent(|envelope, now| send(&with_keys(envelope), now)));
     for part in ["ttl", "keys"] {
         let count = messages.iter().filter(|message| !message["expected"][part].is_null()).count();
@@ -58,8 +88,9 @@ fn with_keys(envelope: &Envelope) -> Envelope {
 }
 
 /// Publishes messages to queues of a type, and returns a description of the first that does not reach each consumer.
-fn undelivered(port: &str, queue_type: &str, consumers: &str, messages: &[Value]) -> Option<String> {
-    let answers = run(script("rabbitmq_delivery.py", &[port, queue_type, consumers]), messages);
+fn undelivered(ports: Ports<'_>, queue_type: &str, consumers: &str, messages: &[Value]) -> Option<String> {
+    let answers =
+        run(script("rabbitmq_delivery.py", &[ports.amqp, ports.mqtt, queue_type, consumers]), messages);
     let failed = messages.iter().zip(&answers).find(|(_, answer)| *answer != "delivered");
     assert!(failed.is_some() || answers.len() == messages.len());
     failed.map(|(message, answer)| format!("{queue_type}: {answer} for {:.4000}", message.to_string()))
@@ -107,8 +138,31 @@ fn send_amqp(envelope: &Envelope, now: Timestamp) -> Result<Mapped<Value>, MapEr
     Ok(Mapped { value, report })
 }
 
+/// Returns the publishes with values that RabbitMQ may not convert from MQTT.
+fn for_mqtt_plugin() -> Vec<Value> {
+    let sender = MqttSender { address: Some("t".into()), ..MqttSender::default() };
+    let show = |case: &unconvertible::Case| {
+        let publish = envelope_to_mqtt(&case.envelope, &sender, super::NOW).unwrap().value;
+        let user_properties: Value = publish
+            .user_properties
+            .iter()
+            .map(|(name, text)| json!([name.as_str(), text.as_str()]))
+            .collect();
+        let correlation_data = publish.correlation_data.map(|data| to_hex(&data));
+        let mut expected = json!({ "keys": { "mqtt.message-id": case.envelope.id().as_str() } });
+        if let Some(data) = &correlation_data {
+            expected["correlation"] = data.as_str().into();
+        }
+        json!({
+            "body": to_hex(&publish.payload), "user_properties": user_properties, "content_type": publish.content_type,
+            "correlation_data": correlation_data, "expected": expected,
+        })
+    };
+    unconvertible::for_mqtt().iter().map(show).collect()
+}
+
 /// Checks that each consumer notices a sender that drops the id, the expiry or a key.
-fn notices_losses(port: &str, consumers: &str) {
+fn notices_losses(ports: Ports<'_>, consumers: &str) {
     let now: Timestamp = SystemTime::now().into();
     let mut envelope = Envelope::new(Identity::new("m").unwrap(), "p", now);
     envelope.expires_at = Some(now.plus_seconds(3600));
@@ -118,8 +172,9 @@ fn notices_losses(port: &str, consumers: &str) {
     {
         let mut message = send_amqp091(&envelope, now).unwrap().value;
         *message.pointer_mut(place).unwrap() = if part == "keys" { json!({}) } else { Value::Null };
-        for consumer in consumers.split(',') {
-            let failure = undelivered(port, "classic", consumer, &[message.clone()]);
+        // RabbitMQ gives a consumer of MQTT no id and no exact expiry.
+        for consumer in consumers.split(',').filter(|consumer| *consumer != "mqtt" || part == "keys") {
+            let failure = undelivered(ports, "classic", consumer, &[message.clone()]);
             assert!(
                 failure.is_some_and(|text| text.contains(&format!("wrong {part}"))),
                 "{consumer}: {part}"
@@ -129,24 +184,34 @@ fn notices_losses(port: &str, consumers: &str) {
 }
 
 #[test]
-#[ignore = "needs RabbitMQ, pika and Qpid Proton: cargo xtask test --only peers"]
+#[ignore = "needs RabbitMQ, pika, Qpid Proton and Paho: cargo xtask test --only peers"]
 fn by_rabbitmq() {
-    let failures = rabbitmq::with_broker(|port| {
-        let has_amqp = rabbitmq::major_version(port) >= 4;
-        if !has_amqp {
+    let mqtt_port = free_port();
+    let failures = rabbitmq::with_listeners(Some(mqtt_port), |port| {
+        let ports = Ports { amqp: port, mqtt: &mqtt_port.to_string() };
+        let has_all_protocols = rabbitmq::major_version(port) >= 4;
+        if !has_all_protocols {
             // The test harness would hide the text of `eprintln`.
-            let note = "RabbitMQ 3 has AMQP 1.0 only as a plugin, so its deliveries are checked only with AMQP 0.9.1";
+            let note = "RabbitMQ 3 is checked only with AMQP 0.9.1, because its AMQP 1.0 is a plugin, and 3.10 has no MQTT 5";
             writeln!(std::io::stderr(), "{note}").unwrap();
         }
-        let consumers = if has_amqp { "0.9.1,1.0" } else { "0.9.1" };
-        notices_losses(port, consumers);
+        let consumers = |queue_type| match queue_type {
+            _ if !has_all_protocols => "0.9.1",
+            // RabbitMQ gives a subscriber of MQTT a classic queue, so the other rounds would only repeat this one.
+            "classic" => "0.9.1,1.0,mqtt",
+            _ => "0.9.1,1.0",
+        };
+        notices_losses(ports, consumers("classic"));
         let amqp091 = for_rabbitmq(send_amqp091);
         let amqp = for_rabbitmq(send_amqp);
+        let mqtt = for_mqtt_plugin();
         let mut failures = Vec::new();
         for queue_type in QUEUE_TYPES {
-            failures.extend(undelivered(port, queue_type, consumers, &amqp091));
-            if has_amqp {
-                failures.extend(undelivered(port, queue_type, consumers, &amqp));
+            let consumers = consumers(queue_type);
+            failures.extend(undelivered(ports, queue_type, consumers, &amqp091));
+            if has_all_protocols {
+                failures.extend(undelivered(ports, queue_type, consumers, &amqp));
+                failures.extend(undelivered(ports, queue_type, consumers, &mqtt));
             }
         }
         failures

@@ -9,14 +9,26 @@ use bridge_codec::{
 use codec_testkit::fixtures::to_hex;
 use codec_testkit::peers::process::{Running, free_port, program, run, script};
 use serde_json::{Value, json};
-use std::env;
 use std::process::Stdio;
+use std::{env, fs};
 
 /// Starts a broker, and runs a test with its port.
 pub(crate) fn with_broker<T>(test: impl FnOnce(&str) -> T) -> T {
+    with_listeners(None, test)
+}
+
+/// Like [`with_broker`]. If a port for MQTT is given, the broker also listens there.
+pub(crate) fn with_listeners<T>(mqtt_port: Option<u16>, test: impl FnOnce(&str) -> T) -> T {
     let folder = tempfile::tempdir().unwrap();
     // Before version 4, AMQP 1.0 is a plugin.
-    std::fs::write(folder.path().join("ENABLED_PLUGINS_FILE"), "[rabbitmq_amqp1_0].").unwrap();
+    let mut plugins = String::from("rabbitmq_amqp1_0");
+    if let Some(port) = mqtt_port {
+        plugins.push_str(",rabbitmq_mqtt");
+        // This replaces the plugin's default listener, which would accept connections from other machines.
+        let listener = format!("mqtt.listeners.tcp.default = 127.0.0.1:{port}\n");
+        fs::write(folder.path().join("CONFIG_FILE.conf"), listener).unwrap();
+    }
+    fs::write(folder.path().join("ENABLED_PLUGINS_FILE"), format!("[{plugins}].")).unwrap();
     // The server's script looks for Erlang in `PATH`.
     let bin = env::var("PEERS_RABBITMQ").unwrap_or_else(|_| "/usr/lib/rabbitmq/bin".into());
     let path = format!("{bin}:{}", env::var("PATH").unwrap());
@@ -47,6 +59,9 @@ pub(crate) fn with_broker<T>(test: impl FnOnce(&str) -> T) -> T {
     ]);
     let mut broker = Running::start(&mut command);
     broker.wait_for_port(port);
+    if let Some(port) = mqtt_port {
+        broker.wait_for_port(port);
+    }
     test(&port.to_string())
 }
 
