@@ -182,7 +182,8 @@ test("Find takes bytes and text as the page shows them", async () => {
   const [frame] = /^Found in frame \d+/.exec(await find("noack"));
   assert.equal(await find("6e 6f 61 63 6b"), `${frame}, as bytes.`);
   assert.equal(await find('"noack"'), `${frame}, without the quotes.`);
-  assert.match(await find("6e6f61636b"), /was not found.* after 0x/);
+  assert.equal(await find("6e6f61636b"), `${frame}.`);
+  assert.match(await find("6e6f61636c"), /was not found.* after 0x/);
   assert.match(await find("6e 6f 61 63 6c"), /was not found in the frames shown\.$/);
   // The text itself comes first.
   await openFrame("texts.bin", Buffer.concat([put("ab"), put('61 62 "ab"')]));
