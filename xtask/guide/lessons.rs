@@ -139,12 +139,16 @@ fn orders_reach_the_worker_and_a_bad_one_becomes_a_dead_letter() {
     let broker = MiniBroker::start().unwrap();
     let (service, address) = service(broker.bmq_address());
     assert_eq!([readiness(&address), order(&address, "7"), order(&address, "-1")], [200, 202, 202]);
+    broker.start_outage();
     let worker = Program::start(RETRYING, broker.bmq_address(), &[]);
+    sleep(Duration::from_secs(1));
+    broker.end_outage();
     worker.expect(include_str!("../shown/retrying"));
     receive(&broker, &format!("{ORDERS}.dead"), |letter| assert_eq!(letter.payload(), "-1"));
     assert_eq!(worker.stop(), "");
 
     // Both jobs were confirmed, so this one is the first.
+    eventually(|| readiness(&address) == 200);
     assert_eq!(order(&address, "8"), 202);
     receive(&broker, ORDERS, |job| assert_eq!(job.payload(), "8"));
     service.stop();
