@@ -12,7 +12,7 @@ pub(crate) fn check(ws: &Workspace) -> Result<()> {
         tools::ensure_package(ws, package)?;
         Ok(Cmd::program(&tools::bin(ws).join(name)).dir(&ws.root))
     };
-    tool("ruff", "ruff==0.17.8")?.arg("check").run()?;
+    tool("ruff", "ruff==0.17.9")?.arg("check").run()?;
     let sources = ws.cmd("git ls-files *.py :!*/tests/*").output()?;
     if !sources.is_empty() {
         tool("mypy", "mypy==2.5.0")?.args(sources.lines()).run()?;
