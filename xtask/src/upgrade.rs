@@ -15,10 +15,7 @@ use crate::workspace::{FIRMWARE, Workspace};
 use crate::{guide, steps, toolchain, web};
 
 /// The commit of the last release.
-const RELEASE: &str = "115113318c7d107e7ce7c4c4ba8b6ca7c7268b3f";
-
-/// The guide of the last release.
-const GUIDE: &str = "docs/embedding.md";
+pub(crate) const RELEASE: &str = "e40b16a356930a14892e0ae4bac5e1c83cf9db98";
 
 /// Prepares each script. wirescope must end with `STATUS`, and its proxy would wait for a client.
 /// An example that runs until a signal gets one after `STOP` seconds. If it has no handler, `terminated` checks that it ran until then.
@@ -34,7 +31,7 @@ terminated() { local status=0; wait $! || status=$?; [ $status = 143 ]; }
 "#;
 
 /// The blocks of the release that show malformed input, for which wirescope ends with status 1.
-const MALFORMED: [&str; 2] = ["docs/captures.md:180", "docs/lines.md:119"];
+const MALFORMED: [&str; 2] = ["docs/inspector/captures.md:181", "docs/inspector/lines.md:119"];
 
 /// How to run each example that is a single file. The variables are addresses: three of mini-broker, and a free one.
 const EXAMPLES: [(&str, &str); 12] = [
@@ -84,11 +81,22 @@ pub(crate) fn check(ws: &Workspace) -> Result<()> {
     }
 
     let mut failed = Vec::new();
+    let mut record = |name: String, result: Result<()>| {
+        println!("{name}: {}", if result.is_ok() { "works" } else { "FAILS" });
+        failed.extend(result.is_err().then_some(name));
+    };
+    let mut guide = String::new();
     for file in ws.cmd("git ls-tree -r --name-only").arg(RELEASE).output()?.lines() {
-        for (name, result) in release.run(ws, file, &prelude)? {
-            println!("{name}: {}", if result.is_ok() { "works" } else { "FAILS" });
-            failed.extend(result.is_err().then_some(name));
+        if guide::has_page(file) {
+            guide += &fs::read_to_string(release.0.join(file))?;
         }
+        for (name, result) in release.run(ws, file, &prelude)? {
+            record(name, result);
+        }
+    }
+    let today = guide::text(ws)?;
+    if blocks(&guide).iter().any(|block| !today.contains(&block.text)) {
+        record("docs/guide".into(), guide::check_release(ws, &guide, &release.target()));
     }
     failed.dedup();
     judge(&failed, &fs::read_to_string(ws.root.join("CHANGELOG.md"))?)
@@ -175,12 +183,8 @@ impl Release {
                 Some("js") if is_changed && file.contains("npm/") => {
                     results.push((name, web::run_example(ws, &self.0.join(file), scripts)));
                 }
-                // The blocks of the guide are one crate.
-                Some("rust") if is_changed && file == GUIDE => {
-                    results.push((file.into(), guide::check_release(ws, &text, &self.target())));
-                    break;
-                }
-                Some("rust") if is_changed => {
+                // The blocks of the guide are one crate, which `check` builds.
+                Some("rust") if is_changed && !guide::has_page(file) => {
                     write(
                         &self.0.join("examples/programs/src/lib.rs"),
                         &doc_test(&block.language, &block.text),

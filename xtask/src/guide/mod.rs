@@ -29,28 +29,42 @@ pub(crate) const LESSONS: &str = "xtask/guide/lessons.rs";
 
 /// Checks that all code of the guide compiles without a warning, that its tests pass, and that its programs print the shown output.
 pub(crate) fn check(ws: &Workspace) -> Result<()> {
-    let pages = ws.files("docs/guide/*.md")?.into_iter().chain([REFERENCE.into()]);
-    let text: String = pages.map(|page| fs::read_to_string(ws.root.join(page))).collect::<Result<_, _>>()?;
     // The step `packages` needs the same dependencies.
-    let package = check_echo(ws, &text, &ws.target.join("packages"))?;
-    check_server(&package)?;
-    check_refusal(&package)?;
+    let package = check_echo(ws, &text(ws)?, &ws.target.join("packages"))?;
     package.add_test(&ws.root.join(LESSONS))?;
+    check_others(&package)?;
+    package.cargo("clippy --all-targets").run()
+}
+
+/// Checks the guide of the last release with today's crates.
+pub(crate) fn check_release(ws: &Workspace, text: &str, target: &Path) -> Result<()> {
+    check_others(&check_echo(ws, text, target)?)
+}
+
+/// Returns true if the programs of this page belong to the crate of the guide.
+pub(crate) fn has_page(file: &str) -> bool {
+    file.starts_with("docs/guide/") || file == REFERENCE
+}
+
+/// Returns the text of all those pages.
+pub(crate) fn text(ws: &Workspace) -> Result<String> {
+    let pages = ws.files("docs/*.md")?.into_iter().filter(|page| has_page(page));
+    Ok(pages.map(|page| fs::read_to_string(ws.root.join(page))).collect::<Result<_, _>>()?)
+}
+
+/// Runs the tests, and the programs that [`check_echo`] leaves out.
+fn check_others(package: &Package) -> Result<()> {
+    check_server(package)?;
+    check_refusal(package)?;
     package.cargo("test --test *").run()?;
-    package.cargo("clippy --all-targets").run()?;
 
     package.cargo("build --example broker").run()?;
     let mut broker = Program::start(&package.program("examples/broker"), "")?;
     let address = broker.read_line()?;
     for (name, shown) in package.runs().filter(|(name, _)| !SPECIAL.contains(name)) {
-        run(&package, name, &address, shown)?;
+        run(package, name, &address, shown)?;
     }
-    check_worker(&package, &address)
-}
-
-/// Checks the guide of the last release, which has only the server and its clients.
-pub(crate) fn check_release(ws: &Workspace, text: &str, target: &Path) -> Result<()> {
-    check_echo(ws, text, target).map(drop)
+    check_worker(package, &address)
 }
 
 /// Builds one version of the guide, and checks its server with its clients.
