@@ -4,7 +4,7 @@ import type { Json, JsonObject } from "./json.js";
 import type { ProtocolName } from "./types.js";
 
 /**
- * What became of a message. `accepted` means that the broker took it and it waits for an application. `confirmed_so_far` means that
+ * What became of a message. `accepted` means that the broker took it and, as far as the input shows, it waits for an application. `confirmed_so_far` means that
  * each application of a fan-out queue that the input shows has confirmed it. `unknown` means that the input lacks what would decide it.
  */
 export type Fate = "refused" | "accepted" | "confirmed" | "confirmed_so_far" | "unconfirmed" | "rejected" | "delivered" | "unknown";
