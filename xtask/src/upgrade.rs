@@ -12,10 +12,10 @@ use crate::command::Cmd;
 use crate::packages::write;
 use crate::readme::blocks;
 use crate::workspace::{FIRMWARE, Workspace};
-use crate::{guide, steps, toolchain, web};
+use crate::{guide, steps, toolchain, tools, web};
 
 /// The commit of the last release.
-pub(crate) const RELEASE: &str = "e40b16a356930a14892e0ae4bac5e1c83cf9db98";
+const RELEASE: &str = "e40b16a356930a14892e0ae4bac5e1c83cf9db98";
 
 /// Prepares each script. wirescope must end with `STATUS`, and its proxy would wait for a client.
 /// An example that runs until a signal gets one after `STOP` seconds. If it has no handler, `terminated` checks that it ran until then.
@@ -100,6 +100,13 @@ pub(crate) fn check(ws: &Workspace) -> Result<()> {
     }
     failed.dedup();
     judge(&failed, &fs::read_to_string(ws.root.join("CHANGELOG.md"))?)
+}
+
+/// The step `semver`: compares the public items of each published library with those of the release.
+pub(crate) fn check_items(ws: &Workspace) -> Result<()> {
+    tools::ensure_tool(ws, &tools::SEMVER)?;
+    let cmd = ws.cmd("cargo semver-checks --all-features --baseline-rev").arg(RELEASE);
+    ws.published_crates().fold(cmd, |cmd, name| cmd.arg("--package").arg(name)).run()
 }
 
 /// Returns an error unless the programs that have failed are exactly those that rows of the changelog name.
