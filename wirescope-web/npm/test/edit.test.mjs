@@ -255,3 +255,14 @@ test("after an edit of a Fila header, all lines are those of the saved file", ()
   }
   assert.ok(results.applied > 100 && results.joined > 100, JSON.stringify(results));
 });
+
+test("a payload can still be edited after one of its numbers got another spelling", () => {
+  const eventOf = (payloadText) => mx.encode({ type: "EVENT", message: { version: 1, event: "E", payloadText } });
+  using capture = new Capture();
+  capture.feed(eventOf('{"price":1.5,"rate":0.5,"qty":1}'));
+  capture.finish();
+  capture.editText(0, ["message", "payload", "price"], "19.90");
+  capture.edit(0, ["message", "payload", "rate"], 0.000001);
+  capture.edit(0, ["message", "payload", "qty"], 2);
+  assert.deepEqual(Buffer.from(capture.saved(0)), Buffer.from(eventOf('{"price":19.90,"rate":0.000001,"qty":2}')));
+});

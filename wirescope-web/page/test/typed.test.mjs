@@ -175,3 +175,12 @@ test("Save warns of a refused value in another frame, until it is dismissed or c
     await shows("#save-state", "All edits are saved");
   }
 });
+
+test("the page says that an edit has replaced the sender's encoding", async () => {
+  await openFrame("zlib.pcap", data("bmq/broker/zlib.pcap"), 6);
+  await edit(`${MESSAGE}/queueId`, "1");
+  await page.waitForSelector("#edited");
+  assert.ok(await page.isHidden("#changes"));
+  await edit(`${MESSAGE}/properties/0/value`, "false");
+  await shows("#change-list", "the sender's");
+});

@@ -22,6 +22,12 @@ impl Capture {
             Err(error) => return Err(format!("invalid path: {error}").into()),
         };
         let mut line = self.object(index)?;
+        if path.get(1).is_some_and(|step| step == "payload")
+            && let Some(parsed) = with_parsed_payload(&line)
+            && self.rebuilt(index, parsed.clone()).ok() == self.rebuilt(index, line.clone()).ok()
+        {
+            line = parsed;
+        }
         let new = parse_value(&line, value)?;
         let old = std::mem::replace(member(&mut line, &path)?, new.clone());
         // As values, 0.0 and -0.0 are equal.
@@ -133,6 +139,15 @@ impl Capture {
         self.frames.set_marks(index, marks | if self.is_edited(index) { mark::EDITED } else { 0 });
         self.frames.update(index, &line);
     }
+}
+
+/// Replaces a line's `payloadText` by `payload`. The edit of a number such as `19.90` must not close the path to the other members.
+fn with_parsed_payload(line: &Map<String, Value>) -> Option<Map<String, Value>> {
+    let mut line = line.clone();
+    let message = line.get_mut("message")?.as_object_mut()?;
+    let payload = parse_spelled(message.remove("payloadText")?.as_str()?)?;
+    message.insert("payload".into(), payload);
+    Some(line)
 }
 
 /// Parses a value for a member of this line. MessageX sends JSON, so its numbers stay as they were typed.
