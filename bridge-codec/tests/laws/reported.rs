@@ -49,7 +49,7 @@ fn check<M: Debug>(
         without.headers.remove(name);
         let is_lost = send(&without).is_ok_and(|other| format!("{:?}", other.value) == message);
         let became_bytes = names::LIFTED.contains(&name)
-            && value.as_text().is_some()
+            && value.as_text().is_some_and(|key| key.len() > 65_535 || key.contains('\0'))
             && message.contains(&format!("({name:?}, Binary("));
         assert_eq!(names(&sent.report, &[name]), is_lost || became_bytes, "{name}");
     }
@@ -126,7 +126,8 @@ proptest! {
         let after = sent.value.properties.unwrap();
         // An application property with the name of such a header is reported too.
         let is_changed = |name: &str| {
-            let is_its = |lost: &Lost| matches!(lost.why, Why::UnsupportedType | Why::Empty) && lost.name.ends_with(name);
+            let has_name = |lost: &Lost| lost.name.strip_prefix("amqp10.").unwrap_or(&lost.name) == name;
+            let is_its = |lost: &Lost| matches!(lost.why, Why::UnsupportedType | Why::Empty) && has_name(lost);
             report.lost().iter().any(is_its)
         };
         assert_eq!(is_changed("correlation-id"), after.correlation_id != before.correlation_id);
