@@ -1,6 +1,6 @@
 /** The worker, which reads captures outside of the main thread. */
 
-import { Capture, load, locate, parse, pointer, type CaptureOptions, type Change, type Filter, type Path, type Range } from "broker-codecs";
+import { Capture, load, locate, parse, pointer, type CaptureOptions, type Change, type Filter, type Line, type Path, type Range } from "broker-codecs";
 import { broadFilter, exactFilter, type Outcome, type PlacedConsumer } from "./deliveries";
 import { cellsOf, detailOf } from "./describe";
 import { containing, deliveryIn } from "./expression";
@@ -199,15 +199,24 @@ function hiddenIn(shown: Uint8Array, bytes: Uint8Array): Range[] {
 /** The members of a BlazingMQ message that change without encoding it again. */
 const KEEPS_BYTES = /^\/message\/messages\/\d+\/(queueId|guid|correlationId)$/;
 
+/** Returns true if an edit has replaced bytes that only `raw` had. The other messages of a BlazingMQ event keep theirs. */
+function replacesEncoding(before: Line, after: Line, path: Path): boolean {
+  if (!("raw" in before) || KEEPS_BYTES.test(pointer(path))) return false;
+  if (!("raw" in after)) return true;
+  // A compressed message always has `raw`.
+  const { messages } = (before.message ?? {}) as { messages?: { compression?: unknown }[] };
+  return messages?.[Number(path[2])]?.compression === "ZLIB";
+}
+
 /** Gives a field the first of the values that it can have. Returns undefined if the bytes stay the same. */
 async function edit(index: number, path: Path, values: string[]): Promise<Changed | undefined> {
   const capture = opened();
   await files.keep();
   const before = capture.saved(index);
-  const isRebuilt = "raw" in capture.line(index) && !KEEPS_BYTES.test(pointer(path));
+  const line = capture.line(index);
   const others = editWithFirst(capture, index, path, values);
   // No member shows white space, the order of names or a zlib stream, so no other change names them.
-  if (isRebuilt) others.push({ frame: index, path: ["encoding"], before: "the sender's", after: "wirescope's" });
+  if (replacesEncoding(line, capture.line(index), path)) others.push({ frame: index, path: ["encoding"], before: "the sender's", after: "wirescope's" });
   const after = capture.saved(index);
   return before.length === after.length && before.every((byte, at) => byte === after[at]) ? undefined : changed(index, others);
 }

@@ -176,11 +176,16 @@ test("Save warns of a refused value in another frame, until it is dismissed or c
   }
 });
 
-test("the page says that an edit has replaced the sender's encoding", async () => {
-  await openFrame("zlib.pcap", data("bmq/broker/zlib.pcap"), 6);
-  await edit(`${MESSAGE}/queueId`, "1");
-  await page.waitForSelector("#edited");
-  assert.ok(await page.isHidden("#changes"));
-  await edit(`${MESSAGE}/properties/0/value`, "false");
-  await shows("#change-list", "the sender's");
-});
+// Only the first two messages of this frame are compressed.
+for (const [pointer, text, isReplaced] of [
+  [`${MESSAGE}/properties/0/value`, "false", true],
+  [`${MESSAGE}/queueId`, "1", false],
+  ["/message/messages/2/properties/0/value", "false", false],
+]) {
+  test(`the page says whether an edit of ${pointer} has replaced the sender's encoding`, async () => {
+    await openFrame("zlib.pcap", data("bmq/broker/zlib.pcap"), 6);
+    await edit(pointer, text);
+    await page.waitForSelector("#edited");
+    assert.equal((await page.textContent("#change-list")).includes("the sender's"), isReplaced);
+  });
+}
