@@ -96,9 +96,14 @@ fn service(broker: SocketAddr) -> (Program, String) {
 }
 
 fn request(address: &str, what: &str, body: &str) -> TcpStream {
+    start_request(address, what, body, 0)
+}
+
+/// Sends a request whose body has `missing` further bytes.
+fn start_request(address: &str, what: &str, body: &str, missing: usize) -> TcpStream {
     let mut socket = TcpStream::connect(address).unwrap();
     socket.set_read_timeout(Some(PATIENCE)).unwrap();
-    let head = format!("{what} HTTP/1.1\r\nhost: test\r\ncontent-length: {}\r\n\r\n", body.len());
+    let head = format!("{what} HTTP/1.1\r\nhost: test\r\ncontent-length: {}\r\n\r\n", body.len() + missing);
     socket.write_all((head + body).as_bytes()).unwrap();
     socket
 }
@@ -171,7 +176,11 @@ fn each_failure_has_its_status() {
     drop(impatient);
     // Together, these exceed the client's 64 MiB.
     let long = "7".repeat(2_000_000);
-    let callers: Vec<_> = (0..40).map(|_| request(&address, "POST /orders", &long)).collect();
+    // They end together, so that even on a slow machine none times out before the client is full.
+    let callers: Vec<_> = (0..40).map(|_| start_request(&address, "POST /orders", &long, 1)).collect();
+    for mut caller in &callers {
+        caller.write_all(b"7").unwrap();
+    }
     let statuses: std::collections::BTreeSet<_> = callers.into_iter().map(status).collect();
     assert_eq!(statuses, [429, 503].into());
     broker.end_outage();
@@ -289,6 +298,26 @@ fn a_worker_settles_its_job_before_it_stops() {
         worker.expect(FAILED);
         worker.stop();
         receive(&broker, SHARED_ORDERS, |job| assert_eq!(job.payload(), "-1"));
+    }
+}
+
+#[test]
+fn the_fila_worker_reconnects_while_its_jobs_keep_ending() {
+    let broker = MiniBroker::start().unwrap();
+    let worker = Program::start(FILA_WORKER, broker.fila_address(), &[]);
+    // Each job takes a second, so these start at different times, and then keep all slots busy for nine seconds.
+    for _ in 0..100 {
+        send(&broker, SHARED_ORDERS, &[], "-1");
+        sleep(Duration::from_millis(10));
+    }
+    broker.start_outage();
+    let next_connection = broker.cut_next_connection_at(0);
+    broker.end_outage();
+    worker.lines.try_iter().for_each(drop);
+    let mut jobs = 0;
+    while !next_connection.has_happened() {
+        jobs += usize::from(worker.lines.recv_timeout(Duration::from_millis(20)).is_ok());
+        assert!(jobs < 60, "the worker has no connection until its backlog is done");
     }
 }
 
