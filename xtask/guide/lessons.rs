@@ -305,10 +305,12 @@ fn a_worker_settles_its_job_before_it_stops() {
 fn the_fila_worker_reconnects_while_its_jobs_keep_ending() {
     let broker = MiniBroker::start().unwrap();
     let worker = Program::start(FILA_WORKER, broker.fila_address(), &[]);
-    // Each job takes a second, so these start at different times, and then keep all slots busy for nine seconds.
-    for _ in 0..100 {
+    send(&broker, SHARED_ORDERS, &[], "7");
+    worker.expect("order 7 is done");
+    // Each job takes a second. The first ten start at different times, so that one ends every 100 ms.
+    for job in 0..100 {
         send(&broker, SHARED_ORDERS, &[], "-1");
-        sleep(Duration::from_millis(10));
+        sleep(Duration::from_millis(if job < 10 { 100 } else { 0 }));
     }
     broker.start_outage();
     let next_connection = broker.cut_next_connection_at(0);
