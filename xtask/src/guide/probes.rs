@@ -11,7 +11,6 @@ fn main() -> Result<(), Box<dyn std::error::Error>> {
         while let Some(mut wait) = connection.wait(start.elapsed())? {
             let neighbour = executor.spawn(async {});
             transfer_on_smol(&mut wait, &socket, start).await;
-            drop(wait);
             assert!(neighbour.is_finished(), "the loop starves other tasks");
             echo::handle_events(&mut connection);
         }
@@ -34,7 +33,6 @@ fn main() -> Result<(), Box<dyn std::error::Error>> {
     connection.session_mut().open("bmq://domain/queue", QueueFlags::READ, &[Subscription::default(), filtered])?;
     while let Some(mut wait) = connection.wait(start.elapsed())? {
         let _ = codec_io::blocking::transfer(&mut wait, &socket, start);
-        drop(wait);
         while let Some((event, session)) = connection.next_event() {
             if let ClientEvent::Opened(_, result) = event? {
                 println!("{}", result.map_or_else(|refusal| refusal.message, |_| "accepted".into()));
@@ -61,7 +59,6 @@ fn main() -> Result<(), Box<dyn std::error::Error>> {
     session.put(producer, &[], b"backlog")?;
     while let Some(mut wait) = connection.wait(start.elapsed())? {
         let _ = codec_io::blocking::transfer(&mut wait, &socket, start);
-        drop(wait);
         while let Some((event, session)) = connection.next_event() {
             match event? {
                 ClientEvent::Ack(_) => session.close(producer)?,
