@@ -21,12 +21,12 @@ pub(crate) struct Environment {
 pub(crate) const BRIDGE: Environment = Environment {
     folder: "peers",
     packages: &[
-        "boto3==1.44.8",
+        "boto3==1.45.16",
         // moto's server needs these two. Its extra `server` would add the large dependencies of all other services.
         "flask==3.1.3",
-        "flask-cors==6.0.5",
-        "moto[sqs]==5.2.5",
-        "paho-mqtt==2.2.0",
+        "flask-cors==6.1.0",
+        "moto[sqs]==5.2.7",
+        "paho-mqtt==2.2.1",
         "pika==1.5.2",
         "python-qpid-proton==0.40.0",
     ],
