@@ -1,7 +1,7 @@
 //! Tests the service and the workers of the guide with mini-broker. The step `guide` copies this file into their crate.
 
 use std::io::{BufRead, BufReader, Read, Write, copy, sink};
-use std::net::{SocketAddr, TcpListener, TcpStream};
+use std::net::{Shutdown, SocketAddr, TcpListener, TcpStream};
 use std::process::{Child, Command, Stdio};
 use std::sync::mpsc::{Receiver, channel};
 use std::thread::{scope, sleep, spawn};
@@ -260,6 +260,20 @@ fn a_worker_starts_before_its_broker_reconnects_and_stops_in_an_outage() {
         send(&broker, SHARED_ORDERS, &[], "8");
         worker.wait_for("order 8 is done");
         broker.start_outage();
+        worker.stop();
+    }
+}
+
+#[test]
+fn a_worker_stops_although_its_broker_refuses_each_connection() {
+    for path in [MX_WORKER, FILA_WORKER] {
+        let listener = TcpListener::bind("127.0.0.1:0").unwrap();
+        let worker = Program::start(path, listener.local_addr().unwrap(), &[]);
+        // The worker now catches signals. This socket keeps the port from other tests.
+        let (socket, _) = listener.accept().unwrap();
+        drop(listener);
+        socket.shutdown(Shutdown::Both).unwrap();
+        sleep(Duration::from_secs(2));
         worker.stop();
     }
 }
