@@ -352,9 +352,9 @@ def measure(properties: Any, encoded: bytes, offset: int = 0, decode: Any = pika
     return decode(properties, encoded, offset)
 
 
-def read_text(buffer: bytes, limit: int, read: Any = mqtt_properties.readUTF) -> tuple[str, int]:
+def read_text(buffer: memoryview, limit: int, read: Any = mqtt_properties.readUTF) -> tuple[str, int]:
     """Reads a string of MQTT with Paho's checks, but accepts U+FEFF. MQTT 5 allows it in section 1.5.4, and Paho does not."""
-    encoded = buffer[: 2 + int.from_bytes(buffer[:2], "big")]
+    encoded = bytes(buffer[: 2 + int.from_bytes(buffer[:2], "big")])
     _, size = read(encoded.replace("\ufeff".encode(), b"BOM"), limit)
     return encoded[2:].decode(), size
 
