@@ -36,7 +36,7 @@ schema! {
     sequence QueueHandleParameters<'a> {
         /// The URI of the queue; see [`QueueUri`](crate::QueueUri).
         0 uri "uri": Text<'a>,
-        /// The queue id, chosen by the client. The applications of a fan-out queue share it; `sub_id_info` tells them
+        /// The queue id, chosen by the client. The applications of a fan-out queue can share it; `sub_id_info` tells them
         /// apart.
         1 q_id "qId": u32,
         /// The application, for consumers of a fan-out queue.
