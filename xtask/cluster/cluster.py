@@ -80,7 +80,7 @@ class Node:
 class Cluster:
     """After `start`, `leader`, `replica` and `third` name the nodes by the roles that they had at that time."""
 
-    def __init__(self, checkout: Path, broker: Path, folder: Path) -> None:
+    def __init__(self, checkout: Path, broker: Path, folder: Path, *, is_fsm: bool) -> None:
         self.nodes = [Node(number, folder, broker) for number in (1, 2, 3)]
         self.leader, self.replica, self.third = self.nodes
         # A node connects only to those with a higher number, so three proxies carry all links.
@@ -88,7 +88,7 @@ class Cluster:
         self.proxies = [*self.links.values(), *(node.door for node in self.nodes)]
         for node in self.nodes:
             ports = {other.number: self.links[node, other].port if (node, other) in self.links else other.port for other in self.nodes}
-            configuration.write(checkout, node.folder, node.number, ports)
+            configuration.write(checkout, node.folder, node.number, ports, is_fsm=is_fsm)
 
     async def start(self) -> None:
         await self.heal()

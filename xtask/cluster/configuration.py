@@ -13,14 +13,14 @@ SAMPLE_DOMAIN = "bmq.test.persistent.priority"
 DOMAINS = {kind: f"bmq.test.{kind}" for kind in ("strong", "eventual", "subscriptions")}
 
 
-def write(checkout: Path, folder: Path, number: int, ports: dict[int, int]) -> None:
+def write(checkout: Path, folder: Path, number: int, ports: dict[int, int], *, is_fsm: bool) -> None:
     """`ports` says where the node reaches each node, by their numbers. Heartbeats and election times stay as they are."""
 
     def read(name: str) -> Any:
         return json.loads((checkout / SAMPLES / name).read_text(encoding="utf-8-sig"))
 
     files = {"bmqbrkrcfg.json": broker(read("bmqbrkrcfg.json"), folder, number, ports[number])}
-    files["clusters.json"] = clusters(read("clusters.json"), folder, ports)
+    files["clusters.json"] = clusters(read("clusters.json"), folder, ports, is_fsm=is_fsm)
     for kind, name in DOMAINS.items():
         files[f"domains/{name}.json"] = domain(read(f"domains/{SAMPLE_DOMAIN}.json"), kind)
     for path in (checkout / SAMPLES / "domains").glob("*.json"):
@@ -47,14 +47,13 @@ def broker(sample: Any, folder: Path, number: int, port: int) -> Any:
     return sample
 
 
-def clusters(sample: Any, folder: Path, ports: dict[int, int]) -> Any:
+def clusters(sample: Any, folder: Path, ports: dict[int, int], *, is_fsm: bool) -> Any:
     cluster = sample["myClusters"][0]
     cluster["nodes"] = [
         {"id": number, "dataCenter": "here", "name": f"node{number}", "transport": {"tcp": {"endpoint": f"tcp://{HOST}:{port}"}}}
         for number, port in ports.items()
     ]
-    # In the older mode, a leader whose outgoing links fail ends itself at once, which hides the worst case.
-    cluster["clusterAttributes"].update(isCSLModeEnabled=True, isFSMWorkflow=True)
+    cluster["clusterAttributes"].update(isCSLModeEnabled=is_fsm, isFSMWorkflow=is_fsm)
     cluster["partitionConfig"].update(location=str(folder / "storage"), archiveLocation=str(folder / "storage/archive"))
     return sample
 

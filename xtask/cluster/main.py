@@ -22,6 +22,7 @@ JOBS = 10
 CALM_SECONDS = 5
 RESULT_SECONDS = 120
 CASES = "cases"
+LEGACY_CASES = "legacy-cases"
 PROGRAMS = "programs"
 
 
@@ -80,7 +81,8 @@ async def play(scenario: Scenario, cluster: Cluster, clients: list[Client]) -> N
 
 async def run_once(scenario: Scenario, args: argparse.Namespace, folder: Path) -> tuple[Records, str]:
     """Returns the records, and how brokers have ended. All clients share one cluster, so they meet the same trouble."""
-    cluster = Cluster(args.checkout, args.broker, folder)
+    # In legacy mode, a leader whose outgoing links fail ends itself at once, which hides the worst case.
+    cluster = Cluster(args.checkout, args.broker, folder, is_fsm=True)
     clients = [Client(kind) for kind in KINDS]
     try:
         await cluster.start()
@@ -123,7 +125,7 @@ async def judge(name: str, args: argparse.Namespace, scratch: Path, room: asynci
 
 async def run_programs(name: str, args: argparse.Namespace, scratch: Path) -> list[str]:
     """Runs the aimed cases or the random programs in a healthy cluster, and returns the faults."""
-    cluster = Cluster(args.checkout, args.broker, scratch / name)
+    cluster = Cluster(args.checkout, args.broker, scratch / name, is_fsm=name != LEGACY_CASES)
     try:
         await cluster.start()
         nodes = (f"{HOST}:{node.port}" for node in (cluster.leader, cluster.replica))
@@ -145,7 +147,7 @@ async def run_programs(name: str, args: argparse.Namespace, scratch: Path) -> li
 
 async def run_all(args: argparse.Namespace, scratch: Path) -> list[str]:
     """Prints the table, and returns the faults."""
-    names = dict.fromkeys(args.only or [CASES, PROGRAMS, *SCENARIOS])
+    names = dict.fromkeys(args.only or [CASES, LEGACY_CASES, PROGRAMS, *SCENARIOS])
     # The programs wait for messages only briefly, so no other cluster may slow them down.
     found = [fault for name in names if name not in SCENARIOS for fault in await run_programs(name, args, scratch)]
     room = asyncio.Semaphore(args.clusters)
@@ -169,7 +171,7 @@ def main() -> None:
     parser = argparse.ArgumentParser(prog="cargo xtask cluster", usage=argparse.SUPPRESS)
     for name in ("checkout", "broker", "client", "programs"):
         parser.add_argument(name, type=Path)
-    parser.add_argument("--only", action="append", choices=[CASES, PROGRAMS, *SCENARIOS])
+    parser.add_argument("--only", action="append", choices=[CASES, LEGACY_CASES, PROGRAMS, *SCENARIOS])
     parser.add_argument("--seeds", required=True)
     parser.add_argument("--clusters", type=int, required=True)
     args = parser.parse_args()

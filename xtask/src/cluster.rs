@@ -1,6 +1,5 @@
 //! `cargo xtask cluster`: tests bmq-tokio with real BlazingMQ clusters. The scenarios are in `xtask/cluster`.
 
-use std::fs;
 use std::num::NonZero;
 use std::path::{PathBuf, absolute};
 
@@ -13,6 +12,8 @@ use crate::workspace::Workspace;
 /// The folders in `xtask/cluster` with a program that uses bmq-tokio.
 const CLIENTS: [&str; 2] = ["client", "programs"];
 
+const BUILD: &str = "cargo build -p cluster-client -p cluster-programs";
+
 /// Options of `cluster`.
 #[derive(clap::Args)]
 pub(crate) struct Args {
@@ -20,7 +21,7 @@ pub(crate) struct Args {
     checkout: PathBuf,
     /// The broker that you have built from it, usually bmqbrkr.tsk
     broker: PathBuf,
-    /// Run only this scenario, `cases` or `programs`; repeat for several. xtask/cluster/README.md lists them
+    /// Run only this scenario, `cases`, `legacy-cases` or `programs`; repeat for several. xtask/cluster/README.md lists them
     #[arg(long, value_name = "SCENARIO")]
     only: Vec<String>,
     /// The seeds of the random programs
@@ -29,7 +30,7 @@ pub(crate) struct Args {
     /// The number of clusters that run side by side
     #[arg(long, value_name = "COUNT", default_value = "5")]
     clusters: NonZero<usize>,
-    /// Test the bmq-tokio of this commit instead of the current one
+    /// Test the bmq-tokio of this commit, from 0.3.0 on, instead of the current one
     #[arg(long)]
     commit: Option<String>,
 }
@@ -40,7 +41,7 @@ pub(crate) fn run(ws: &Workspace, args: &Args) -> Result<()> {
     let built = match &args.commit {
         Some(commit) => build_clients_of(ws, commit)?,
         None => {
-            ws.cmd("cargo build -p cluster-client -p cluster-programs").run()?;
+            ws.cmd(BUILD).run()?;
             ws.target.join("debug")
         }
     };
@@ -56,22 +57,13 @@ pub(crate) fn run(ws: &Workspace, args: &Args) -> Result<()> {
         .exec()
 }
 
-/// Builds today's clients as examples of another commit's bmq-tokio, and returns their folder.
+/// Builds today's clients in the workspace of another commit, and returns their folder.
 fn build_clients_of(ws: &Workspace, commit: &str) -> Result<PathBuf> {
     let hash = ws.cmd("git rev-parse --verify").arg(format!("{commit}^{{commit}}")).output()?;
     let tree = ws.target.join("cluster").join(hash.trim());
     ws.extract(hash.trim(), &tree)?;
-    for name in CLIENTS {
-        let example = tree.join(format!("bmq-tokio/examples/cluster-{name}"));
-        fs::create_dir_all(&example)?;
-        for file in fs::read_dir(ws.root.join("xtask/cluster").join(name).join("src"))? {
-            let file = file?;
-            fs::copy(file.path(), example.join(file.file_name()))?;
-        }
-    }
+    ws.cmd("cp -R xtask/cluster").arg(tree.join("xtask")).run()?;
     let target = tree.join("target");
-    let build =
-        Cmd::new("cargo build -p bmq-tokio --example cluster-client --example cluster-programs --target-dir");
-    build.arg(&target).dir(&tree).run()?;
-    Ok(target.join("debug/examples"))
+    Cmd::new(BUILD).arg("--target-dir").arg(&target).dir(&tree).run()?;
+    Ok(target.join("debug"))
 }

@@ -9,26 +9,36 @@ use std::time::Duration;
 use bmq_tokio::{Client, connect};
 use tokio::time::{sleep, timeout};
 
-use crate::user::{cancel, number, until};
+use crate::ends::{self, End, Exchange};
+use crate::user::{number, until};
 
 /// The time after which a case hangs.
-const PATIENCE: Duration = Duration::from_secs(120);
+const PATIENCE: Duration = Duration::from_secs(300);
 
 /// The time in which a broker comes to rest.
 const REST: Duration = Duration::from_secs(1);
 
-type Checked = Result<(), Box<dyn Error>>;
+type Checked = Result<(), Box<dyn Error + Send + Sync>>;
 
 /// Prints the result of each case, and returns true if all have passed.
 pub async fn run(leader: SocketAddr, replica: SocketAddr) -> bool {
-    // The last cases can end a node.
-    let results = [
-        report("a worker restarts next to an idle `open`", restart_worker(leader, replica)).await,
-        report("a sender calls `open` for each job", open_for_each_job(leader, replica)).await,
-        report("a close follows a further open at the replica", close_during_opens(replica)).await,
-        report("a close follows a further open at the leader", close_during_opens(leader)).await,
-    ];
-    results.iter().all(|has_passed| *has_passed)
+    let mut has_passed =
+        report("a worker restarts next to an idle `open`", restart_worker(leader, replica)).await;
+    has_passed &= report("a sender calls `open` for each job", open_for_each_job(leader, replica)).await;
+    for end in [End::InOrder, End::Reset] {
+        for exchange in Exchange::ALL {
+            for (name, node) in [("replica", replica), ("leader", leader)] {
+                let name = format!("{end:?} during {exchange:?} at the {name}");
+                // The known crash needs a reset at a replica, and can take hundreds of tries.
+                let tries = if matches!(end, End::Reset) && node == replica { 600 } else { 60 };
+                // Without that node, no later case means anything.
+                if !report(&name, ends::run(node, exchange, end, tries)).await {
+                    return false;
+                }
+            }
+        }
+    }
+    has_passed
 }
 
 async fn report(name: &str, case: impl Future<Output = Checked>) -> bool {
@@ -40,10 +50,6 @@ async fn report(name: &str, case: impl Future<Output = Checked>) -> bool {
     result.is_ok()
 }
 
-fn new_uri(domain: &str) -> String {
-    format!("bmq://bmq.test.persistent.{domain}/case-{:x}", fastrand::u64(..))
-}
-
 /// A new queue, and the workers that have run each of its jobs.
 struct Jobs {
     uri: String,
@@ -53,7 +59,8 @@ struct Jobs {
 
 impl Jobs {
     fn new(duration: Duration) -> Self {
-        Self { uri: new_uri("priority"), runs: Arc::default(), duration }
+        let uri = format!("bmq://bmq.test.persistent.priority/case-{:x}", fastrand::u64(..));
+        Self { uri, runs: Arc::default(), duration }
     }
 
     async fn start_worker(&self, worker: usize, node: SocketAddr) -> Result<Client, bmq_tokio::Error> {
@@ -64,7 +71,7 @@ impl Jobs {
         tokio::spawn(async move {
             while let Ok(job) = consumer.receive().await {
                 sleep(duration).await;
-                runs.lock().unwrap().entry(number(&job)).or_default().push(worker);
+                runs.lock().unwrap().entry(number(job.payload())).or_default().push(worker);
                 job.confirm();
             }
         });
@@ -127,27 +134,4 @@ async fn open_for_each_job(leader: SocketAddr, replica: SocketAddr) -> Checked {
     }
     let shares = WORKERS.map(|worker| runs.iter().filter(|run| **run == worker).count());
     if shares == [SHARE; 3] { Ok(()) } else { Err(format!("the workers got {shares:?} jobs").into()) }
-}
-
-/// The broker can crash if a disconnect overtakes an open under a queue id that it knows. Any later call then fails.
-async fn close_during_opens(node: SocketAddr) -> Checked {
-    let fanout = new_uri("fanout");
-    let priority = new_uri("priority");
-    let close_often = async || {
-        for _ in 0..40 {
-            let client = connect(node).await?;
-            let _producer = client.producer(&fanout).await?;
-            cancel(client.consumer(&format!("{fanout}?id=foo"))).await;
-            client.close().await?;
-
-            let client = connect(node).await?;
-            let (_producer, consumer) = client.open(&priority).await?;
-            cancel(consumer.configure(&[Default::default()])).await;
-            client.close().await?;
-        }
-        Ok::<_, bmq_tokio::Error>(())
-    };
-    // The crash is a race between the broker's threads, so they need other work.
-    tokio::try_join!(close_often(), close_often(), close_often(), close_often())?;
-    Ok(())
 }

@@ -63,10 +63,15 @@ pub fn compare(program: &Program, reference: &Trace, real: &Trace, is_at_replica
     let has_worked = |(_, outcome): &(&Step, &Outcome)| outcome.has_worked();
     let earlier: Vec<&Step> =
         zip(&program.steps[..index], &real.outcomes).filter(has_worked).map(|(step, _)| step).collect();
-    let has_narrow_window = |user: usize| {
-        let last_wish =
-            earlier.iter().rev().filter(|step| step.user == user).find_map(|step| step.call.wish());
-        is_at_replica[user] && last_wish == Some(Wish::OneAtATime)
+    let has_filled_narrow_window = |user: usize| {
+        let is_wish = |at: &usize| {
+            let step = program.steps[*at];
+            step.user == user && step.call.wish().is_some() && real.outcomes[*at].has_worked()
+        };
+        let Some(last_wish) = (0..index).rfind(is_wish) else { return false };
+        is_at_replica[user]
+            && program.steps[last_wish].call.wish() == Some(Wish::OneAtATime)
+            && real.moments[last_wish..index].iter().any(|moment| !moment.jobs[user].is_empty())
     };
     let is_delivery = |outcome: &Outcome| matches!(outcome, Outcome::Message(_) | Outcome::Unreadable);
     let is_ordinary =
@@ -76,11 +81,12 @@ pub fn compare(program: &Program, reference: &Trace, real: &Trace, is_at_replica
     let receiver = program.steps[index].user;
     let is_missing = is_delivery(expected) && *found == Outcome::Silence;
     let is_extra = *expected == Outcome::Silence && is_delivery(found);
-    let mut neighbours = neighbours_of_closed_workers(&program.steps[..index], real, is_at_replica);
-    neighbours.retain(|(_, close)| match if is_missing { expected } else { found } {
-        Outcome::Message(number) => close.unconfirmed.contains(number),
-        _ => !close.unconfirmed.is_empty(),
-    });
+    // An unreadable message does not show its number.
+    let is_the_job = |job: &u32| match if is_missing { expected } else { found } {
+        Outcome::Message(number) => job == number,
+        _ => true,
+    };
+    let neighbours = neighbours_of_closed_workers(&program.steps[..index], real, is_at_replica, is_the_job);
     let has_passed_over = |&(neighbour, Moment { readers, .. }): &(usize, &Moment)| {
         // A client with a lower number has a higher priority.
         let is_better =
@@ -100,12 +106,12 @@ pub fn compare(program: &Program, reference: &Trace, real: &Trace, is_at_replica
         && earlier.iter().any(|step| can_return_messages(step.call))
     {
         Verdict::OrderOfRedeliveries
-    } else if (0..USERS).any(has_narrow_window) {
-        Verdict::SharedWindow
     } else if neighbours.iter().any(has_passed_over) {
         Verdict::OwnConsumerFirst
     } else if neighbours.iter().any(has_kept_copies) {
         Verdict::IdleReader
+    } else if (0..USERS).any(has_filled_narrow_window) {
+        Verdict::SharedWindow
     } else if is_delivery(expected) && earlier.iter().any(|step| step.call.wish() == Some(Wish::Even)) {
         Verdict::StopWithExpressions
     } else {
@@ -113,17 +119,18 @@ pub fn compare(program: &Program, reference: &Trace, real: &Trace, is_at_replica
     }
 }
 
-/// Finds each step in which a reader has left the replica. Returns the other clients there, each with that moment.
+/// Finds each step in which a reader has left the replica with a job. Returns the other clients there, each with that moment.
 fn neighbours_of_closed_workers<'t>(
     steps: &[Step],
     real: &'t Trace,
     is_at_replica: [bool; USERS],
+    is_the_job: impl Fn(&u32) -> bool,
 ) -> Vec<(usize, &'t Moment)> {
     let mut neighbours = Vec::new();
     let mut before = [Reader::None; USERS];
     for (&Step { user, call }, after) in zip(steps, &real.moments) {
-        if is_at_replica[user] && before[user].reads() && (call == Call::Cut || !after.readers[user].reads())
-        {
+        let has_left = before[user].reads() && (call == Call::Cut || !after.readers[user].reads());
+        if is_at_replica[user] && has_left && after.jobs[user].iter().any(&is_the_job) {
             let others = (0..USERS).filter(|other| *other != user && is_at_replica[*other]);
             neighbours.extend(others.map(|other| (other, after)));
         }
@@ -145,14 +152,22 @@ mod tests {
     use super::*;
     use Outcome::{Failed, Message, Silence};
 
-    /// Judges a program whose last call has these outcomes.
+    /// Judges a program whose client has a job, and whose last call has these outcomes.
     fn verdict(calls: &[Call], expected: Outcome, found: Outcome, is_at_replica: bool) -> Verdict {
+        verdict_with(&[0], calls, [expected, found], is_at_replica)
+    }
+
+    fn verdict_with(jobs: &[u32], calls: &[Call], outcomes: [Outcome; 2], is_at_replica: bool) -> Verdict {
+        let [expected, found] = outcomes;
+        let mut moment = Moment::default();
+        moment.jobs[0].extend(jobs);
         let steps = calls.iter().map(|&call| Step { user: 0, call }).collect();
         let program =
             Program { domain: "persistent.priority", is_hasty: false, steps, ..crate::generate::program(0) };
         let trace = |last| Trace {
             outcomes: [vec![Outcome::Ok; calls.len() - 1], vec![last]].concat(),
-            ..Trace::default()
+            moments: vec![moment.clone(); calls.len()],
+            faults: Vec::new(),
         };
         compare(&program, &trace(expected), &trace(found), [is_at_replica; USERS])
     }
@@ -172,6 +187,7 @@ mod tests {
         assert_eq!(verdict(&narrow, Message(1), Silence, true), Verdict::SharedWindow);
         assert_eq!(verdict(&narrow, Message(1), Silence, false), Verdict::Differs);
         assert_eq!(verdict(&narrow, Message(1), Failed("Closed".into()), true), Verdict::Differs);
+        assert_eq!(verdict_with(&[], &narrow, [Message(1), Silence], true), Verdict::Differs);
         let widened = [Call::OpenWith(Wish::OneAtATime), Call::Configure(Wish::All), Call::Receive];
         assert_eq!(verdict(&widened, Message(1), Silence, true), Verdict::Differs);
 
@@ -181,13 +197,24 @@ mod tests {
     }
 
     /// Judges a receive after the client 1 has closed at the replica with the job 1, and returned. The client 0 is a subscribed one at the leader.
+    /// The job 2 is unconfirmed too, but the other clients have it.
     fn after_a_close(
         neighbour: Reader,
         is_at_replica: bool,
         receiver: usize,
         outcomes: [Outcome; 2],
     ) -> Verdict {
-        let steps = [(1, Call::ConsumerWith(Wish::All)), (1, Call::Close), (receiver, Call::Receive)];
+        after_a_close_of(Wish::All, neighbour, is_at_replica, receiver, outcomes)
+    }
+
+    fn after_a_close_of(
+        wish: Wish,
+        neighbour: Reader,
+        is_at_replica: bool,
+        receiver: usize,
+        outcomes: [Outcome; 2],
+    ) -> Verdict {
+        let steps = [(1, Call::ConsumerWith(wish)), (1, Call::Close), (receiver, Call::Receive)];
         let steps = steps.map(|(user, call)| Step { user, call }).into();
         let program =
             Program { domain: "persistent.priority", is_hasty: false, steps, ..crate::generate::program(0) };
@@ -196,7 +223,7 @@ mod tests {
             moments: [Reader::Subscribed, Reader::None, Reader::Subscribed]
                 .map(|worker| Moment {
                     readers: [Reader::Subscribed, worker, neighbour],
-                    unconfirmed: [1].into(),
+                    jobs: [[2].into(), [1].into(), [2].into()],
                 })
                 .into(),
             faults: Vec::new(),
@@ -224,6 +251,13 @@ mod tests {
 
         assert_eq!(after_a_close(Subscribed, true, 0, [Message(2), Silence]), Verdict::Differs);
         assert_eq!(after_a_close(Idle, true, 1, [Silence, Message(2)]), Verdict::Differs);
+    }
+
+    #[test]
+    fn the_shared_window_explains_only_what_no_closed_worker_explains() {
+        let verdict =
+            |job| after_a_close_of(Wish::OneAtATime, Reader::Subscribed, true, 0, [Message(job), Silence]);
+        assert_eq!([verdict(1), verdict(2)], [Verdict::OwnConsumerFirst, Verdict::SharedWindow]);
     }
 
     #[test]

@@ -5,6 +5,8 @@
 
 mod cases;
 mod compare;
+mod deliveries;
+mod ends;
 mod generate;
 mod program;
 mod reader;

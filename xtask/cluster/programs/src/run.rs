@@ -34,8 +34,8 @@ pub struct Trace {
 #[derive(Clone, Default)]
 pub struct Moment {
     pub readers: [Reader; USERS],
-    /// The numbers of the sent messages that no client has read and confirmed.
-    pub unconfirmed: BTreeSet<u32>,
+    /// The numbers of the unconfirmed messages that each client has. If it has left the queue in this step, it had them until then.
+    pub jobs: [BTreeSet<u32>; USERS],
 }
 
 /// `expected` has the outcomes of the reference. A receive waits long only if it has got something there.
@@ -106,6 +106,7 @@ async fn play(
     let has_company = program.steps.iter().any(|step| step.user > 0);
     let mut outcomes = Vec::new();
     let mut readers = [Reader::None; USERS];
+    let mut jobs: [BTreeSet<u32>; USERS] = Default::default();
     let mut moments = Vec::new();
     for (index, &Step { user: number, call }) in program.steps.iter().enumerate() {
         let user = &mut users[number];
@@ -126,8 +127,17 @@ async fn play(
             sleep(rest).await;
         }
         readers[number] = user.reader(readers[number], queue, call, &outcomes[index]);
-        let unconfirmed = (1..=queue.sent).filter(|sent| !queue.finished.contains(sent)).collect();
-        moments.push(Moment { readers, unconfirmed });
+        for (other, jobs) in jobs.iter_mut().enumerate() {
+            // The deliveries after a cut belong to the next connection, so they count from the next step.
+            if other != number || call != Call::Cut {
+                jobs.extend(users[other].take_deliveries());
+            }
+            jobs.retain(|job| !queue.finished.contains(job));
+        }
+        moments.push(Moment { readers, jobs: jobs.clone() });
+        if call == Call::Cut || !readers[number].reads() {
+            jobs[number].clear();
+        }
     }
     for user in &mut users {
         if !outcomes.contains(&Outcome::Hangs) {
@@ -145,7 +155,7 @@ impl Trace {
         loop {
             let silence = if due.is_subset(&left) { rest * 3 } else { PATIENCE / 2 };
             let Ok(Ok(message)) = timeout(silence, consumer.receive()).await else { break };
-            left.insert(number(&message));
+            left.insert(number(message.payload()));
             message.confirm();
         }
         if !due.is_subset(&left) {

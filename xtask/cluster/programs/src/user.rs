@@ -13,6 +13,7 @@ use tokio::net::TcpStream;
 use tokio::runtime::Handle;
 use tokio::time::sleep;
 
+use crate::deliveries::Deliveries;
 use crate::program::{Call, Setup, Wish};
 use crate::reader::Reader;
 
@@ -91,16 +92,17 @@ pub struct User {
     priority: i32,
     setup: Setup,
     link: Arc<Mutex<Link>>,
+    deliveries: Deliveries,
     handles: Handles,
     receipts: Vec<(u32, Receipt)>,
 }
 
-pub fn number(message: &Message) -> u32 {
-    String::from_utf8_lossy(message.payload()).trim().parse().expect("each payload is a number")
+pub fn number(payload: &[u8]) -> u32 {
+    String::from_utf8_lossy(payload).trim().parse().expect("each payload is a number")
 }
 
 /// Polls a call once, and drops it.
-pub async fn cancel(call: impl Future) -> Outcome {
+async fn cancel(call: impl Future) -> Outcome {
     tokio::select! { biased; _ = call => {}, () = async {} => {} }
     Outcome::Ok
 }
@@ -132,6 +134,7 @@ impl User {
             priority,
             setup,
             link: Arc::default(),
+            deliveries: Deliveries::default(),
             handles: Handles::default(),
             receipts: Vec::new(),
         }
@@ -145,15 +148,17 @@ impl User {
         self.link = Arc::default();
         let address = self.address;
         let link = self.link.clone();
+        let deliveries = self.deliveries.clone();
         let open = move || {
             let link = link.clone();
+            let deliveries = deliveries.clone();
             async move {
                 let outage = mem::take(&mut link.lock().unwrap().outage);
                 sleep(outage).await;
                 let socket = TcpStream::connect(address).await?.into_std()?;
                 socket.set_nodelay(true)?;
                 link.lock().unwrap().socket = Some(socket.try_clone()?);
-                TcpStream::from_std(socket)
+                Ok(deliveries.watch(TcpStream::from_std(socket)?))
             }
         };
         Ok(self.handles.client.insert(options(self.setup).connect_with(open).await?).clone())
@@ -177,6 +182,11 @@ impl User {
         } else {
             before
         }
+    }
+
+    /// Returns the numbers of the messages that were delivered since the last call of this method.
+    pub fn take_deliveries(&self) -> BTreeSet<u32> {
+        mem::take(&mut self.deliveries.0.lock().unwrap())
     }
 
     /// Returns `None` if the client has no handle for the call. A receive gives up after `silence`.
@@ -365,7 +375,7 @@ impl Handles {
             self.unreadable.push(guid);
         }
         Some(match result {
-            Ok(message) => Outcome::Message(number(self.messages.push_back_mut(message))),
+            Ok(message) => Outcome::Message(number(self.messages.push_back_mut(message).payload())),
             error => error.into(),
         })
     }
@@ -373,7 +383,7 @@ impl Handles {
     fn confirm(&mut self, queue: &mut Queue) -> Option<Outcome> {
         let message = self.messages.pop_front()?;
         queue.confirmed.insert(message.guid());
-        queue.finished.insert(number(&message));
+        queue.finished.insert(number(message.payload()));
         Some(message.try_confirm().into())
     }
 }
