@@ -36,6 +36,7 @@ mod payloads;
 mod pcap;
 mod program;
 mod proxy;
+mod queue_ids;
 mod queue_names;
 mod realistic;
 mod reassembly;

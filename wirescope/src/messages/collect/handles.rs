@@ -2,7 +2,7 @@
 
 use crate::messages::state::clients::Clients;
 use crate::messages::state::ids::ClientId;
-use crate::messages::state::record::Place;
+use crate::messages::state::record::{Place, Via};
 use crate::model::Origin;
 use crate::text::plain::count;
 use crate::{Note, NoteKind};
@@ -17,6 +17,12 @@ pub(crate) struct Handle {
     pub(crate) client: ClientId,
     pub(crate) queue_id: u64,
     pub(crate) sub_queue_id: u32,
+}
+
+impl Handle {
+    pub(crate) const fn via(self) -> Via {
+        Via::SubQueue(self.queue_id as u32, self.sub_queue_id)
+    }
 }
 
 #[derive(Clone, Copy, PartialEq)]

@@ -81,6 +81,8 @@ pub(crate) struct Consumer {
     pub(crate) app: Option<Box<str>>,
     /// True if it is known to exist. A request alone may be refused.
     pub(crate) is_granted: bool,
+    /// BlazingMQ: the queue id of its last `openQueue`, if that was captured.
+    pub(crate) queue_id: Option<u64>,
     /// BlazingMQ: true if it has closed its queue.
     pub(crate) is_closed: bool,
     /// The latest windows, in order.
