@@ -2,7 +2,7 @@
 
 use crate::blind_spots::{late, put};
 use crate::messages::{capture, fates, rows};
-use crate::partial::{confirm, push, testdata};
+use crate::partial::{all_on, confirm, push, testdata};
 use crate::program::{run, run_in};
 use crate::small_scenes::bytes_of;
 use crate::views::{Frame, Packet, bmq_client, check, control, event, packets, read};
@@ -88,6 +88,13 @@ fn a_confirm_settles_the_delivery_under_its_own_queue_id() {
         assert_eq!(fates(&rows), "1 unconfirmed/2");
         assert_eq!([0, 1].map(|at| &rows[0]["deliveries"][at]["outcome"]), expected);
     }
+}
+
+#[test]
+fn a_confirm_with_a_wrong_queue_id_is_no_second_delivery() {
+    let frames = [all_on(1, put(1).to_vec()), vec![push(1)], under(8, [confirm(1)])];
+    let rows = rows(&["-"], &late(&frames.concat()));
+    assert_eq!(rows[0]["deliveries"].as_array().unwrap().len(), 1);
 }
 
 #[test]
