@@ -67,7 +67,14 @@ pub(super) fn describe<'q>(
     let chunk = || Some(count(first.get("chunk")?.text()?.len() as u64 / 2, "byte", "bytes"));
     parts.extend(payload_of(first).or_else(chunk));
     more(messages, parts);
-    also_in(others.into_iter().map(queue), parts);
+    // A connection can have several ids for one queue.
+    let mut names: Vec<String> = Vec::new();
+    for name in queue_id.into_iter().chain(others).map(queue) {
+        if !names.contains(&name) {
+            names.push(name);
+        }
+    }
+    also_in(names.into_iter().skip(queue_id.is_some().into()), parts);
 }
 
 fn journal_record(message: Group<'_>, record: Group<'_>, parts: &mut Vec<String>) {

@@ -91,6 +91,42 @@ fn a_confirm_settles_the_delivery_under_its_own_queue_id() {
 }
 
 #[test]
+fn a_reader_that_confirms_with_sub_queue_0_is_not_blamed_for_another() {
+    let pushes = [1, 2].map(|id| under(id, [push(1)])).concat();
+    let input = late(&[pushes, under(1, [confirm(1), confirm(1)])].concat());
+    assert_eq!(consumers(&["-"], &input, &["queueId", "confirmed"]), json!([[1, 1], [2, 0]]));
+}
+
+#[test]
+fn the_table_names_the_id_of_each_reader_only_if_a_queue_has_several() {
+    let table = |file| run(&["clients", &format!("bmq/two-ids/{file}.pcap")], b"").text().to_owned();
+    let several = table("late-three-applications");
+    assert!(several.lines().nth(1).unwrap().contains(" id 5 "), "{several}");
+    assert!(!table("late-open").contains(" id "));
+}
+
+#[test]
+fn a_summary_names_a_queue_once_for_all_its_ids() {
+    for (other, suffix) in [(QUEUE, "and 1 more"), ("bmq://d/other", "and 1 more, also in other")] {
+        let mut both = push(1);
+        let second = under(1, [push(1)]).remove(0).1["message"]["messages"][0].take();
+        both.1["message"]["messages"].as_array_mut().unwrap().push(second);
+        let frames = [bmq_client(QUEUE, "a", 1), under(1, bmq_client(other, "b", 1)), vec![both]];
+        let list = run(&["list", "--type", "push", "-"], capture(&frames.concat())).text().to_owned();
+        assert!(list.trim_end().ends_with(suffix), "{list}");
+    }
+}
+
+#[test]
+fn an_unanswered_open_under_another_id_does_not_keep_a_reader_from_closing() {
+    let is_open = |frame: &Frame| frame.1["message"]["control"]["openQueue"].is_object();
+    let again = under(1, bmq_client(QUEUE, "", 1).into_iter().filter(is_open));
+    assert_eq!(again.len(), 1);
+    let input = capture(&[bmq_client(QUEUE, "", 1), vec![push(1)], again, vec![close(1)]].concat());
+    assert_eq!(consumers(&["-"], &input, &["handedBack"]), json!([[1]]));
+}
+
+#[test]
 fn a_confirm_with_a_wrong_queue_id_is_no_second_delivery() {
     let frames = [all_on(1, put(1).to_vec()), vec![push(1)], under(8, [confirm(1)])];
     let rows = rows(&["-"], &late(&frames.concat()));

@@ -7,6 +7,7 @@ use crate::messages::state::consumer::Consumer;
 use crate::text::table::Table;
 use crate::time::span;
 use std::cmp::Reverse;
+use std::collections::HashMap;
 
 /// The title of a column, and its cell in a row.
 type Column<Row> = (&'static str, fn(&Row) -> Option<String>);
@@ -14,6 +15,7 @@ type Column<Row> = (&'static str, fn(&Row) -> Option<String>);
 struct ConsumerRow<'l> {
     client: &'l Client,
     queue: Option<String>,
+    app: Option<String>,
     consumer: &'l Consumer,
 }
 
@@ -22,7 +24,7 @@ fn consumer_columns<'l>() -> [Column<ConsumerRow<'l>>; 16] {
         ("conn", |row| number(row.client.conn?)),
         ("address", |row| text(&row.client.address)),
         ("queue", |row| row.queue.clone()),
-        ("app", |row| text(&row.consumer.app)),
+        ("app", |row| row.app.clone()),
         ("window", |row| windows(row.consumer)),
         ("deliveries", |row| number(row.consumer.deliveries)),
         ("confirmed", |row| number(row.consumer.confirmed)),
@@ -57,10 +59,21 @@ impl Ledger {
     pub(crate) fn client_tables(&self, rows: &[ClientRow<'_>], most: usize) -> String {
         let mut consumers = Vec::new();
         for ClientRow { client, consumers: own } in rows {
+            let queues = &self.clients.queues;
+            let mut readers: HashMap<_, usize> = HashMap::new();
             for consumer in own {
+                *readers.entry(queues.root(consumer.queue)).or_default() += 1;
+            }
+            for consumer in own {
+                // Without their `openQueue`, only the ids tell the readers of one queue apart.
+                let id = queues
+                    .unmerged(consumer.queue)
+                    .number
+                    .filter(|_| readers[&queues.root(consumer.queue)] > 1);
+                let app = text(&consumer.app).or_else(|| id.map(|id| format!("id {id}")));
                 let name = self.queue_name(Some(consumer.queue)).map(str::to_owned);
                 let queue = name.or_else(|| self.clients.queue_label(consumer.queue));
-                consumers.push(ConsumerRow { client, queue, consumer });
+                consumers.push(ConsumerRow { client, queue, app, consumer });
             }
         }
         consumers.sort_by_key(|row| Reverse(row.consumer.trouble()));
