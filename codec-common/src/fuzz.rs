@@ -1,6 +1,7 @@
 //! The part of each codec's `generate::fuzz_handler` that does not depend on the protocol.
 
 use crate::session::Session;
+use alloc::collections::VecDeque;
 use alloc::vec::Vec;
 use arbitrary::Unstructured;
 use core::time::Duration;
@@ -28,6 +29,41 @@ pub enum FuzzError {
 /// The time of all sessions. It never advances, so that an input always has the same result.
 #[doc(hidden)]
 pub const NOW: Duration = Duration::ZERO;
+
+/// The last ids of one kind that a server has sent, so that requests can name them.
+#[doc(hidden)]
+#[derive(Debug)]
+pub struct SentIds<T> {
+    newest_first: VecDeque<T>,
+}
+
+impl<T> Default for SentIds<T> {
+    fn default() -> Self {
+        Self { newest_first: VecDeque::new() }
+    }
+}
+
+impl<T> SentIds<T> {
+    /// The number of fixed ids from which a generator draws. Older ids would mostly be those of settled messages.
+    const CHOICES: usize = 8;
+
+    /// Remembers an id.
+    pub fn add(&mut self, id: T) {
+        self.newest_first.push_front(id);
+        self.newest_first.truncate(Self::CHOICES);
+    }
+
+    /// Returns the id that replaces a generator's fixed id with this number, if any.
+    ///
+    /// The fixed id 1 always stays, so that a request can also name a message that is stored, but was never delivered.
+    #[must_use]
+    pub fn instead_of(&self, number: u8) -> Option<&T> {
+        if number == 1 {
+            return None;
+        }
+        self.newest_first.get(usize::from(number).checked_rem(self.newest_first.len())?)
+    }
+}
 
 /// A session without a socket, and the handler of its events.
 #[doc(hidden)]
@@ -80,17 +116,19 @@ impl<S: Session, H: FnMut(S::Event<'_>, &mut S)> Side<S, H> {
         }
     }
 
-    /// Sends the requests that `draw` makes of `source`, until that is used up or the session has ended.
+    /// Sends the requests that `draw` makes of `source`, until that is used up or the session has ended. `draw` also gets the
+    /// frames that the session has sent since its last call.
     ///
     /// # Errors
     /// If `draw` fails, which only the name of the queue can cause.
     pub fn send_requests(
         &mut self,
         mut source: Unstructured<'_>,
-        draw: impl Fn(&mut Unstructured<'_>) -> Option<Vec<u8>>,
+        mut draw: impl FnMut(&[u8], &mut Unstructured<'_>) -> Option<Vec<u8>>,
     ) -> Result<(), FuzzError> {
+        let mut sent = Vec::new();
         while !source.is_empty() && !self.session.has_ended() {
-            self.feed(&draw(&mut source).ok_or(FuzzError::InvalidQueue)?);
+            sent = self.feed(&draw(&sent, &mut source).ok_or(FuzzError::InvalidQueue)?);
         }
         Ok(())
     }

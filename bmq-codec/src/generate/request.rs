@@ -10,6 +10,7 @@ use crate::{ConfirmMessage, Dialect, EncodingType, EventType, MessageGuid, Queue
 use alloc::format;
 use alloc::vec::Vec;
 use arbitrary::{Error, Result, Unstructured};
+use codec_common::fuzz::SentIds;
 
 /// Expressions for subscriptions. The generated messages do not have their properties.
 const EXPRESSIONS: [&str; 3] = ["", "price > 10", r#"city == "London" || !urgent"#];
@@ -24,15 +25,24 @@ impl AnyEvent {
     /// # Errors
     /// `IncorrectFormat` if `uri` is invalid.
     pub fn request(uri: &str, u: &mut Unstructured<'_>) -> Result<Self> {
+        Self::request_after(&SentIds::default(), uri, u)
+    }
+
+    /// Returns a [`request`](Self::request) whose CONFIRMs are mostly for messages that the broker has delivered.
+    pub(super) fn request_after(
+        delivered: &SentIds<ConfirmMessage>,
+        uri: &str,
+        u: &mut Unstructured<'_>,
+    ) -> Result<Self> {
         let uri = QueueUri::parse(uri).map_err(|_| Error::IncorrectFormat)?;
         let second_uri = format!("{}-2", uri.canonical());
         match u.int_in_range(0..=99u8)? {
             0..50 => Ok(Self::Put(Dialect::Official, draw::some(u, put)?)),
-            50..70 => Ok(Self::Confirm(draw::some(u, confirm)?)),
+            50..70 => Ok(Self::Confirm(draw::some(u, |u| confirm(delivered, u))?)),
             70..80 => configure(u),
-            80..92 => control(OpenQueue { handle_parameters: parameters(&second_uri, u)? }.into(), u),
+            80..92 => control(OpenQueue { handle_parameters: second_queue(&second_uri, u)? }.into(), u),
             92..99 => {
-                let handle_parameters = parameters(&second_uri, u)?;
+                let handle_parameters = second_queue(&second_uri, u)?;
                 control(CloseQueue { handle_parameters, is_final: u.arbitrary()? }.into(), u)
             }
             _ => control(Disconnect {}.into(), u),
@@ -44,36 +54,43 @@ fn queue_id(u: &mut Unstructured<'_>) -> Result<u32> {
     Ok(if u.ratio(7u8, 8)? { 0 } else { 1 })
 }
 
-fn guid(u: &mut Unstructured<'_>) -> Result<MessageGuid> {
+/// Returns a GUID, and its number if it is from the small set.
+fn guid(u: &mut Unstructured<'_>) -> Result<(MessageGuid, Option<u8>)> {
     let mut guid = [0x40; 16];
     if u.ratio(3u8, 4)? {
         guid[15] = u.int_in_range(0..=15)?;
-    } else {
-        // The first byte stays, because a GUID of zeros is no GUID.
-        u.fill_buffer(&mut guid[1..])?;
+        return Ok((MessageGuid(guid), Some(guid[15])));
     }
-    Ok(MessageGuid(guid))
+    // The first byte stays, because a GUID of zeros is no GUID.
+    u.fill_buffer(&mut guid[1..])?;
+    Ok((MessageGuid(guid), None))
 }
 
 fn put(u: &mut Unstructured<'_>) -> Result<AnyMessage> {
-    Ok(AnyMessage { queue_id: queue_id(u)?, guid: guid(u)?, ..draw::message(u, false)? })
+    Ok(AnyMessage { queue_id: queue_id(u)?, guid: guid(u)?.0, ..draw::message(u, false)? })
 }
 
-fn confirm(u: &mut Unstructured<'_>) -> Result<ConfirmMessage> {
-    Ok(ConfirmMessage { queue_id: queue_id(u)?, guid: guid(u)?, sub_queue_id: 0 })
+fn confirm(delivered: &SentIds<ConfirmMessage>, u: &mut Unstructured<'_>) -> Result<ConfirmMessage> {
+    let queue_id = queue_id(u)?;
+    let (guid, number) = guid(u)?;
+    let known = number.and_then(|number| delivered.instead_of(number));
+    Ok(known.copied().unwrap_or(ConfirmMessage { queue_id, guid, sub_queue_id: 0 }))
 }
 
-/// Returns the parameters of the second queue.
-fn parameters<'t>(uri: &'t str, u: &mut Unstructured<'_>) -> Result<QueueHandleParameters<'t>> {
+fn second_queue<'t>(uri: &'t str, u: &mut Unstructured<'_>) -> Result<QueueHandleParameters<'t>> {
     let flags = *u.choose(&[QueueFlags::READ | QueueFlags::WRITE, QueueFlags::READ, QueueFlags::WRITE])?;
-    Ok(QueueHandleParameters {
+    Ok(parameters(uri, 1, flags))
+}
+
+pub(super) fn parameters(uri: &str, q_id: u32, flags: QueueFlags) -> QueueHandleParameters<'_> {
+    QueueHandleParameters {
         uri: Text::new(uri),
-        q_id: 1,
+        q_id,
         flags,
         read_count: flags.contains(QueueFlags::READ).into(),
         write_count: flags.contains(QueueFlags::WRITE).into(),
         ..QueueHandleParameters::default()
-    })
+    }
 }
 
 fn configure(u: &mut Unstructured<'_>) -> Result<AnyEvent> {

@@ -1,20 +1,20 @@
 //! Each codec's `fuzz_handler`, and the share of its messages that reach the handler. `--nocapture` prints the counts.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::Debug;
 
 use arbitrary::Unstructured;
-use bmq_codec::AckStatus;
 use bmq_codec::generate::{AnyEvent, FuzzError};
 use bmq_codec::schema::{QueueFlags, StatusCategory};
 use bmq_codec::session::{Credentials, Subscription, broker as bmq};
+use bmq_codec::{AckStatus, MessageGuid};
 use fila_codec::generate::AnyMessage;
-use fila_codec::message::ConsumeOk;
+use fila_codec::message::{ConsumeOk, DeliveredMessage};
 use fila_codec::session::server as fila;
-use fila_codec::{ErrorCode, Layout};
+use fila_codec::{ErrorCode, Layout, Uuid};
 use mx_codec::generate::Draft;
 use mx_codec::names;
-use mx_codec::payload::AuthOk;
+use mx_codec::payload::{self, AuthOk, MessageDelivered};
 use mx_codec::session::broker as mx;
 use proptest::collection::vec;
 use proptest::prelude::any;
@@ -268,11 +268,150 @@ fn a_server_without_priorities_and_expressions_gets_other_windows() {
     assert!(windows >= 10, "{windows}");
 }
 
+/// A server's random ids, and how often requests have named them.
+struct Ids {
+    random: fastrand::Rng,
+    sent: BTreeSet<String>,
+    /// The id of each request after the first id was sent.
+    named: Vec<String>,
+}
+
+impl Ids {
+    fn new_id(&mut self) -> Uuid {
+        Uuid::from_u128(self.random.u128(..))
+    }
+
+    fn name(&mut self, id: impl ToString) {
+        if !self.sent.is_empty() {
+            self.named.push(id.to_string());
+        }
+    }
+}
+
+/// Checks that most requests name an id that the server has sent, that some do not, and that an input repeats them.
+fn assert_most_ids_are_known(kind: &str, run: impl Fn(&[u8], &mut Ids) -> Result) {
+    let mut known = 0;
+    let mut all = 0;
+    for seed in 0..100 {
+        let [ids, again] = [(); 2].map(|()| {
+            let mut ids =
+                Ids { random: fastrand::Rng::with_seed(!seed), sent: BTreeSet::new(), named: Vec::new() };
+            run(&random_bytes(seed), &mut ids).unwrap();
+            ids
+        });
+        assert_eq!(ids.named, again.named);
+        known += ids.named.iter().filter(|id| ids.sent.contains(*id)).count();
+        all += ids.named.len();
+    }
+    println!("{kind}: {known} of {all} ids are known");
+    assert!(all >= 100 && 2 * known > all && 10 * known < 9 * all, "{kind}: {known} of {all}");
+}
+
+#[test]
+fn most_blazingmq_confirmations_are_for_deliveries() {
+    use bmq::BrokerEvent::*;
+    assert_most_ids_are_known("bmq", |data, ids| {
+        let mut consumer = None;
+        fuzz_bmq(data, |event, session| match event {
+            Connect(request, _) | Open(request, _) => session.accept(request),
+            Configure(request, configure) => {
+                consumer = configure.subscriptions.first().map(|first| (configure.handle, first.id));
+                session.accept(request);
+            }
+            Put(put, message) => {
+                session.ack(put, AckStatus::SUCCESS);
+                let Some((handle, subscription)) = consumer else { return };
+                let guid = MessageGuid(ids.new_id().into_bytes());
+                let to = bmq::Delivery { handle, subscription, guid, is_redelivery: false };
+                if session.deliver(&to, &message).is_ok_and(|is_sent| is_sent) {
+                    ids.sent.insert(format!("{handle:?} {guid}"));
+                }
+            }
+            Confirm(handle, guid) => ids.name(format!("{handle:?} {guid}")),
+            _ => {}
+        })
+    });
+}
+
+#[test]
+fn most_fila_settlements_are_for_deliveries_in_each_layout() {
+    use fila::ServerEvent::*;
+    for layout in [SPECIFIED, DEPLOYED] {
+        assert_most_ids_are_known(&format!("fila, first byte {layout}"), |data, ids| {
+            fuzz_fila(layout, data, |event, session| {
+                match &event {
+                    Ack(_, ack) => ack.items.iter().for_each(|item| ids.name(item.message_id)),
+                    Nack(_, nack) => nack.items.iter().for_each(|item| ids.name(item.message_id)),
+                    _ => {}
+                }
+                match event {
+                    Connect(request, _) => session.welcome(request),
+                    Consume(request, _) => {
+                        let subscription = request.id();
+                        session.accept(request, &ConsumeOk::default());
+                        let message_id = ids.new_id();
+                        let message =
+                            DeliveredMessage { message_id, queue: "jobs".into(), ..Default::default() };
+                        if session.deliver(subscription, &message).unwrap() {
+                            ids.sent.insert(message_id.to_string());
+                        }
+                    }
+                    other => other.refuse(session, ErrorCode::InternalError, ""),
+                }
+            })
+        });
+    }
+}
+
+#[test]
+fn most_messagex_tags_are_those_of_the_broker() {
+    use mx::BrokerEvent::*;
+    for counts_consumers in [false, true] {
+        assert_most_ids_are_known(&format!("mx, consumer tags: {counts_consumers}"), |data, ids| {
+            fuzz_mx(data, |event, session| {
+                match &event {
+                    Ack(_, ack) if !counts_consumers => ids.name(ack.delivery_tag.to_cow()),
+                    Nack(_, nack) if !counts_consumers => ids.name(nack.delivery_tag.to_cow()),
+                    Cancel(_, cancel) if counts_consumers => ids.name(cancel.consumer_tag.to_cow()),
+                    _ => {}
+                }
+                match event {
+                    Auth(command, _) => session.accept(command, &AuthOk::default()),
+                    Consume(command, _) => {
+                        let [consumer, delivery] = [(); 2].map(|()| ids.new_id().to_string());
+                        let consumer_tag = consumer.as_str().into();
+                        let delivery_tag = delivery.as_str().into();
+                        let result = payload::ConsumeOk {
+                            consumer_tag,
+                            queue_name: "jobs".into(),
+                            prefetch_count: 1,
+                            message: "".into(),
+                        };
+                        session.accept(command, &result);
+                        session
+                            .deliver(&MessageDelivered { consumer_tag, delivery_tag, ..Default::default() })
+                            .unwrap();
+                        ids.sent.insert(if counts_consumers { consumer } else { delivery });
+                    }
+                    other => other.refuse(session, names::ERR_INTERNAL, ""),
+                }
+            })
+        });
+    }
+}
+
 #[test]
 fn an_invalid_queue_is_an_error() {
     let long = "q".repeat(65_536);
     let results = [
         bmq_codec::generate::fuzz_handler(&[], bmq::Settings::new([2; 6]), None, "jobs", |_, _| ()),
+        bmq_codec::generate::fuzz_handler(
+            &[],
+            bmq::Settings::new([2; 6]),
+            None,
+            &format!("{URI}?id=a"),
+            |_, _| (),
+        ),
         mx_codec::generate::fuzz_handler(&[], mx_settings(), ("ada", "secret"), " ", |_, _| ()),
         fila_codec::generate::fuzz_handler(
             &[0; 9],
@@ -286,7 +425,7 @@ fn an_invalid_queue_is_an_error() {
             },
         ),
     ];
-    assert_eq!(results, [Err(FuzzError::InvalidQueue); 3]);
+    assert_eq!(results, [Err(FuzzError::InvalidQueue); 4]);
 }
 
 #[test]

@@ -5,14 +5,15 @@ use crate::connection::VERSION;
 use crate::session::client::{self, ClientEvent};
 use crate::session::server::{self, Output, ServerEvent, Settings};
 use crate::types::Secret;
-use crate::{FrameEncoder, LIMITS, Layout, Opcode, RequestId, Split, deployed, split_frame};
+use crate::{FrameEncoder, LIMITS, Layout, Message, Opcode, RequestId, Split, Uuid, deployed, split_frame};
 use alloc::vec::Vec;
-use codec_common::fuzz::{NOW, Side};
+use codec_common::fuzz::{NOW, SentIds, Side};
 
 /// Lets a client log in, and then gives `handle` the events of [requests](AnyMessage::request_in) for `queue`, made from `data`.
 ///
 /// Call it for each input of a fuzzer, with a new state of your server. It is one connection without a socket, whose time never advances.
 /// If the first byte of `data` is odd, the client speaks the specified layout. Otherwise it speaks the deployed one, as Fila's SDKs do.
+/// Most message ids in these requests are those of your deliveries. So an input gives the same requests each time only if your ids repeat.
 ///
 /// ```
 /// use fila_codec::generate::fuzz_handler;
@@ -58,7 +59,32 @@ pub fn fuzz_handler(
     if !is_accepted {
         return Err(FuzzError::LoginNotAccepted);
     }
-    server.send_requests(Unstructured::new(data), |source| {
-        AnyMessage::request_in(layout, queue, source).ok()?.bytes().ok()
+    let mut ids = SentIds::default();
+    server.send_requests(Unstructured::new(data), |sent, source| {
+        read_ids(layout, sent, &mut ids);
+        AnyMessage::request_after(&ids, layout, queue, source).ok()?.bytes().ok()
     })
+}
+
+/// Adds the ids of the delivered messages.
+fn read_ids(layout: &Layout, mut sent: &[u8], ids: &mut SentIds<Uuid>) {
+    while let Ok(Split::Frame { frame, rest }) = split_frame(sent, &LIMITS) {
+        sent = rest;
+        let opcode = frame.header().opcode;
+        if layout == Layout::DEPLOYED {
+            if let Ok((deployed::Message::Delivery(delivery), _)) =
+                deployed::Message::decode(opcode, frame.body())
+            {
+                for message in delivery.messages.iter() {
+                    if let Ok(id) = Uuid::try_parse(message.message_id.as_str()) {
+                        ids.add(id);
+                    }
+                }
+            }
+        } else if let Ok((Message::Delivery(delivery), _)) = Message::decode(opcode, frame.body()) {
+            for message in delivery.messages.iter() {
+                ids.add(message.message_id);
+            }
+        }
+    }
 }

@@ -24,6 +24,7 @@ use crate::{
 };
 use alloc::vec::Vec;
 use arbitrary::{Arbitrary, Error};
+use codec_common::fuzz::SentIds;
 use core::fmt;
 
 pub use arbitrary::{Result, Unstructured};
@@ -100,6 +101,16 @@ impl AnyMessage {
     /// # Errors
     /// `IncorrectFormat` if `queue` has more than 65,535 bytes.
     pub fn request_in(layout: &'static Layout, queue: &str, u: &mut Unstructured<'_>) -> Result<Self> {
+        Self::request_after(&SentIds::default(), layout, queue, u)
+    }
+
+    /// Returns a [`request`](Self::request) whose message ids are mostly those that the server has delivered.
+    fn request_after(
+        ids: &SentIds<Uuid>,
+        layout: &'static Layout,
+        queue: &str,
+        u: &mut Unstructured<'_>,
+    ) -> Result<Self> {
         if queue.len() > max_length(2) {
             return Err(Error::IncorrectFormat);
         }
@@ -110,7 +121,7 @@ impl AnyMessage {
         let mut body = Vec::new();
         for _ in 0..TRIES {
             body.clear();
-            value(layout.shape(opcode), queue, u, &mut body)?;
+            value(layout.shape(opcode), queue, ids, u, &mut body)?;
             // A session validates only the requests of the specified layout.
             if is_deployed
                 || Message::decode(opcode, &body).is_ok_and(|(message, _)| message.validate().is_ok())
@@ -160,7 +171,13 @@ fn any_request(layout: &Layout, u: &mut Unstructured<'_>) -> Result<Opcode> {
 }
 
 /// Appends a value as [`Shape::generate`] does, but prefers those that a server knows or accepts.
-fn value(shape: &Shape, queue: &str, u: &mut Unstructured<'_>, out: &mut Vec<u8>) -> Result<()> {
+fn value(
+    shape: &Shape,
+    queue: &str,
+    ids: &SentIds<Uuid>,
+    u: &mut Unstructured<'_>,
+    out: &mut Vec<u8>,
+) -> Result<()> {
     match *shape {
         Shape::Record { fields, .. } => {
             for field in fields {
@@ -171,9 +188,9 @@ fn value(shape: &Shape, queue: &str, u: &mut Unstructured<'_>, out: &mut Vec<u8>
                 if is_queue && u.ratio(7u8, 8)? {
                     text(queue, out);
                 } else if is_id_as_text && u.ratio(3u8, 4)? {
-                    text(small_id(u)?.hyphenated().encode_lower(&mut Uuid::encode_buffer()), out);
+                    text(likely_id(ids, u)?.hyphenated().encode_lower(&mut Uuid::encode_buffer()), out);
                 } else {
-                    value(field.shape, queue, u, out)?;
+                    value(field.shape, queue, ids, u, out)?;
                 }
             }
         }
@@ -182,21 +199,23 @@ fn value(shape: &Shape, queue: &str, u: &mut Unstructured<'_>, out: &mut Vec<u8>
             let count = u.int_in_range(0..=3)?;
             encode_length(prefix, count, out);
             for _ in 0..count {
-                value(item, queue, u, out)?;
+                value(item, queue, ids, u, out)?;
             }
         }
         Shape::Enum { len, values, .. } => {
             let (_, known) = u.choose(values)?;
             out.extend(known.to_be_bytes().into_iter().skip(size_of::<u64>().saturating_sub(len)));
         }
-        Shape::Uuid if u.ratio(3u8, 4)? => out.extend(small_id(u)?.as_bytes()),
+        Shape::Uuid if u.ratio(3u8, 4)? => out.extend(likely_id(ids, u)?.as_bytes()),
         _ => shape.generate(u, out)?,
     }
     Ok(())
 }
 
-fn small_id(u: &mut Unstructured<'_>) -> Result<Uuid> {
-    Ok(Uuid::from_u128(u.int_in_range(0..=7u8)?.into()))
+/// Returns the id of a delivered message, or a small number.
+fn likely_id(ids: &SentIds<Uuid>, u: &mut Unstructured<'_>) -> Result<Uuid> {
+    let number = u.int_in_range(0..=7u8)?;
+    Ok(ids.instead_of(number).copied().unwrap_or(Uuid::from_u128(number.into())))
 }
 
 fn text(text: &str, out: &mut Vec<u8>) {

@@ -22,6 +22,7 @@ use alloc::format;
 use alloc::string::String;
 use alloc::vec::Vec;
 use arbitrary::Arbitrary;
+use codec_common::fuzz::SentIds;
 use core::fmt;
 use payloads::Values;
 use serde_json::{Map, Value};
@@ -72,12 +73,18 @@ impl Draft {
     /// # Errors
     /// None. When the bytes are used up, each call draws the same command.
     pub fn request(queue: &str, u: &mut Unstructured<'_>) -> Result<Self> {
+        Self::request_after(&Tags::default(), queue, u)
+    }
+
+    /// Draws a [`request`](Self::request) whose tag is mostly one that the broker has sent.
+    fn request_after(tags: &Tags, queue: &str, u: &mut Unstructured<'_>) -> Result<Self> {
         // A session answers these itself after the login.
         let is_for_session = |name: &&str| [names::CONNECT, names::AUTH, names::HEARTBEAT].contains(name);
         let commands: Vec<&str> =
             names::COMMANDS.iter().copied().filter(|name| !is_for_session(name)).collect();
         let command = if u.ratio(1u8, 4)? { names::PUBLISH } else { u.choose(&commands)? };
-        Self::with_valid_payload(MessageType::Command, command, queue, u)
+        let tags = if command == names::CANCEL { &tags.consumers } else { &tags.deliveries };
+        Self::with_valid_payload(MessageType::Command, command, &mut Drawn { queue, tags, u })
     }
 
     /// Draws a message of this type whose payload is a random object. A broker refuses nearly all such commands.
@@ -98,23 +105,18 @@ impl Draft {
     }
 
     /// Draws the command with this name, a response to it, or a delivery.
-    fn with_valid_payload(
-        kind: MessageType,
-        command: &str,
-        queue: &str,
-        u: &mut Unstructured<'_>,
-    ) -> Result<Self> {
+    fn with_valid_payload(kind: MessageType, command: &str, values: &mut Drawn<'_, '_>) -> Result<Self> {
         let has_body = kind == MessageType::Event || command == names::PUBLISH;
-        let body = if has_body { value(u, 4)? } else { Value::Null };
-        let values = &mut Drawn { queue, u };
+        let body = if has_body { value(values.u, 4)? } else { Value::Null };
         let (name, payload) = match kind {
             MessageType::Command => (command, payloads::of_command(command, &body, values).0),
             MessageType::Response => {
                 let (_, payload) = payloads::of_command(command, &body, values);
-                (*u.choose(names::ERROR_CODES)?, payload)
+                (*values.u.choose(names::ERROR_CODES)?, payload)
             }
             MessageType::Event => (names::MESSAGE_DELIVERED, payloads::of_delivery(&body, values)),
         };
+        let u = &mut *values.u;
         let has_failed = kind == MessageType::Response && (payload.is_null() || u.ratio(1u8, 4)?);
         let failure = if has_failed { Some(text(u)?) } else { None };
         Ok(Self { kind, name: name.into(), request_id: text(u)?, failure, payload: serialize(&payload)? })
@@ -152,15 +154,24 @@ impl Draft {
 /// None. When the bytes are used up, each call draws the same message.
 pub fn draft(kind: MessageType, u: &mut Unstructured<'_>) -> Result<Draft> {
     if u.ratio(19u8, 20)? {
-        Draft::with_valid_payload(kind, u.choose(names::COMMANDS)?, "orders", u)
+        let command = u.choose(names::COMMANDS)?;
+        Draft::with_valid_payload(kind, command, &mut Drawn { queue: "orders", tags: &SentIds::default(), u })
     } else {
         Draft::with_random_payload(kind, u)
     }
 }
 
+/// The tags that a broker has sent.
+#[derive(Default)]
+struct Tags {
+    consumers: SentIds<String>,
+    deliveries: SentIds<String>,
+}
+
 /// Draws the parts of a valid payload from a fuzzer's bytes. An `Unstructured` that has run out gives no error here, but zeros.
 struct Drawn<'d, 'a> {
     queue: &'d str,
+    tags: &'d SentIds<String>,
     u: &'d mut Unstructured<'a>,
 }
 
@@ -185,8 +196,11 @@ impl Values for Drawn<'_, '_> {
     }
 
     fn id(&mut self) -> String {
-        let number = self.below(8);
-        self.mostly(&format!("00000000-0000-4000-a000-{number:012}"))
+        let number = u8::try_from(self.below(8)).unwrap_or_default();
+        match self.tags.instead_of(number) {
+            Some(tag) => self.mostly(tag),
+            None => self.mostly(&format!("00000000-0000-4000-a000-{number:012}")),
+        }
     }
 
     fn headers(&mut self) -> Value {
