@@ -1,18 +1,23 @@
-//! The example `bmq_work_queue`, with a scripted client that has no session.
+//! The example `bmq_work_queue`, with a scripted client that has no session. The tests of mini-broker run its checks on it too.
 
 #[path = "../../examples/bmq_work_queue.rs"]
 #[allow(dead_code, reason = "the tests do not call `main`")]
 mod example;
 
+use std::assert_matches;
 use std::io::{Read, Write};
 use std::net::{SocketAddr, TcpStream};
+use std::panic::catch_unwind;
+use std::sync::{Arc, Mutex};
 use std::thread::{self, JoinHandle};
 use std::time::{Duration, Instant};
 
+use bmq_codec::session::{Connection, Progress, broker};
 use bmq_codec::{
     AckStatus, Body, ConfirmBuilder, ConfirmMessage, Event, MessageGuid, NewPut, PushFlags, PutBuilder,
-    PutFlags,
+    PutFlags, PutMessage, Split, limits, split_frame,
 };
+use example::Store;
 use tokio::sync::oneshot;
 
 const URI: &str = "bmq://domain/jobs";
@@ -21,6 +26,12 @@ const WRITE: u8 = 4;
 const PAYLOAD_LEN: usize = 101;
 const WIDE: i64 = 1 << 20;
 const NO_JOBS: [u8; 0] = [];
+const LOGIN: &str =
+    r#"{"clientIdentity":{"clientType":"E_TCPCLIENT","guidInfo":{"clientId":"0123456789AB"}}}"#;
+
+fn unlimited() -> Arc<Mutex<Store>> {
+    Store::new(usize::MAX, usize::MAX)
+}
 
 /// The example on its own thread. It stops when `stop` is dropped.
 struct Server {
@@ -31,11 +42,15 @@ struct Server {
 
 impl Server {
     fn start() -> Self {
+        Self::with(unlimited())
+    }
+
+    fn with(store: Arc<Mutex<Store>>) -> Self {
         let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build().unwrap();
         let listener = runtime.block_on(tokio::net::TcpListener::bind("127.0.0.1:0")).unwrap();
         let address = listener.local_addr().unwrap();
         let (stop, stopped) = oneshot::channel();
-        let run = example::run(listener, async { _ = stopped.await });
+        let run = example::run(listener, store, async { _ = stopped.await });
         Self { address, stop, is_clean: thread::spawn(move || runtime.block_on(run).is_ok()) }
     }
 
@@ -44,8 +59,7 @@ impl Server {
         socket.set_nodelay(true).unwrap();
         socket.set_read_timeout(Some(Duration::from_secs(20))).unwrap();
         let mut client = Client { socket, acks: Vec::new(), jobs: Vec::new(), redelivered: Vec::new() };
-        let guids = r#""guidInfo":{"clientId":"0123456789AB"}"#;
-        client.call(&format!(r#"{{"clientIdentity":{{"clientType":"E_TCPCLIENT",{guids}}}}}"#));
+        client.call(LOGIN);
         client.open(flags);
         client
     }
@@ -94,6 +108,26 @@ fn subscription(id: u32, messages: i64, bytes: i64, priority: i32, expression: &
     )
 }
 
+fn control_event(json: &str) -> Vec<u8> {
+    let padding = 4 - json.len() % 4;
+    let len = ((8 + json.len() + padding) as u32).to_be_bytes();
+    [&len, &[0x41, 2, 0x20, 0], json.as_bytes(), &vec![padding as u8; padding]].concat()
+}
+
+fn put_event(job: u8, payload: &[u8]) -> Vec<u8> {
+    let mut event = PutBuilder::new(Vec::new());
+    event
+        .push(&NewPut { guid: guid(job), flags: PutFlags::ACK_REQUESTED, payload, ..NewPut::default() })
+        .unwrap();
+    event.into_buffer()
+}
+
+/// Stores a job without a connection.
+fn store_job(store: &Mutex<Store>, uri: &str, job: u8, len: usize, now: Instant) -> AckStatus {
+    let event = put_event(job, &vec![job; len]);
+    store.lock().unwrap().put(uri, guid(job), &PutMessage::decode(&event[8..]).unwrap(), now)
+}
+
 impl Client {
     /// Reads an event, and returns the message of a control event as text.
     fn read(&mut self) -> Option<String> {
@@ -123,12 +157,11 @@ impl Client {
 
     /// Sends a control message, and returns false if the server refuses it.
     fn call(&mut self, json: &str) -> bool {
-        let padding = 4 - json.len() % 4;
-        let len = ((8 + json.len() + padding) as u32).to_be_bytes();
-        let event = [&len, &[0x41, 2, 0x20, 0], json.as_bytes(), &vec![padding as u8; padding]].concat();
-        self.socket.write_all(&event).unwrap();
+        self.socket.write_all(&control_event(json)).unwrap();
         loop {
             if let Some(answer) = self.read() {
+                // Only the session uses this category, for admin commands. For a queue, it can abort the official client.
+                assert_eq!(answer.contains("E_NOT_SUPPORTED"), json.contains("adminCommand"), "{answer}");
                 return !answer.contains("Status");
             }
         }
@@ -154,12 +187,7 @@ impl Client {
     }
 
     fn put(&mut self, job: u8) {
-        let mut event = PutBuilder::new(Vec::new());
-        let flags = PutFlags::ACK_REQUESTED;
-        event
-            .push(&NewPut { guid: guid(job), flags, payload: &[job; PAYLOAD_LEN], ..NewPut::default() })
-            .unwrap();
-        self.socket.write_all(&event.into_buffer()).unwrap();
+        self.socket.write_all(&put_event(job, &[job; PAYLOAD_LEN])).unwrap();
     }
 
     fn confirm(&mut self, job: u8) {
@@ -260,14 +288,6 @@ fn assert_jobs_return(leave: impl FnOnce(Client) -> Option<Client>) {
 }
 
 #[test]
-fn jobs_return_at_a_close() {
-    assert_jobs_return(|mut client| {
-        client.close(READ | WRITE, true);
-        Some(client)
-    });
-}
-
-#[test]
 fn jobs_return_when_a_handle_stops_reading_and_goes_on_writing() {
     assert_jobs_return(|mut client| {
         client.close(READ, false);
@@ -308,18 +328,6 @@ fn a_confirmation_on_a_new_connection_deletes_the_job() {
 }
 
 #[test]
-fn a_repeated_guid_is_acknowledged_and_stored_once() {
-    let server = Server::start();
-    server.put([1, 2, 1]);
-    let mut consumer = server.consumer(WIDE, WIDE);
-    assert_eq!(consumer.take(), [1, 2]);
-    consumer.confirm(1);
-    consumer.take();
-    server.put([1, 2, 3]);
-    assert_eq!(consumer.take(), [3]);
-}
-
-#[test]
 fn refuses_what_it_would_not_obey_and_keeps_the_old_subscription() {
     let server = Server::start();
     let mut consumer = server.consumer(1, WIDE);
@@ -327,8 +335,142 @@ fn refuses_what_it_would_not_obey_and_keeps_the_old_subscription() {
     assert!(!consumer.configure(&[subscription(2, 9, WIDE, 1, "")]));
     assert!(!consumer.configure(&[subscription(2, -1, WIDE, 0, "")]));
     assert!(!consumer.configure(&[subscription(2, 9, WIDE, 0, ""), subscription(3, 9, WIDE, 0, "")]));
+    let application = r#""qId":1,"subIdInfo":{"subId":1,"appId":"foo"},"flags":2,"readCount":1"#;
+    assert!(!consumer.call(&format!(
+        r#"{{"rId":1,"openQueue":{{"handleParameters":{{"uri":"{URI}?id=foo",{application}}}}}}}"#
+    )));
     server.put(1..=2);
     assert_eq!(consumer.take(), [1]);
+}
+
+#[test]
+fn refuses_jobs_at_its_limit_of_bytes_until_one_is_confirmed() {
+    let len = put_event(0, &[0; PAYLOAD_LEN]).len() - 8;
+    let server = Server::with(Store::new(2 * len, usize::MAX));
+    let mut client = server.client(READ | WRITE);
+    for job in 1..=3 {
+        client.put(job);
+    }
+    client.subscribe(WIDE, WIDE);
+    assert_eq!(client.take(), [1, 2]);
+    // The second confirmation frees nothing, and the refused job does not count as a repetition.
+    client.confirm(1);
+    client.confirm(1);
+    client.put(3);
+    client.put(4);
+    assert_eq!(client.take(), [3]);
+    let [stored, refused] = [AckStatus::SUCCESS, AckStatus::LIMIT_BYTES];
+    assert_eq!(client.acks, [stored, stored, refused, stored, refused]);
+}
+
+#[test]
+fn refuses_jobs_at_its_limit_of_guids_until_one_is_five_minutes_old() {
+    let store = Store::new(usize::MAX, 2);
+    let start = Instant::now();
+    let put = |job, seconds| store_job(&store, URI, job, 1, start + Duration::from_secs(seconds));
+    assert_eq!([put(1, 0), put(2, 100)], [AckStatus::SUCCESS; 2]);
+    assert_eq!(put(3, 300), AckStatus::LIMIT_MESSAGES);
+    assert_eq!(put(1, 300), AckStatus::SUCCESS, "a repetition needs no room");
+    assert_eq!(put(3, 301), AckStatus::SUCCESS);
+    assert_eq!(put(4, 301), AckStatus::LIMIT_MESSAGES);
+}
+
+/// Returns a client without a socket that has subscribed to these queues, each with its index as its id.
+fn subscriber(store: &Arc<Mutex<Store>>, uris: &[&str]) -> (example::Client, Connection<broker::Output>) {
+    let mut requests = vec![LOGIN.to_owned()];
+    for (id, uri) in uris.iter().enumerate() {
+        let handle = format!(r#"{{"uri":"{uri}","qId":{id},"flags":2,"readCount":1}}"#);
+        requests.push(format!(r#"{{"rId":1,"openQueue":{{"handleParameters":{handle}}}}}"#));
+        let stream = format!(r#"{{"subscriptions":[{}]}}"#, subscription(1, WIDE, i64::MAX, 0, ""));
+        requests.push(format!(r#"{{"rId":1,"configureStream":{{"qId":{id},"streamParameters":{stream}}}}}"#));
+    }
+    let mut client = example::Client::new(0, store.clone());
+    let mut connection = Connection::new(broker::accept(broker::Settings::new([1; 6]), Duration::ZERO));
+    for request in requests {
+        let event = control_event(&request);
+        let mut wait = connection.wait(Duration::ZERO).unwrap().unwrap();
+        wait.read[..event.len()].copy_from_slice(&event);
+        wait.report(Progress::Read(event.len()), Duration::ZERO);
+        while let Some((event, session)) = connection.next_event() {
+            client.handle(event.unwrap(), session);
+        }
+        written_jobs(&mut connection);
+    }
+    (client, connection)
+}
+
+/// Writes all that waits, and returns the jobs in it.
+fn written_jobs(connection: &mut Connection<broker::Output>) -> Vec<u8> {
+    let mut jobs = Vec::new();
+    let mut wait = connection.wait(Duration::ZERO).unwrap().unwrap();
+    let mut bytes = wait.write;
+    while let Ok(Split::Frame { frame, rest }) = split_frame(bytes, &limits::client()) {
+        bytes = rest;
+        if let Body::Push(messages) = Event::decode(frame.bytes()).unwrap().body().unwrap() {
+            jobs.extend(messages.map(|message| message.unwrap().guid().0[15]));
+        }
+    }
+    if !wait.write.is_empty() {
+        wait.report(Progress::Wrote(wait.write.len()), Duration::ZERO);
+    }
+    jobs
+}
+
+#[test]
+fn the_queues_of_a_client_take_turns() {
+    let store = unlimited();
+    let uris = ["bmq://domain/a", "bmq://domain/b", "bmq://domain/c"];
+    // Each job fills the connection.
+    for (queue, job) in [(0, 1), (0, 2), (0, 3), (1, 11), (1, 12), (1, 13), (2, 21)] {
+        store_job(&store, uris[queue], job, 300_000, Instant::now());
+    }
+    let (mut client, mut connection) = subscriber(&store, &uris);
+    let mut jobs = Vec::new();
+    for _ in 0..7 {
+        client.deliver(&mut connection);
+        // A turn of the loop without room must not cost a queue its turn.
+        client.deliver(&mut connection);
+        jobs.extend(written_jobs(&mut connection));
+    }
+    assert_eq!(jobs, [11, 21, 1, 12, 2, 13, 3]);
+}
+
+/// A second panic in the `Drop` of the client would abort this process.
+#[test]
+fn a_panic_under_the_lock_reaches_the_fuzzer() {
+    let store = unlimited();
+    let result = catch_unwind(|| {
+        let _consumer = subscriber(&store, &[URI]);
+        let _lock = store.lock();
+        panic!("planted");
+    });
+    assert_matches!(result.unwrap_err().downcast_ref::<&str>(), Some(&"planted"));
+}
+
+#[test]
+fn a_panic_outside_the_lock_returns_the_jobs() {
+    let store = unlimited();
+    store_job(&store, URI, 1, PAYLOAD_LEN, Instant::now());
+    _ = catch_unwind(|| {
+        let _consumer = subscriber(&store, &[URI]);
+        panic!("planted");
+    });
+    assert_eq!(Server::with(store).consumer(WIDE, WIDE).take(), [1]);
+}
+
+#[test]
+fn the_server_fails_at_the_next_connection_after_a_panic_under_the_lock() {
+    let store = unlimited();
+    let server = Server::with(store.clone());
+    _ = catch_unwind(|| {
+        let _lock = store.lock();
+        panic!("planted");
+    });
+    let mut socket = TcpStream::connect(server.address).unwrap();
+    socket.set_read_timeout(Some(Duration::from_secs(20))).unwrap();
+    _ = socket.read(&mut [0]);
+    drop(server.stop);
+    assert!(!server.is_clean.join().unwrap());
 }
 
 #[test]
@@ -348,7 +490,7 @@ proptest::proptest! {
 
     #[test]
     fn survives_any_requests(data in proptest::collection::vec(proptest::prelude::any::<u8>(), 0..4096)) {
-        let mut client = example::Client::new(0, Default::default());
+        let mut client = example::Client::new(0, unlimited());
         let settings = bmq_codec::session::broker::Settings::new([1; 6]);
         bmq_codec::generate::fuzz_handler(&data, settings, None, URI, |event, session| client.handle(event, session))?;
     }
