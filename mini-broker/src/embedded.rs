@@ -2,14 +2,17 @@
 
 use std::io;
 use std::net::{Ipv4Addr, SocketAddr};
-use std::sync::mpsc;
+use std::sync::{Arc, mpsc};
 use std::thread::{self, JoinHandle};
 
+use bmq_codec::QueueUri;
 use tokio::net::TcpListener;
 use tokio::sync::mpsc::{UnboundedSender, unbounded_channel};
 
 use crate::cut::Cut;
-use crate::listen::{self, Order, Protocol, Trouble};
+use crate::listen::{self, Broker, Order, Protocol, Trouble};
+use crate::queues::MessageCounts;
+use crate::{lock, uri};
 
 /// A broker for all protocols on free loopback ports. Dropping it closes its ports and connections.
 ///
@@ -19,6 +22,7 @@ use crate::listen::{self, Order, Protocol, Trouble};
 #[derive(Debug)]
 pub struct MiniBroker {
     addresses: Vec<SocketAddr>,
+    broker: Arc<Broker>,
     running: Option<(UnboundedSender<Order>, JoinHandle<io::Result<()>>)>,
 }
 
@@ -29,6 +33,8 @@ impl MiniBroker {
     /// If the system has no further port or thread.
     pub fn start() -> io::Result<Self> {
         let ((order, orders), (announce, addresses)) = (unbounded_channel(), mpsc::channel());
+        let broker = Arc::<Broker>::default();
+        let shared = broker.clone();
         let thread = thread::Builder::new().name("mini-broker".into()).spawn(move || {
             tokio::runtime::Builder::new_current_thread().enable_all().build()?.block_on(async {
                 let mut listeners = Vec::new();
@@ -37,12 +43,12 @@ impl MiniBroker {
                 }
                 let addresses = listeners.iter().map(|(_, listener)| listener.local_addr());
                 announce.send(addresses.collect::<io::Result<_>>()?).map_err(io::Error::other)?;
-                listen::run(&listeners, orders).await;
+                listen::run(shared, &listeners, orders).await;
                 Ok(())
             })
         })?;
         match addresses.recv() {
-            Ok(addresses) => Ok(Self { addresses, running: Some((order, thread)) }),
+            Ok(addresses) => Ok(Self { addresses, broker, running: Some((order, thread)) }),
             Err(ended) => Err(thread.join().ok().and_then(Result::err).unwrap_or(io::Error::other(ended))),
         }
     }
@@ -63,6 +69,21 @@ impl MiniBroker {
     #[must_use]
     pub fn mx_address(&self) -> SocketAddr {
         self.addresses[2]
+    }
+
+    /// Counts the messages of a queue. Returns `None` if it does not exist, so that a misspelled name does not pass for an empty queue.
+    ///
+    /// `queue` is a BlazingMQ URI, or a name of Fila or MessageX. In a fan-out queue, a message counts once for each application,
+    /// unless the URI names one (`?id=audit`). A broadcast queue keeps no messages.
+    ///
+    /// The counts include each request that the broker has answered. BlazingMQ's CONFIRM has no answer, so close its consumer first.
+    #[must_use]
+    pub fn count_messages(&self, queue: &str) -> Option<MessageCounts> {
+        let queues = lock(&self.broker.queues);
+        match QueueUri::parse(queue) {
+            Ok(parsed) => queues.count(&parsed.canonical().to_string(), parsed.app_id()),
+            Err(_) => queues.count(&uri(queue), None),
+        }
     }
 
     /// Closes all connections without a word, and returns when they are closed. Queues and messages remain.
