@@ -13,6 +13,7 @@ mod common;
 
 mod client;
 
+mod check;
 mod closing;
 mod messages;
 mod recovery;
