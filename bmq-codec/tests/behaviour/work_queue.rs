@@ -491,7 +491,7 @@ proptest::proptest! {
     #[test]
     fn survives_any_requests(data in proptest::collection::vec(proptest::prelude::any::<u8>(), 0..4096)) {
         let mut client = example::Client::new(0, unlimited());
-        let settings = bmq_codec::session::broker::Settings::new([1; 6]);
+        let settings = broker::Settings::new([1; 6]);
         bmq_codec::generate::fuzz_handler(&data, settings, None, URI, |event, session| client.handle(event, session))?;
     }
 }
