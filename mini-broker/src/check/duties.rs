@@ -1,6 +1,6 @@
 //! The checks, each named after a duty of a BlazingMQ server.
 //!
-//! No check sleeps to show that a message does not come. It waits for something that must come instead: a later message, or the same
+//! No check sleeps to prove that a message does not come. It waits for something that must come instead: a later message, or the same
 //! one at another consumer. The official broker must pass each check at each kind of node, which the test `scenarios` tries. Its test
 //! domains take 1 MiB in a queue.
 
@@ -195,17 +195,19 @@ fn wakes(
     for round in 1..=WAKE_ROUNDS {
         cause(scene, round)?;
         scene.expect(&format!("{situation}, on a silent connection"), consumer, [round])?;
-        if round > WAKE_ROUNDS - 5 && !scene.push_followed_heartbeat(consumer) {
+        if round > 1 && !scene.push_followed_heartbeat(consumer) {
             return Ok(());
         }
+        // A server's loop turns several times around a heartbeat or a write, and would find a message that came at once.
+        scene.rest(consumer)?;
     }
     bail!(
         "{situation}, expected a PUSH at once, but in five rounds it came only with the next heartbeat: wake the consumer's connection"
     )
 }
 
-/// Only the last five count, because other timers can still wake a connection that has just been busy.
-const WAKE_ROUNDS: u8 = 7;
+/// The first does not count, because a late PUSH can also come just before its heartbeat.
+const WAKE_ROUNDS: u8 = 6;
 
 fn wakes_a_consumer_for_a_new_message(scene: &mut Scene) -> Result<()> {
     let producer = scene.open(WRITE)?;

@@ -89,6 +89,8 @@ pub(super) struct Peer {
     pub(super) queues: Vec<Opened>,
     /// True if it answers no heartbeat, so that nothing from this side wakes the server.
     pub(super) is_silent: bool,
+    /// The interval that the server has announced.
+    pub(super) heartbeat: Duration,
     has_new_heartbeat: bool,
     /// True if a heartbeat has come between the last two deliveries.
     pub(super) push_followed_heartbeat: bool,
@@ -118,6 +120,7 @@ impl Peer {
             response: None,
             queues: Vec::new(),
             is_silent: false,
+            heartbeat: Duration::ZERO,
             has_new_heartbeat: false,
             push_followed_heartbeat: false,
         })
@@ -200,6 +203,7 @@ impl Peer {
         let mut space = Vec::new();
         let choice = match event.message(&mut space, &mut |_| ())? {
             SchemaMessage::Negotiation(NegotiationMessage::BrokerResponse(login)) if id == 0 => {
+                self.heartbeat = Duration::from_millis(login.heartbeat_interval_ms.try_into().unwrap_or(0));
                 self.response = Some(match login.result.is_success() {
                     true => Response::Accepted,
                     false => Response::Refused(Refusal::of(&login.result)),
