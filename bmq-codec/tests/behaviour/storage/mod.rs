@@ -1,5 +1,6 @@
 //! The servers of the manual, with storage that works, fails, panics or ends.
 
+mod advice;
 mod guide;
 mod guide_loop;
 mod tokio_server;
