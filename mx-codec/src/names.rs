@@ -124,7 +124,7 @@ names! {
         ERR_BIND_FAILED
         /// The database failed during `UNBIND`.
         ERR_UNBIND_FAILED
-        /// The exchange does not exist, or the database refused the message.
+        /// The exchange does not exist, or the database failed. In the second case, the message may be stored.
         ERR_PUBLISH_FAILED
         /// The database failed during `CONSUME`.
         ERR_CONSUME_FAILED
