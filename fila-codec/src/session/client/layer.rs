@@ -12,6 +12,11 @@ codec_common::impl_session!(client Output, Input, ClientEvent, Error {
         Role::Client { has_disconnected: self.has_disconnected, lacks_answer: false }
     }
 
+    #[inline]
+    fn lacks_room(&self) -> bool {
+        self.is_full()
+    }
+
     fn end_connection(&mut self, input: &mut Input, _: &[u8], now: Duration) {
         input.connection_lost(now, self);
     }
