@@ -51,8 +51,7 @@ impl Greetings {
     }
 
     pub(crate) fn send(&mut self, session: &mut Output) -> Result<()> {
-        // Requests that wait for a connection would delay the clean end.
-        if !self.has_queue || self.rest.is_some() || session.layout().is_none() || session.has_ended() {
+        if !self.has_queue || self.rest.is_some() {
             return Ok(());
         }
         while self.unanswered.len() < 100 {

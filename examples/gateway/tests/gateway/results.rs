@@ -106,7 +106,7 @@ async fn messages_wait_while_the_store_refuses_the_login() {
     let receipts = post(&producer, 0..5).await;
     wait_until_read(&client).await;
 
-    // This covers another attempt, for which the messages are already in the session.
+    // This covers further attempts.
     tokio::time::sleep(Duration::from_millis(1500)).await;
     store.refuses_logins.send_replace(false);
     for (number, message) in store.exactly(5).await.into_iter().enumerate() {
@@ -114,6 +114,20 @@ async fn messages_wait_while_the_store_refuses_the_login() {
         message.confirm();
     }
     assert_stored(receipts).await;
+}
+
+#[tokio::test]
+async fn the_store_starts_no_message_before_its_login() {
+    let store = HeldStore::start().await;
+    store.refuses_logins.send_replace(true);
+    let gateway = Gateway::start(store.address, limits()).await;
+    let client = options().compress(true).connect(gateway.address).await.unwrap();
+    // This message fails when its turn comes, because it is too long to inflate.
+    let mut receipt = client.producer(URI).await.unwrap().post(&[], "x".repeat(2 << 20)).await.unwrap();
+    wait_until_read(&client).await;
+    assert_waits(&mut receipt).await;
+    store.refuses_logins.send_replace(false);
+    assert_eq!(failure(soon(receipt).await), PutError::Refused(AckStatus::STORAGE_FAILURE));
 }
 
 #[tokio::test]
