@@ -102,6 +102,11 @@ impl Package {
         let server = files.get("src/bin/server.rs").context("the guide has no server")?;
         // The same server, without room for a message.
         let full = server.replace("AckStatus::SUCCESS", "AckStatus::LIMIT_BYTES");
+        // The guide of an earlier release has no such services.
+        if let Some(mx) = files.get("src/bin/mx_service.rs") {
+            let rest = as_fila_service(mx)?;
+            files.entry("src/bin/fila_service.rs").or_default().push_str(&rest);
+        }
         files.extend([
             ("src/bin/full.rs", full),
             ("src/bin/on_smol.rs", format!("{smol}{}", probes::ON_SMOL)),
@@ -112,4 +117,20 @@ impl Package {
         ]);
         files.iter().try_for_each(|(file, text)| write(&self.sources.path().join(file), text))
     }
+}
+
+/// Makes the changes for Fila that the guide describes in words. Returns the service without its function `publish`.
+fn as_fila_service(mx: &str) -> Result<String> {
+    let changes = [
+        ("use mx_codec::json::{Object, RawBuf};\nuse mx_codec::payload::Publish;\n", ""),
+        ("mx_codec::session::client::{ClientEvent, CommandId,", "fila_codec::session::client::{ClientEvent,"),
+        ("CommandId", "fila_codec::RequestId"),
+        (
+            r#"username: var("MX_USER")?, password: var("MX_PASSWORD")?"#,
+            r#"api_key: var("FILA_API_KEY").ok()"#,
+        ),
+        ("Settings { max_concurrent: IN_FLIGHT, ..settings }", "settings"),
+    ];
+    let (text, _) = mx.split_once("fn publish").context("the MessageX service has no `publish`")?;
+    Ok(changes.iter().fold(text.to_owned(), |text, (old, new)| text.replace(old, new)))
 }
