@@ -277,7 +277,8 @@ fn main() {
     // `cargo test` only checks that each row runs.
     let is_timed = env::args().any(|argument| argument == "--bench");
     let filter = env::args().skip(1).find(|argument| !argument.starts_with('-')).unwrap_or_default();
-    let protocols: [(_, fn(&str, &Work, usize)); 2] =
+    type PrintRow = fn(&str, &Work, usize);
+    let protocols: [(_, PrintRow); 2] =
         [("Fila", print_row::<fila::Output>), ("MessageX", print_row::<mx::Output>)];
     let mut heading = Some(
         "| messages | loop, µs | `Link` | `Producer`, one thread | threads, loop in `main` | threads, loop in a task |\n\

@@ -1,10 +1,11 @@
-//! `tokio::transfer` with tokio-rustls.
+//! `tokio::transfer` and `Link` with tokio-rustls.
 
 use std::time::{Duration, Instant};
 
 use bmq_codec::session::Wait;
-use codec_io::tokio::transfer;
-use tokio::net::TcpStream;
+use bmq_codec::session::client::{Settings, connect};
+use codec_io::tokio::{Link, Turn, tcp, transfer};
+use tokio::net::{TcpListener, TcpStream};
 use tokio_rustls::{TlsAcceptor, TlsConnector, TlsStream};
 
 use crate::sessions::{Client, FLOOD, Server, Side};
@@ -85,4 +86,38 @@ async fn saturated_directions_carry_everything_and_end_cleanly() {
 
     tokio::join!(client.run(), server.run());
     assert_eq!((client.application.stored, client.application.received), (1 + FLOOD, FLOOD));
+}
+
+#[tokio::test]
+async fn a_link_tries_again_after_a_failed_handshake() {
+    let (client_config, server_config) = configs();
+    let listener = TcpListener::bind((HOST, 0)).await.unwrap();
+    let address = listener.local_addr().unwrap().to_string();
+    let server = async {
+        drop(listener.accept().await);
+        let (socket, _) = listener.accept().await.unwrap();
+        let stream = TlsAcceptor::from(server_config).accept(socket).await.unwrap().into();
+        Peer { application: Server::new(), stream, start: Instant::now() }.run().await;
+    };
+    let client = async {
+        let open = || {
+            let socket = tcp(&address);
+            let connector = TlsConnector::from(client_config.clone());
+            async move { connector.connect(HOST.try_into().unwrap(), socket.await?).await }
+        };
+        let mut link = Link::new(connect(Settings::new([1; 6]), Duration::ZERO));
+        let mut failures = 0;
+        loop {
+            match link.turn(open).await {
+                Turn::Continued => {}
+                Turn::Failed(_) => failures += 1,
+                Turn::Ended => return failures,
+            }
+            while link.next_event().is_some() {}
+            if link.is_ready() {
+                link.session_mut().disconnect();
+            }
+        }
+    };
+    assert_eq!(tokio::join!(client, server), (1, ()));
 }
