@@ -131,6 +131,22 @@ async fn a_new_link_that_disconnects_makes_no_attempt() {
     assert_eq!(attempts, 0);
 }
 
+#[tokio::test]
+async fn a_loop_that_misses_the_end_starves_no_other_task() {
+    for takes_events in [true, false] {
+        let mut link = client(PutOptions::default());
+        link.session_mut().disconnect();
+        let other = tokio::spawn(async {});
+        for _ in 0..1000 {
+            _ = link.turn(pending).await;
+            if takes_events {
+                take_results(&mut link);
+            }
+        }
+        assert!(other.is_finished(), "{takes_events}");
+    }
+}
+
 #[tokio::test(start_paused = true)]
 async fn an_attempt_that_hangs_times_out() {
     let mut link = client(PutOptions::default());
