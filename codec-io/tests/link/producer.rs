@@ -1,7 +1,7 @@
 //! `Producer` and `Calls`, with a Fila server in memory and tokio's paused clock.
 
 use std::assert_matches;
-use std::future::ready;
+use std::future::{pending, ready};
 use std::io::{self, ErrorKind};
 use std::sync::Arc;
 use std::time::Duration;
@@ -193,4 +193,35 @@ async fn a_message_that_cannot_be_encoded_is_refused_and_delays_no_other() {
     let [invalid, .., valid] = sends;
     assert_eq!(invalid.await.unwrap(), Err(SendError::Refused("too long".into())));
     assert_eq!(valid.await.unwrap(), Ok(()));
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_new_link_answers_no_call_of_the_old_one() {
+    let (producer, mut service) = Service::new(SEND_TIMEOUT, 1, Some(SEND_TIMEOUT));
+    let old = spawn_send(&producer, 1);
+    service.run_for(SECOND).await;
+
+    // The new session gives this request the id of the old call.
+    service.link = Link::new(Output::connect(1));
+    service.link.session_mut().publish(QUEUE, 2).unwrap();
+    service.delay = Some(Duration::ZERO);
+    let new = spawn_send(&producer, 3);
+    service.run_for(SECOND).await;
+    assert_matches!(old.await.unwrap(), Err(SendError::Unknown(_)));
+    assert_eq!(new.await.unwrap(), Ok(()));
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_result_that_the_loop_does_not_pass_on_frees_its_place() {
+    let (producer, mut service) = Service::new(SEND_TIMEOUT, 1, Some(2 * SECOND));
+    let forgotten = spawn_send(&producer, 1);
+    service.run_for(SECOND).await;
+    while service.link.next_event().is_none() {
+        _ = service.link.turn(pending).await;
+    }
+
+    let next = spawn_send(&producer, 2);
+    service.run_for(SEND_TIMEOUT).await;
+    assert_matches!(forgotten.await.unwrap(), Err(SendError::Unknown(_)));
+    assert_eq!(next.await.unwrap(), Ok(()));
 }
