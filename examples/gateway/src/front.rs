@@ -117,7 +117,7 @@ impl Front {
         match event {
             BrokerEvent::Open(request, open) if open.flags.contains(QueueFlags::READ) => {
                 let reason = "this gateway only takes messages; open the queue only for writing";
-                session.refuse(request, StatusCategory::E_NOT_SUPPORTED, reason);
+                session.refuse(request, StatusCategory::E_INVALID_ARGUMENT, reason);
             }
             BrokerEvent::Open(request, _) => {
                 // A producer repeats its unacknowledged messages after a reconnect, but only within this time.
