@@ -12,6 +12,7 @@ use crate::workspace::Workspace;
 /// The folders in `xtask/cluster` with a program that uses bmq-tokio.
 const CLIENTS: [&str; 2] = ["client", "programs"];
 
+/// The command that builds those programs.
 const BUILD: &str = "cargo build -p cluster-client -p cluster-programs";
 
 /// Options of `cluster`.
