@@ -95,9 +95,9 @@ async fn try_once(
             victim.interrupt(consumer.configure(&all), step, end).await
         }
         Exchange::FurtherApplication => {
-            let [foo, bar] = ["foo", "bar"].map(|app| format!("{}?id={app}", uri("persistent.fanout")));
-            let _first = client.consumer(&foo).await?;
-            victim.interrupt(client.consumer(&bar), step, end).await
+            let [first, second] = ["foo", "bar"].map(|app| format!("{}?id={app}", uri("persistent.fanout")));
+            let _first = client.consumer(&first).await?;
+            victim.interrupt(client.consumer(&second), step, end).await
         }
         Exchange::OpenOfBroadcasts => victim.interrupt(client.open(&uri("mem.broadcast")), step, end).await,
         Exchange::OpenWith => victim.interrupt(client.open_with(&priority, &all), step, end).await,
