@@ -5,7 +5,7 @@ use crate::message::{Enqueue, EnqueueMessage};
 use crate::session::deliverable::{DELIVERY_FIELDS, check_enqueued, max_deployed_len};
 use crate::wire::field;
 use crate::{
-    EncodeError, Fila, FrameEncoder, Header, LIMITS, Limits, MaxFrame, Opcode, Operation, RequestId, deployed,
+    EncodeError, Fila, FrameEncoder, Header, Limits, MaxFrame, Opcode, Operation, RequestId, deployed,
 };
 use alloc::vec::Vec;
 use bytes::BytesMut;
@@ -35,7 +35,7 @@ impl<'a, M: Encodable<'a>> EncodeWithId<RequestId, M> for Fila {
         let max = if message.has_id_rules() {
             max_message
         } else {
-            max_deployed_len(max_message, max_message != LIMITS.max_message(), max_frame)
+            max_deployed_len(max_message, limits.is_max_message_set(), max_frame)
         };
         if len.saturating_add(DELIVERY_FIELDS) > max {
             check_long_enqueue(&message, max).inspect_err(|_| out.truncate(start))?;

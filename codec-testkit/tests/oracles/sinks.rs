@@ -159,9 +159,15 @@ fn a_deployed_fila_enqueue_must_fit_into_one_delivery_unless_the_limit_is_raised
     const MIB: usize = 1 << 20;
     let payload = vec![7; 16 * MIB];
     let raised = LIMITS.with_max_message(32 * MIB);
-    for (limits, len, is_ok) in
-        [(LIMITS, 16 * MIB - 50, false), (LIMITS, 16 * MIB - 300, true), (raised, 16 * MIB, true)]
-    {
+    let set_to_default = LIMITS.with_max_message(LIMITS.max_message());
+    assert_eq!(set_to_default, LIMITS);
+    for (limits, len, is_ok) in [
+        (LIMITS, 16 * MIB - 50, false),
+        (LIMITS, 16 * MIB - 300, true),
+        (LIMITS.with_max_fragments(100), 16 * MIB, false),
+        (raised, 16 * MIB, true),
+        (set_to_default, 16 * MIB, true),
+    ] {
         let messages = [deployed::EnqueueMessage { payload: payload[..len].into(), ..Default::default() }];
         let enqueue = deployed::Enqueue { messages: (&messages).into() };
         assert_eq!(sent(fila_codec::FrameCodec::new(limits), (RequestId(1), enqueue)).is_ok(), is_ok);
