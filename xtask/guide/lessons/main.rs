@@ -1,12 +1,18 @@
-//! Tests the services and the workers of the guide with mini-broker. The step `guide` copies this file into their crate.
+//! Tests the services and the workers of the guide with mini-broker. The step `guide` copies this folder into their crate.
 
-use std::io::{BufRead, BufReader, Read, Write, copy, sink};
-use std::net::{Shutdown, SocketAddr, TcpListener, TcpStream};
+mod dead_letters;
+mod fila;
+mod relay;
+mod starts;
+
+use std::io::{BufRead, BufReader, Read, Write};
+use std::net::{SocketAddr, TcpStream};
 use std::process::{Child, Command, Stdio};
 use std::sync::mpsc::{Receiver, channel};
 use std::thread::{scope, sleep, spawn};
 use std::time::{Duration, Instant};
 
+use bmq_codec::MessageGuid;
 use bmq_tokio::NewProperty;
 use mini_broker::MiniBroker;
 
@@ -27,17 +33,19 @@ const PATIENCE: Duration = Duration::from_secs(60);
 struct Program {
     child: Child,
     lines: Receiver<String>,
+    log: Receiver<String>,
 }
 
 impl Program {
     fn start(path: &str, broker: SocketAddr, arguments: &[&str]) -> Self {
         let mut command = Command::new(path);
         command.arg(broker.to_string()).args(arguments).envs([("MX_USER", "ada"), ("MX_PASSWORD", "secret")]);
-        let mut child = command.stdout(Stdio::piped()).spawn().unwrap();
-        let output = BufReader::new(child.stdout.take().unwrap());
-        let (sender, lines) = channel();
-        spawn(move || output.lines().try_for_each(|line| sender.send(line.unwrap())));
-        Self { child, lines }
+        let mut child = command.stdout(Stdio::piped()).stderr(Stdio::piped()).spawn().unwrap();
+        Self {
+            lines: lines_of(child.stdout.take().unwrap()),
+            log: lines_of(child.stderr.take().unwrap()),
+            child,
+        }
     }
 
     fn line(&self) -> String {
@@ -56,6 +64,11 @@ impl Program {
         while self.line() != line {}
     }
 
+    /// Waits for a line of standard error that contains this text.
+    fn wait_for_log(&self, text: &str) {
+        eventually(|| self.log.try_iter().any(|line| line.contains(text)));
+    }
+
     fn status(&mut self) -> Option<i32> {
         eventually(|| self.child.try_wait().unwrap().is_some());
         self.child.wait().unwrap().code()
@@ -64,9 +77,20 @@ impl Program {
     /// Sends SIGTERM, checks that the program succeeds, and returns the rest of its output.
     #[track_caller]
     fn stop(mut self) -> String {
+        self.terminate();
+        self.lines.iter().map(|line| line + "\n").collect()
+    }
+
+    #[track_caller]
+    fn stop_and_read_log(mut self) -> String {
+        self.terminate();
+        self.log.iter().collect()
+    }
+
+    #[track_caller]
+    fn terminate(&mut self) {
         Command::new("sh").arg("-c").arg(format!("kill {}", self.child.id())).status().unwrap();
         assert_eq!(self.status(), Some(0));
-        self.lines.iter().map(|line| line + "\n").collect()
     }
 }
 
@@ -74,7 +98,14 @@ impl Drop for Program {
     fn drop(&mut self) {
         _ = self.child.kill();
         _ = self.child.wait();
+        self.log.iter().for_each(|line| eprintln!("{line}"));
     }
+}
+
+fn lines_of(pipe: impl Read + Send + 'static) -> Receiver<String> {
+    let (sender, lines) = channel();
+    spawn(move || BufReader::new(pipe).lines().try_for_each(|line| sender.send(line.unwrap())));
+    lines
 }
 
 #[track_caller]
@@ -91,7 +122,7 @@ fn service(broker: SocketAddr) -> (Program, String) {
     let service = Program::start(SERVICE, broker, &["127.0.0.1:0"]);
     let address = service.line().strip_prefix("listening on ").unwrap().to_owned();
     assert_eq!(
-        include_str!("../shown/service").replace("127.0.0.1:8080", &address),
+        include_str!("../../shown/service").replace("127.0.0.1:8080", &address),
         format!("listening on {address}\n")
     );
     (service, address)
@@ -125,10 +156,16 @@ fn readiness(address: &str) -> u16 {
 }
 
 #[tokio::main(flavor = "current_thread")]
-async fn send(broker: &MiniBroker, uri: &str, properties: &[NewProperty<'_>], payload: &'static str) {
+async fn send(
+    broker: &MiniBroker,
+    uri: &str,
+    properties: &[NewProperty<'_>],
+    payload: &'static str,
+) -> MessageGuid {
     let client = bmq_tokio::connect(broker.bmq_address()).await.unwrap();
-    client.producer(uri).await.unwrap().post(properties, payload).await.unwrap().await.unwrap();
+    let guid = client.producer(uri).await.unwrap().post(properties, payload).await.unwrap().await.unwrap();
     client.close().await.unwrap();
+    guid
 }
 
 #[tokio::main(flavor = "current_thread")]
@@ -150,7 +187,7 @@ fn orders_reach_the_worker_and_a_bad_one_becomes_a_dead_letter() {
     let worker = Program::start(RETRYING, broker.bmq_address(), &[]);
     sleep(Duration::from_secs(1));
     broker.end_outage();
-    worker.expect(include_str!("../shown/retrying"));
+    worker.expect(include_str!("../../shown/retrying"));
     receive(&broker, &format!("{ORDERS}.dead"), |letter| assert_eq!(letter.payload(), "-1"));
     assert_eq!(worker.stop(), "");
 
@@ -194,39 +231,14 @@ fn each_failure_has_its_status() {
 #[test]
 fn an_order_without_an_answer_is_unknown() {
     let broker = MiniBroker::start().unwrap();
-    let relay = TcpListener::bind("127.0.0.1:0").unwrap();
-    let relay_address = relay.local_addr().unwrap();
-    let mut to_broker = TcpStream::connect(broker.bmq_address()).unwrap();
     // The relay passes the login on, but only a part of the long order.
-    spawn(move || {
-        let (mut client, _) = relay.accept().unwrap();
-        let (mut from_client, mut from_broker) =
-            (client.try_clone().unwrap(), to_broker.try_clone().unwrap());
-        spawn(move || copy(&mut from_broker, &mut client));
-        copy(&mut (&from_client).take(10_000), &mut to_broker).unwrap();
-        copy(&mut from_client, &mut sink())
-    });
-    let (_service, address) = service(relay_address);
+    let mut room = 10_000;
+    let truncate = move |bytes: &mut Vec<u8>| {
+        bytes.truncate(room);
+        room -= bytes.len();
+    };
+    let (_service, address) = service(relay::relay(broker.bmq_address(), truncate, |_| {}));
     assert_eq!(order(&address, &"7".repeat(20_000)), 504);
-}
-
-#[test]
-fn a_dead_letter_that_fails_again_keeps_its_other_properties() {
-    let broker = MiniBroker::start().unwrap();
-    send(
-        &broker,
-        ORDERS,
-        &[NewProperty::new("error", "old".into()), NewProperty::new("price", 950.into())],
-        "-1",
-    );
-    let worker = Program::start(RETRYING, broker.bmq_address(), &[]);
-    // The drain waits for the other attempts, and lets the worker send.
-    worker.expect(FAILED);
-    assert_eq!(worker.stop(), FAILED.repeat(2) + "stored as a dead letter\n");
-    receive(&broker, &format!("{ORDERS}.dead"), |letter| {
-        assert_eq!(letter.property("error"), Some("invalid digit found in string".into()));
-        assert_eq!(letter.property("price"), Some(950.into()));
-    });
 }
 
 #[test]
@@ -245,8 +257,8 @@ fn a_job_whose_dead_letter_is_refused_stays_in_its_queue() {
 fn workers() -> [(&'static str, SocketAddr, MiniBroker, &'static str); 2] {
     let [mx, fila] = [(); 2].map(|()| MiniBroker::start().unwrap());
     [
-        (MX_WORKER, mx.mx_address(), mx, include_str!("../shown/mx_worker")),
-        (FILA_WORKER, fila.fila_address(), fila, include_str!("../shown/fila_worker")),
+        (MX_WORKER, mx.mx_address(), mx, include_str!("../../shown/mx_worker")),
+        (FILA_WORKER, fila.fila_address(), fila, include_str!("../../shown/fila_worker")),
     ]
 }
 
@@ -262,20 +274,6 @@ fn a_worker_starts_before_its_broker_reconnects_and_stops_in_an_outage() {
         send(&broker, SHARED_ORDERS, &[], "8");
         worker.wait_for("order 8 is done");
         broker.start_outage();
-        worker.stop();
-    }
-}
-
-#[test]
-fn a_worker_stops_although_its_broker_refuses_each_connection() {
-    for path in [MX_WORKER, FILA_WORKER] {
-        let listener = TcpListener::bind("127.0.0.1:0").unwrap();
-        let worker = Program::start(path, listener.local_addr().unwrap(), &[]);
-        // The worker now catches signals. This socket keeps the port from other tests.
-        let (socket, _) = listener.accept().unwrap();
-        drop(listener);
-        socket.shutdown(Shutdown::Both).unwrap();
-        sleep(Duration::from_secs(2));
         worker.stop();
     }
 }
@@ -349,6 +347,25 @@ fn messagex_keeps_a_job_that_fails_five_times() {
 }
 
 #[test]
+fn after_an_unanswered_ack_the_messagex_worker_reconnects_only_if_no_job_arrives() {
+    let broker = MiniBroker::start().unwrap();
+    // The relay drops this sender at the end of its only connection.
+    let (swallowed, acks) = channel();
+    let swallow = move |bytes: &mut Vec<u8>| {
+        if bytes.windows(14).any(|name| name == b"\"acknowledged\"") {
+            bytes.clear();
+            swallowed.send(()).unwrap();
+        }
+    };
+    let worker = Program::start(MX_WORKER, relay::relay(broker.mx_address(), |_| {}, swallow), &["7"]);
+    worker.wait_for_log("got no answer");
+    send(&broker, SHARED_ORDERS, &[], "8");
+    worker.expect("order 7 is done\norder 8 is done");
+    let ends = [(); 3].map(|()| acks.recv_timeout(PATIENCE * 3));
+    assert_eq!(ends, [Ok(()), Ok(()), Err(std::sync::mpsc::RecvTimeoutError::Disconnected)]);
+}
+
+#[test]
 fn a_worker_ends_with_an_error_after_a_refusal() {
     for (path, address, broker, _) in workers() {
         broker.start_refusals();
@@ -364,7 +381,7 @@ fn a_service_never_sends_the_order_of_an_outage_and_stops_in_one() {
         let service = Program::start(service, address, &["127.0.0.1:0"]);
         let line = service.line();
         let http = line.strip_prefix("listening on ").unwrap().to_owned();
-        assert_eq!(include_str!("../shown/mx_service").replace("127.0.0.1:8080", &http), line + "\n");
+        assert_eq!(include_str!("../../shown/mx_service").replace("127.0.0.1:8080", &http), line + "\n");
         eventually(|| readiness(&http) == 200);
 
         broker.start_outage();

@@ -59,13 +59,17 @@ impl Package {
         run.map(|(_, shown)| shown).with_context(|| format!("the guide does not run {program}"))
     }
 
-    /// Adds a file of tests. It finds the output that the guide shows for each program in the folder `shown`.
-    pub(super) fn add_test(&self, path: &Path) -> Result<()> {
+    /// Adds a folder of tests. They find the output that the guide shows for each program in the folder `shown`.
+    pub(super) fn add_tests(&self, tests: &Path) -> Result<()> {
         let folder = self.sources.path();
         for (name, shown) in self.runs() {
             write(&folder.join("shown").join(name), shown)?;
         }
-        write(&folder.join("tests/added.rs"), &fs::read_to_string(path)?)
+        for file in fs::read_dir(tests)? {
+            let file = file?;
+            write(&folder.join("tests/added").join(file.file_name()), &fs::read_to_string(file.path())?)?;
+        }
+        Ok(())
     }
 
     /// Writes the manifest, with the folders of the crates in the place of their URL.
@@ -82,7 +86,7 @@ impl Package {
         ensure!(!dependencies.contains("git ="), "the guide names an unknown repository:\n{dependencies}");
         let package = "[package]\nname = 'echo'\nedition = '2024'\n[lints.rust]\nwarnings = 'deny'\n";
         write(&self.sources.path().join("Cargo.toml"), &format!("{package}{dependencies}"))?;
-        // A new release of a dependency must not fail this step. Only axum, smol and the crates that they add are not locked.
+        // A new release of a dependency must not fail this step. Only axum, smol, tracing-subscriber and the crates that they add are not locked.
         fs::copy(ws.root.join("Cargo.lock"), self.sources.path().join("Cargo.lock"))?;
         Ok(())
     }
