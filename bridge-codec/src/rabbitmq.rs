@@ -32,12 +32,12 @@ pub(crate) fn is_deliverable(value: &AmqpValue) -> bool {
 
 /// Checks a `content-type` or `content-encoding` of AMQP 1.0 or MQTT, which RabbitMQ copies to a short string of AMQP 0.9.1.
 pub(crate) fn check_content(text: &str) -> Result<(), Why> {
-    require(text.len() <= MAX_SHORT, Why::TooLong)
+    (text.len() <= MAX_SHORT).ok_or(Why::TooLong)
 }
 
 /// Checks a `content-encoding` of AMQP, which becomes a symbol of AMQP 1.0 and a short string of AMQP 0.9.1.
 pub(crate) fn check_content_encoding(text: &str) -> Result<(), Why> {
-    require(text.is_ascii(), Why::Characters)?;
+    text.is_ascii().ok_or(Why::Characters)?;
     check_content(text)
 }
 
@@ -56,7 +56,7 @@ pub(crate) fn check_id(id: &[u8]) -> Result<(), Why> {
         Some(uuid) if uuid.len() == UUID_BYTES => {
             let groups = || uuid.split(|byte| *byte == b'-');
             let is_grouped = groups().map(<[u8]>::len).eq([8, 4, 4, 4, 12]);
-            require(is_grouped && groups().flatten().all(u8::is_ascii_hexdigit), Why::Undecodable)
+            (is_grouped && groups().flatten().all(u8::is_ascii_hexdigit)).ok_or(Why::Undecodable)
         }
         _ => Ok(()),
     }
@@ -85,8 +85,8 @@ pub(crate) fn check_application_property(name: &str, value: &AmqpValue) -> Resul
     check_mqtt_string(name)?;
     match value {
         AmqpValue::String(text) | AmqpValue::Symbol(text) => check_mqtt_string(text),
-        AmqpValue::Float(number) => require(number.is_finite(), Why::OutOfRange),
-        AmqpValue::Double(number) => require(number.is_finite(), Why::OutOfRange),
+        AmqpValue::Float(number) => number.is_finite().ok_or(Why::OutOfRange),
+        AmqpValue::Double(number) => number.is_finite().ok_or(Why::OutOfRange),
         _ => Ok(()),
     }
 }
@@ -115,17 +115,17 @@ pub(crate) fn convert_keys(entries: &mut [(String, AmqpValue)], check: Check, re
 
 /// Checks the `type` of AMQP 0.9.1. For `amqp-1.0`, RabbitMQ reads the payload as the body sections of AMQP 1.0.
 pub(crate) fn check_type(kind: &str, payload: &Payload) -> Result<(), Why> {
-    require(kind != "amqp-1.0" || is_encoded_body(payload), Why::Undecodable)
+    (kind != "amqp-1.0" || is_encoded_body(payload)).ok_or(Why::Undecodable)
 }
 
 /// Checks an entry of the table `headers` of AMQP 0.9.1.
 pub(crate) fn check_header(name: &str, value: &AmqpValue) -> Result<(), Why> {
     match Packed::of(name, value) {
-        Some((section, bytes)) => require(section.is_in(bytes), Why::Undecodable)?,
+        Some((section, bytes)) => section.is_in(bytes).ok_or(Why::Undecodable)?,
         // `CC` becomes the annotation `x-cc`.
         None if name.starts_with("x-") || name == "CC" => {
             check_annotation(name, value)?;
-            require(name.is_ascii() && has_ascii_names(value), Why::InvalidName)?;
+            (name.is_ascii() && has_ascii_names(value)).ok_or(Why::InvalidName)?;
         }
         None => {}
     }
@@ -164,15 +164,15 @@ fn check_annotation(name: &str, value: &AmqpValue) -> Result<(), Why> {
     match name {
         _ if matches!(value, Null) => Err(Why::UnsupportedType),
         "x-stream-filter-value" => {
-            require(!text()?.contains('\0'), Why::Characters)?;
-            require(text()?.len() <= MAX_STRING_BYTES, Why::TooLong)
+            (!text()?.contains('\0')).ok_or(Why::Characters)?;
+            (text()?.len() <= MAX_STRING_BYTES).ok_or(Why::TooLong)
         }
-        "x-basic-type" => require(text()?.len() <= MAX_SHORT, Why::TooLong),
-        "x-basic-expiration" => require(matches!(text()?.parse(), Ok(0..=MAX_EXPIRATION)), Why::OutOfRange),
+        "x-basic-type" => (text()?.len() <= MAX_SHORT).ok_or(Why::TooLong),
+        "x-basic-expiration" => matches!(text()?.parse(), Ok(0..=MAX_EXPIRATION)).ok_or(Why::OutOfRange),
         "x-basic-priority" => {
             let is_whole =
                 matches!(value, Byte(_) | Short(_) | Int(_) | Long(_) | Ubyte(_) | Ushort(_) | Uint(_));
-            require(is_whole, Why::UnsupportedType)
+            is_whole.ok_or(Why::UnsupportedType)
         }
         _ => Ok(()),
     }
@@ -203,13 +203,13 @@ fn check_header_for_mqtt(name: &str, value: &AmqpValue) -> Result<(), Why> {
 
 /// Checks a text that RabbitMQ copies to a string of MQTT. With U+0000 the packet is malformed, so the client must disconnect.
 fn check_mqtt_string(text: &str) -> Result<(), Why> {
-    require(!text.contains('\0'), Why::Characters)?;
+    (!text.contains('\0')).ok_or(Why::Characters)?;
     check_mqtt_len(text.len())
 }
 
 /// Checks the length of a field of MQTT. RabbitMQ disconnects a subscriber if it cannot write that length.
-const fn check_mqtt_len(len: usize) -> Result<(), Why> {
-    require(len <= MAX_FIELD, Why::TooLong)
+fn check_mqtt_len(len: usize) -> Result<(), Why> {
+    (len <= MAX_FIELD).ok_or(Why::TooLong)
 }
 
 /// Returns the text of an ordering key, a deduplication id or an idempotency key.
@@ -374,8 +374,4 @@ fn is_readable(value: &AmqpValue) -> bool {
         Described(described) => is_readable(&described.0) && is_readable(&described.1),
         _ => true,
     }
-}
-
-const fn require(is_met: bool, why: Why) -> Result<(), Why> {
-    if is_met { Ok(()) } else { Err(why) }
 }

@@ -65,7 +65,7 @@ pub fn run(address: impl ToSocketAddrs, domain: &str, mut print: impl FnMut(&str
         counts += &format!(", {} not run", others.len());
     }
     print(&counts);
-    if failures.is_empty() { Ok(()) } else { Err(Failure(format!("{counts}\n{}", failures.join("\n")))) }
+    failures.is_empty().ok_or_else(|| Failure(format!("{counts}\n{}", failures.join("\n"))))
 }
 
 #[derive(Default)]

@@ -18,11 +18,6 @@ pub(crate) enum Doubt {
     Limit,
 }
 
-/// Returns `doubt` as an error if the evidence is missing.
-pub(crate) fn need(has_evidence: bool, doubt: Doubt) -> Result<(), Doubt> {
-    if has_evidence { Ok(()) } else { Err(doubt) }
-}
-
 /// For each doubt in order: what the input lacks, and how to get it.
 const TEXTS: [&str; 10] = [
     "no answer to the producer and no delivery \
