@@ -15,7 +15,7 @@ use crate::workspace::{FIRMWARE, Workspace};
 use crate::{guide, steps, toolchain, tools, web};
 
 /// The commit of the last release.
-const RELEASE: &str = "e40b16a356930a14892e0ae4bac5e1c83cf9db98";
+const RELEASE: &str = "5b20596d10ea6209fadbf188bd549d56f662423f";
 
 /// Prepares each script. wirescope must end with `STATUS`, and its proxy would wait for a client.
 /// An example that runs until a signal gets one after `STOP` seconds. If it has no handler, `terminated` checks that it ran until then.
@@ -31,13 +31,14 @@ terminated() { local status=0; wait $! || status=$?; [ $status = 143 ]; }
 "#;
 
 /// The blocks of the release that show malformed input, for which wirescope ends with status 1.
-const MALFORMED: [&str; 2] = ["docs/inspector/captures.md:181", "docs/inspector/lines.md:119"];
+const MALFORMED: [&str; 2] = ["docs/inspector/captures.md:174", "docs/inspector/lines.md:119"];
 
 /// How to run each example that is a single file. The variables are addresses: three of mini-broker, and a free one.
-const EXAMPLES: [(&str, &str); 12] = [
+const EXAMPLES: [(&str, &str); 13] = [
     ("blocking_client", "example blocking_client $BMQ"),
     ("tokio_client", "example tokio_client $BMQ 2"),
     ("tokio_server", "served tokio_server $FREE; example blocking_client $FREE; wait $!"),
+    ("bmq_work_queue", "served bmq_work_queue $FREE; example blocking_client $FREE; wait $!"),
     ("proxy", "served proxy $FREE $BMQ; example blocking_client $FREE; terminated"),
     ("hello", "example hello"),
     ("workers", "STOP=2 BMQ_BROKER=$BMQ BMQ_QUEUE=bmq://bmq.test.mem.priority/jobs example workers"),
