@@ -25,7 +25,7 @@ pub(crate) const BRIDGE: Environment = Environment {
         // moto's server needs these two. Its extra `server` would add the large dependencies of all other services.
         "flask==3.1.3",
         "flask-cors==6.1.0",
-        "moto[sqs]==5.2.7",
+        "moto[sqs]==5.2.8",
         "paho-mqtt==2.2.1",
         "pika==1.5.2",
         "python-qpid-proton==0.40.0",
