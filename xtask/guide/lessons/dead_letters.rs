@@ -1,4 +1,4 @@
-//! The properties of the dead letters of `retrying`.
+//! The dead letters of `retrying`.
 
 use bmq_tokio::NewProperty;
 use mini_broker::MiniBroker;
@@ -20,6 +20,20 @@ fn a_dead_letter_that_fails_again_keeps_its_other_properties() {
         assert_eq!(letter.property("original_guid"), Some("first".into()));
         assert_eq!(letter.property("price"), Some(950.into()));
     });
+}
+
+#[test]
+fn a_stop_without_a_connection_waits_for_no_dead_letter() {
+    let broker = MiniBroker::start().unwrap();
+    send(&broker, ORDERS, &[], "-1");
+    let worker = Program::start(RETRYING, broker.bmq_address(), &[]);
+    worker.expect(FAILED);
+    broker.start_outage();
+    worker.wait_for_log("no connection");
+    // A drain would fail at its timeout.
+    worker.stop();
+    broker.end_outage();
+    receive(&broker, ORDERS, |job| assert_eq!(job.payload(), "-1"));
 }
 
 #[test]
