@@ -229,6 +229,15 @@ fn each_failure_has_its_status() {
 }
 
 #[test]
+fn the_service_stops_cleanly_in_an_outage() {
+    let broker = MiniBroker::start().unwrap();
+    let (service, address) = service(broker.bmq_address());
+    broker.start_outage();
+    eventually(|| readiness(&address) == 503);
+    service.stop();
+}
+
+#[test]
 fn an_order_without_an_answer_is_unknown() {
     let broker = MiniBroker::start().unwrap();
     // The relay passes the login on, but only a part of the long order.
