@@ -299,10 +299,29 @@ impl Consumers {
         }
     }
 
-    /// Returns true if a command of the application must not start, because it would overlap an overdue one.
+    /// Returns true if a command of the application must not start, because it would overlap the opposite one.
     pub(super) fn holds_back(&mut self, purpose: &Purpose) -> bool {
-        !self.overdue.is_empty()
-            && self.effect(purpose).is_some_and(|(effect, queue)| self.overdue.holds_back(effect, &queue))
+        self.overlaps_running(purpose)
+            || (!self.overdue.is_empty()
+                && self
+                    .effect(purpose)
+                    .is_some_and(|(effect, queue)| self.overdue.holds_back(effect, &queue)))
+    }
+
+    /// Returns true if a `CONSUME` would run next to a command that ends its consumer. Their responses can come in any order, and
+    /// the last one would decide whether a reconnect restores the consumer.
+    fn overlaps_running(&mut self, purpose: &Purpose) -> bool {
+        match purpose {
+            // The broker answers a `CANCEL` at once, so waiting for those of other queues costs little.
+            Purpose::Consume(_) => self.running.has_cancel(),
+            // A `CONSUME` after a deletion need not wait, because `deleted` leaves its consumer alone.
+            Purpose::Delete(queue) => self.running.consumes(queue) > 0,
+            Purpose::Cancel(tag) if self.running.has_consume() => {
+                let queue = self.find(tag).map(|(queue, _)| queue.clone());
+                queue.is_none_or(|queue| self.running.consumes(&queue) > 0)
+            }
+            _ => false,
+        }
     }
 
     /// Records the timeout of a command, before `finished`.
