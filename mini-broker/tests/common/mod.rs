@@ -126,7 +126,11 @@ pub fn drive<S: Session, T>(
         if let Some(result) = result {
             return result;
         }
-        let len = stream.read(S::space(&mut input)).unwrap();
+        let len = match stream.read(S::space(&mut input)) {
+            // The end of another test's process can interrupt a read that has a timeout.
+            Err(error) if error.kind() == std::io::ErrorKind::Interrupted => continue,
+            result => result.unwrap(),
+        };
         assert!(len > 0, "the broker closed the connection");
         output.received(&mut input, len, began.elapsed());
         while result.is_none()
