@@ -171,9 +171,21 @@ fn encodes_an_edited_field() {
     assert_eq!(again["message"], line["message"]);
     assert_eq!((&again["request_id"], &again["trailing"]), (&json!(99), &json!("00ff")));
 
-    line["message"]["messages"][0]["weight"] = "heavy".into();
-    let error = Encoder::new().encode(&line).unwrap_err().to_string();
-    assert!(error.starts_with("message: invalid type: string \"heavy\", expected an integer"), "{error}");
+    for (name, value, expected) in [
+        ("weight", json!("heavy"), ".weight: invalid type: string \"heavy\", expected an integer"),
+        (
+            "headers",
+            json!([["a", "b"], ["c", 5]]),
+            ".headers[1][1]: invalid type: integer `5`, expected text",
+        ),
+        ("queue", Value::Null, ".queue: invalid type: null, expected text"),
+        ("wait", json!(1), ": unknown field `wait`"),
+    ] {
+        let mut line = line.clone();
+        line["message"]["messages"][0][name] = value;
+        let error = Encoder::new().encode(&line).unwrap_err().to_string();
+        assert_eq!(error, format!("message.messages[0]{expected}"));
+    }
 }
 
 #[test]
