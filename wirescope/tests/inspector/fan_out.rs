@@ -98,6 +98,16 @@ fn a_filter_for_confirmed_messages_gets_a_hint_if_it_misses_those_of_a_fan_out_q
         let is_hinted = done.err.contains("`fate = confirmed_so_far and confirmations = 1`");
         assert_eq!((done.status, is_hinted), (status, has_hint), "{filter}: {}", done.err);
     }
+    for (filter, number) in [
+        ("fate = confirmed by 3", 3),
+        ("fate = \"confirmed by 12\" or size = 5", 12),
+        ("fate = confirmed by", 1),
+    ] {
+        let done = run(&["messages", "--where", filter, FAN_OUT], "");
+        let hint =
+            format!("\"confirmed by {number}\" has `fate = confirmed_so_far and confirmations = {number}`");
+        assert!(done.err.contains(&hint), "{filter}: {}", done.err);
+    }
     for (file, has_hint) in [(ORDINARY, true), (FAN_OUT, false)] {
         let done = run(&["messages", "--where", "confirmations > 5", file], "");
         assert_eq!(done.err.contains("only the messages of fan-out queues"), has_hint, "{}", done.err);

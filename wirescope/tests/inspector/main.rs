@@ -42,6 +42,7 @@ mod realistic;
 mod reassembly;
 mod released;
 mod resync;
+mod same_delivery;
 mod search;
 mod secrets;
 mod shell;

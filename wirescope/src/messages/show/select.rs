@@ -1,7 +1,7 @@
 //! Selects the rows of queues and connections.
 
 use super::row::ClientRow;
-use crate::filter::WantedQueue;
+use crate::filter::{Matched, MessageFilter, WantedQueue};
 use crate::messages::state::queues::Queue;
 use crate::messages::{Ledger, Message};
 
@@ -40,7 +40,37 @@ impl Ledger {
         row.consumers.iter().any(|consumer| self.queue_name(Some(consumer.queue)).is_none())
     }
 
-    pub(crate) fn is_wanted(&self, message: &Message, wanted: &Wanted<'_>) -> bool {
+    /// Returns true if a message is wanted, and satisfies the filter.
+    pub(crate) fn selects(
+        &self,
+        message: &Message,
+        wanted: &Wanted<'_>,
+        filter: Option<&MessageFilter>,
+    ) -> bool {
+        self.is_wanted(message, wanted)
+            && filter.is_none_or(|filter| {
+                self.matches_with(message, filter, &|| self.wanted_deliveries(message, wanted))
+            })
+    }
+
+    /// Returns the wanted connections and applications as conditions on the deliveries of a message.
+    fn wanted_deliveries(&self, message: &Message, wanted: &Wanted<'_>) -> Vec<Matched> {
+        let deliveries = message.deliveries.iter();
+        let queue = message.queue.map(|queue| &self.clients.queues[queue]);
+        let mut conditions = Vec::new();
+        if !wanted.conns.is_empty() {
+            let conns = deliveries.clone().map(|one| wanted.has_conn(self.clients.all[one.at.client].conn));
+            conditions.push(Matched::new("conn", conns.collect()));
+        }
+        // A queue that is wanted as a whole names no application.
+        if !wanted.has_queue(queue, [].into_iter()) {
+            let apps = deliveries.map(|one| wanted.has_queue(queue, [self.clients.app(one)].into_iter()));
+            conditions.push(Matched::new("app", apps.collect()));
+        }
+        conditions
+    }
+
+    fn is_wanted(&self, message: &Message, wanted: &Wanted<'_>) -> bool {
         let places = message.deliveries.iter().map(|one| one.at).chain(message.producer);
         let mut places = places.chain(message.answer.as_ref().map(|answer| answer.at));
         let apps = message.deliveries.iter().map(|one| self.clients.app(one));
