@@ -18,6 +18,8 @@ export function listenForDrops(open: (files: InputFile[]) => void): void {
     if (event.relatedTarget === null) overlay.hidden = true;
   });
   document.addEventListener("drop", (event) => {
+    // Dropped text belongs to the box under it.
+    if (!hasFiles(event)) return;
     event.preventDefault();
     overlay.hidden = true;
     open(Array.from(event.dataTransfer?.items ?? []).flatMap(fileOf));
