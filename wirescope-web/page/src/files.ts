@@ -1,7 +1,7 @@
 /** Reads the files of an input in the order in which the decoder needs them. This runs in the worker. */
 
 import type { Capture, Note, Saver } from "broker-codecs";
-import { EMPTY, NO_PACKETS, type InputFile } from "./messages";
+import { EMPTY, NO_PACKETS, type InputFile, type PageNote } from "./messages";
 import { plain } from "./text";
 import { chunksOf } from "./unpack";
 
@@ -22,7 +22,7 @@ async function* contentsOf(
 
 export class Files {
   /** The notes about the files themselves that were not taken yet. */
-  readonly #notes: Note[] = [];
+  readonly #notes: PageNote[] = [];
   #files: { name: string; blob: Blob }[] = [];
   #hasSeveral = false;
   #copying: Promise<void> | undefined;
@@ -61,7 +61,7 @@ export class Files {
   }
 
   /** Adds the names of files to the notes of the decoder, and the notes about the files since the last call. */
-  notes(decoded: readonly Note[]): Note[] {
+  notes(decoded: readonly Note[]): PageNote[] {
     // Without a file, the decoder says only that its input is empty.
     const named = (this.length === 0 ? [] : decoded).map((note) => {
       const isOfOnlyFile = this.#hasSeveral && this.length === 1 && (note.note === "unrecognised" || note.text === NO_PACKETS);
@@ -117,6 +117,6 @@ export class Files {
   }
 
   #note(note: string, text: string): void {
-    if (!this.#notes.some((known) => known.text === text)) this.#notes.push({ note, text, shown: text, ...(note === "malformed" && { isDamage: true }) });
+    if (!this.#notes.some((known) => known.text === text)) this.#notes.push({ note, text, shown: text, ...(note === "malformed" && { isDamage: true, isOfPacking: true }) });
   }
 }

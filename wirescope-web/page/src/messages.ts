@@ -12,6 +12,12 @@ export interface InputFile {
 export const EMPTY = "the input is empty";
 export const NO_PACKETS = "the capture has no packets";
 
+/** A note of the decoder or of the page. */
+export interface PageNote extends Note {
+  /** True if it reports damage to gzip or zstd data, which then explains the decoder's notes. */
+  isOfPacking?: boolean;
+}
+
 /** The details of a frame. */
 export interface Detail {
   /** The line as JSON text. The page parses it, so that integers stay exact. */
@@ -115,7 +121,7 @@ export interface Progress {
   /** The frames since the last message. */
   columns: Columns;
   types: FrameType[];
-  notes: Note[];
+  notes: PageNote[];
   done: boolean;
   /** The reason why reading stopped early. */
   failure: string | undefined;

@@ -3,6 +3,7 @@
 import type { Note } from "broker-codecs";
 import { cut } from "./cut";
 import { byId, make } from "./dom";
+import type { PageNote } from "./messages";
 import { options } from "./options";
 import { count } from "./text";
 
@@ -27,7 +28,7 @@ export class Notes {
   readonly #dialog = byId<HTMLDialogElement>("notes-dialog");
 
   constructor() {
-    byId("notes").onclick = () => this.show();
+    for (const id of ["notes", "loss-notes"]) byId(id).onclick = () => this.show();
   }
 
   /** True for a dump of socat whose connections cannot be told apart. */
@@ -62,19 +63,29 @@ export class Notes {
     this.warnings = [];
     this.#routine = [];
     byId("notes").hidden = true;
+    byId("loss").hidden = true;
   }
 
-  add(notes: readonly Note[]): void {
+  add(notes: readonly PageNote[]): void {
     for (const note of notes) {
       this.all.push(note);
-      if (isLoss(note)) this.losses.push(note);
+      if (note.isOfPacking) this.losses.unshift(note);
+      else if (isLoss(note)) this.losses.push(note);
       else if (WARNINGS.has(note.note)) this.warnings.push(note);
       else this.#routine.push(note);
     }
     byId("notes").hidden = this.all.length === 0;
     byId("notes").textContent = count(this.all.length, "note", "notes");
+    byId("loss").hidden = this.losses.length === 0;
+    byId("loss-text").textContent = byId("loss-text").title = describeLosses(this.losses);
     if (this.#dialog.open && notes.length > 0) this.#list();
   }
+}
+
+/** Names the first of the notes about missing data, and counts the others. */
+export function describeLosses(losses: readonly Note[]): string {
+  const others = losses.length > 1 ? ` (and ${count(losses.length - 1, "more note", "more notes")})` : "";
+  return `Data is missing or was not read: ${losses[0]?.shown ?? ""}${others}`;
 }
 
 function isLoss({ note, text, isDamage }: Note): boolean {

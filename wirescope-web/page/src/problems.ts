@@ -2,6 +2,7 @@
 
 import type { ClientRow, Note, Overview, ProtocolName } from "broker-codecs";
 import { deliveredTo, sharesQueue, type Outcome, type PlacedConsumer } from "./deliveries";
+import { describeLosses } from "./notes";
 import { count, duration, number, queueName } from "./text";
 
 /** The seconds for which a window may hold messages back without being a problem. */
@@ -166,8 +167,3 @@ export function explainCounts({ overview: { fates }, clients }: Summary): string
 }
 
 const capitalised = (text: string): string => text.charAt(0).toUpperCase() + text.slice(1);
-
-function describeLosses(losses: readonly Note[]): string {
-  const others = losses.length > 1 ? ` (and ${count(losses.length - 1, "more note", "more notes")})` : "";
-  return `Data is missing or was not read: ${losses[0]?.shown}${others}`;
-}

@@ -14,6 +14,9 @@ const PIECE = 1 << 11;
 /** zlib's number for the format gzip with the largest window. */
 const GZIP = 31;
 
+/** The error of fzstd for data that ends early. */
+const TRUNCATED = "unexpected EOF";
+
 /**
  * Yields the contents of a file in chunks that are not empty. `advance` gets the number of bytes that were read. If
  * compressed data is damaged, the contents end there, and `damaged` gets the reason.
@@ -32,8 +35,15 @@ export async function* chunksOf(
   } catch (error) {
     // The file could not be read, which is no fault of its data.
     if (error instanceof DOMException) throw error;
-    damaged(`cannot decompress the rest of the ${format} data (${messageOf(error)})`);
+    damaged(describeDamage(format, messageOf(error)));
   }
+}
+
+/** Explains an error of pako or fzstd. */
+function describeDamage(format: string, error: string): string {
+  if (error === "incorrect data check") return `the checksum of the ${format} data is wrong, so any part of it can be damaged`;
+  const cause = error === TRUNCATED ? "the file is truncated" : `it is damaged (${error})`;
+  return `cannot decompress the rest of the ${format} data, because ${cause}`;
 }
 
 type Slices = AsyncGenerator<Uint8Array<ArrayBuffer>, undefined>;
@@ -73,7 +83,7 @@ async function* gunzip(packed: Slices): AsyncGenerator<Uint8Array> {
       isWhole = status === Z_STREAM_END;
     } while (stream.avail_in > 0 || (stream.avail_out === 0 && !isWhole));
   }
-  if (!isWhole) throw new Error("unexpected end of the file");
+  if (!isWhole) throw new Error(TRUNCATED);
 }
 
 async function* unzstd(packed: Slices): AsyncGenerator<Uint8Array> {

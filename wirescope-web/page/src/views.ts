@@ -56,6 +56,8 @@ function show(): void {
   byId("views").hidden = capture === undefined || isEmpty;
   byId("filterbar").hidden = view !== "frames";
   byId("message-filterbar").hidden = view !== "messages";
+  // The overview lists missing data among its problems.
+  byId("above-rows").hidden = view === undefined || view === "overview";
 }
 
 /** Shows the reason why the capture has no frames instead of its views, or the views again. */

@@ -2,9 +2,10 @@
 
 import assert from "node:assert/strict";
 import { describe, test } from "node:test";
+import { gzipSync, zstdCompressSync } from "node:zlib";
 import { browser, drawn, page, select, shows } from "./fresh.mjs";
 import { pick, read } from "./harness.mjs";
-import { data, encode, printed } from "./steps.mjs";
+import { data, drop, encode, printed } from "./steps.mjs";
 import { edit, enqueue, event, GUID, hex, MESSAGE, openFrame, openMessages, put, row, setFilter } from "./user.mjs";
 
 const ROLLING = data("truth/runs/rolling.pcap.gz");
@@ -67,6 +68,33 @@ test("the overview says why stuck deliveries and unconfirmed messages differ in 
   await pick(page, "flow.pcap", data("bmq/broker/flow.pcap"));
   await shows("#overview-summary", "4 unconfirmed");
   assert.ok(await page.isHidden("#counts"));
+});
+
+test("damage is named above the rows, with its cause first", async () => {
+  const flow = data("bmq/broker/flow.pcap");
+  const wrongChecksum = gzipSync(flow.subarray(0, -20));
+  wrongChecksum[wrongChecksum.length - 8] ^= 1;
+  const cases = [
+    ["half.gz", ROLLING.subarray(0, ROLLING.length >> 1), /half\.gz: .*the file is truncated/],
+    ["half.zst", Buffer.concat([zstdCompressSync(flow.subarray(0, -20)), zstdCompressSync(flow).subarray(0, 99)]), /half\.zst: .*the file is truncated/],
+    ["flipped.gz", wrongChecksum, /flipped\.gz: the checksum of the gzip data is wrong.*more note/],
+    ["gap.pcap", data("pcap/gap-across-frames.pcap"), /gap: /],
+  ];
+  for (const [name, bytes, cause] of cases) {
+    await drop(page, [name, bytes]);
+    await shows("#problems li:first-child", cause);
+    assert.ok(await page.isHidden("#loss"));
+    for (const view of ["frames", "messages"]) {
+      await page.click(`#view-${view}`);
+      await shows("#loss", cause);
+    }
+    await browser.shot(`damage-${name}`);
+  }
+  await page.click("#loss-notes");
+  await shows("#note-list .loss", "gap: ");
+  await page.keyboard.press("Escape");
+  await openMessages("whole.gz", gzipSync(flow));
+  assert.ok(await page.isHidden("#loss"));
 });
 
 describe("there is room", () => {
