@@ -22,7 +22,7 @@ export function deliveredTo(consumer: PlacedConsumer): string {
   return allOf([own, inQueue(consumer), app !== undefined && `app = ${literal(app)}`]);
 }
 
-/** Returns a filter for the messages of a problem, and for others: each of its conditions may match another delivery. */
+/** Returns a filter for the messages of a problem, and for the consumer's others with that outcome, such as those in flight. */
 export function broadFilter(consumer: PlacedConsumer, outcome: Outcome | undefined): string {
   return allOf([deliveredTo(consumer), outcome && `outcome = ${outcome}`]);
 }

@@ -6,12 +6,9 @@ import type { Details } from "./details";
 import { byId } from "./dom";
 import type { FrameList } from "./list";
 import type { Found } from "./messages";
+import { digitsOf, isBytes } from "./spelling";
 import { say } from "./status";
 import { caseAdvice, fromEditable, messageOf, number } from "./text";
-
-const BYTES = /^0x(\s*[0-9a-f]\s*[0-9a-f])+\s*$/i;
-/** Bytes as the page shows them. */
-const PAIRS = /^[0-9a-f]{2}(\s+[0-9a-f]{2})+$/i;
 
 /** What a typed text can mean, with the words that tell the user so. */
 interface Reading {
@@ -24,8 +21,10 @@ interface Reading {
 function readingsOf(text: string): Reading[] {
   const asText = (text: string, note: string): Reading => ({ text, bytes: new TextEncoder().encode(text), note });
   const asTyped = asText(text, "");
-  if (BYTES.test(text)) return [{ text, bytes: fromHex(text.slice(2)), note: "" }, asTyped];
-  if (PAIRS.test(text)) return [asTyped, { text, bytes: fromHex(text), note: ", as bytes" }];
+  if (isBytes(text)) {
+    const bytes = fromHex(digitsOf(text) ?? "");
+    return /^0x/i.test(text) ? [{ text, bytes, note: "" }, asTyped] : [asTyped, { text, bytes, note: ", as bytes" }];
+  }
   // The fields show the text of bytes in quotes.
   if (/^".+"$/s.test(text)) return [asTyped, asText(text.slice(1, -1), ", without the quotes")];
   return [asTyped];
@@ -33,10 +32,10 @@ function readingsOf(text: string): Reading[] {
 
 /** Returns a sentence for a text that was not found. */
 function adviceFor(text: string): string {
-  if (BYTES.test(text) || PAIRS.test(text)) return "";
+  if (isBytes(text)) return "";
   const forBytes = " For bytes, type pairs of hexadecimal digits after 0x.";
   if (/^0x/i.test(text)) return forBytes;
-  return BYTES.test(`0x${text}`) ? forBytes + caseAdvice(text) : caseAdvice(text);
+  return digitsOf(text) !== undefined ? forBytes + caseAdvice(text) : caseAdvice(text);
 }
 
 export class FindBox {

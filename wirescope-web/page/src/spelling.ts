@@ -1,6 +1,6 @@
-/** The spellings of JSON. Text is found as the filters do: with its escapes resolved, and with other white space. */
+/** The spellings of JSON and of bytes. Text is found as the filters do: with its escapes resolved, and with other white space. */
 
-import { toHex } from "broker-codecs";
+import { parse, toHex, type JsonObject } from "broker-codecs";
 
 /** The characters next to which JSON can have white space. */
 const PUNCTUATION = /["{}[\],: ]/;
@@ -12,14 +12,39 @@ const STRING_OR_COLON = new RegExp(`${STRING.source}|:`, "g");
 /** Finds escapes, quotes, and numbers with a fraction or an exponent. A pattern for whole strings can overflow the stack. */
 const FLOAT_OR_QUOTE = /\\.|"|(?<=[:,[])-?\d+[.e][\de+-]*/g;
 
-/** Puts the floats of a line in quotes, because JavaScript would write `20.0` as `20`. */
-export function quoteFloats(line: string): string {
+/** Returns a line with each float as it is written in `text`, because JavaScript would write `20.0` as `20`. */
+export function withFloatsAsText(line: JsonObject, text: string): JsonObject {
+  // BlazingMQ has no floats, and the largest lines.
+  if (line["protocol"] === "bmq") return line;
   let isInString = false;
-  return line.replace(FLOAT_OR_QUOTE, (token) => {
+  const quoted = text.replace(FLOAT_OR_QUOTE, (token) => {
     if (token === '"') isInString = !isInString;
     return isInString || token === '"' ? token : `"${token}"`;
   });
+  return quoted === text ? line : (parse(quoted) as JsonObject);
 }
+
+/** Returns the text of the first object or array that is the value of `payload` in a line. Parsing would change floats and the order of members. */
+export function payloadIn(line: string): string | undefined {
+  const rest = line.slice(/,"payload":[[{]|$/.exec(line)?.index).slice(',"payload":'.length);
+  let isInString = false;
+  let depth = 0;
+  for (const { 0: token, index } of rest.matchAll(/\\.|["[\]{}]/g)) {
+    if (token === '"') isInString = !isInString;
+    else if (!isInString) depth += "[{".includes(token) ? 1 : -1;
+    if (depth === 0) return rest.slice(0, index + 1);
+  }
+  return undefined;
+}
+
+/** Returns the digits of a text that can mean bytes: `6e6f`, `6e 6f`, `0x6e6f`, or Wireshark's `6e:6f`. */
+export function digitsOf(text: string): string | undefined {
+  const digits = /^[0-9a-f]{2}(:[0-9a-f]{2})+$/i.test(text) ? text.replaceAll(":", "") : text.replace(/^0x\s*/i, "");
+  return /^([0-9a-f]{2}\s*)+$/i.test(digits) ? digits.replace(/\s/g, "") : undefined;
+}
+
+/** Returns true for bytes with `0x` or separators. Without them, the digits can be a word, such as "face". */
+export const isBytes = (text: string): boolean => (digitsOf(text) ?? text) !== text;
 
 /** A search asks about the same text for each frame. */
 let last: { wanted: string; escapes: RegExp } | undefined;

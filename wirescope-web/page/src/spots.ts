@@ -2,8 +2,8 @@
 
 import { locate, parse, pointer, stringify, toHex, type Capture, type Json, type JsonObject, type Path } from "broker-codecs";
 import type { Search, Spot } from "./messages";
-import { maySpell, spells } from "./spelling";
-import { BYTES } from "./text";
+import { maySpell, payloadIn, spells, withFloatsAsText } from "./spelling";
+import { BYTES, hiddenText } from "./text";
 import { hasBytes, textIn } from "./typed";
 
 /** Returns the next place that matches in the direction of the search, after the one with the rank `previous`. */
@@ -51,14 +51,16 @@ function spotsInFields(capture: Capture, frame: number, { text, bytes }: Search)
   const id = idOf(text);
   const mayHaveId = id !== undefined && lineText.toLowerCase().replaceAll("-", "").includes(id);
   const mayBeSpelled = maySpell(lineText, text);
-  if (!mayHaveId && !mayBeSpelled && !lineText.includes(stringify(text).slice(1, -1)) && !lineText.includes(digits)) return [];
+  const hasHidden = lineText.includes('{"redacted":');
+  if (!mayHaveId && !mayBeSpelled && !hasHidden && !lineText.includes(stringify(text).slice(1, -1)) && !lineText.includes(digits)) return [];
   const line = parse(lineText) as JsonObject;
   const found: { at: string; isCompressed: boolean }[] = [];
-  const walk = (owner: Json[] | JsonObject, parent: Path) => {
+  const walk = (owner: Json[] | JsonObject, spelledOwner: Json, parent: Path) => {
     for (const [name, value] of Object.entries(owner)) {
       const path = [...parent, name];
       const isLeaf = value === null || typeof value !== "object";
-      const shown = [Array.isArray(owner) ? "" : name, isLeaf ? String(value) : ""];
+      const spelled = (spelledOwner as JsonObject)[name] ?? null;
+      const shown = [Array.isArray(owner) ? "" : name, isLeaf ? String(spelled) : (hiddenText(value) ?? "")];
       // A compressed payload, or one in several frames, has bytes that this frame lacks.
       const isInBytes = BYTES.has(name) && typeof value === "string" && containsBytes(value, digits);
       const isSpelled = mayBeSpelled && typeof value === "string" && spells(hasBytes(line, path) ? (textIn(value) ?? "") : value, text);
@@ -66,13 +68,13 @@ function spotsInFields(capture: Capture, frame: number, { text, bytes }: Search)
       if (isInBytes || isSpelled || hasId || shown.some((one) => one.includes(text))) {
         found.push({ at: pointer(path), isCompressed: (isInBytes || isSpelled) && (owner as JsonObject)["compression"] === "ZLIB" });
       }
-      if (!isLeaf) walk(value, path);
+      if (!isLeaf) walk(value, spelled, path);
     }
   };
-  walk(line, []);
+  walk(line, withFloatsAsText(line, lineText), []);
   // The line has a MessageX payload as values, and a text can span several of them.
   const payload = (line["message"] as JsonObject | undefined)?.["payload"];
-  if (found.length === 0 && mayBeSpelled && payload !== undefined && spells(stringify(payload), text)) {
+  if (found.length === 0 && mayBeSpelled && payload !== undefined && spells(payloadIn(lineText) ?? stringify(payload), text)) {
     found.push({ at: "/message/payload", isCompressed: false });
   }
   if (found.length === 0) return [];

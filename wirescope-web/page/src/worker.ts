@@ -3,7 +3,7 @@
 import { Capture, load, locate, parse, pointer, type CaptureOptions, type Change, type Filter, type Line, type Path, type Range } from "broker-codecs";
 import { broadFilter, exactFilter, type Outcome, type PlacedConsumer } from "./deliveries";
 import { cellsOf, detailOf } from "./describe";
-import { containing, deliveryIn } from "./expression";
+import { containing } from "./expression";
 import { Files } from "./files";
 import type { Answer, Changed, Detail, Found, InputFile, MessagePlace, Request, RowText, Search } from "./messages";
 import { BUSY, FILTERED, pause, scan } from "./pace";
@@ -54,7 +54,7 @@ const requests = {
   messageFrames,
   payload: (index: number) => new Blob([opened().payload(index) ?? ""]),
   filterMessages,
-  searchMessages,
+  searchMessages: (text: string) => filterMessages(containing(text)),
   messageHints: (filter: string) => opened().messageHints(filter),
   problemFilter,
   save,
@@ -271,28 +271,11 @@ async function filter(text: string, number: number): Promise<void> {
 }
 
 /** Returns the messages that match. The result is incomplete if another filter or capture has followed. */
-function filterMessages(text: string): Promise<Uint32Array> {
+async function filterMessages(text: string): Promise<Uint32Array> {
   const capture = opened();
-  return scanMessages((from, to) => capture.matchingMessages(text, from, to));
-}
-
-/** Like `filterMessages`, for the messages that show a text. */
-function searchMessages(text: string): Promise<Uint32Array> {
-  const capture = opened();
-  const filter = containing(text);
-  const delivery = deliveryIn(text);
-  if (delivery === undefined) return filterMessages(filter);
-  // Each condition of a filter may match another delivery, so it only finds the candidates.
-  const hasDelivery = (index: number) => capture.message(index).deliveries.some(delivery.matches);
-  return scanMessages((from, to) => {
-    const delivered = capture.matchingMessages(delivery.candidates, from, to).filter(hasDelivery);
-    return Uint32Array.from(new Set([...capture.matchingMessages(filter, from, to), ...delivered])).sort();
-  });
-}
-
-async function scanMessages(find: (from: number, to: number) => Uint32Array): Promise<Uint32Array> {
   const turn = ++filteringMessages;
-  return Uint32Array.from(await scan(opened().messageCount, find, { isWanted: () => turn === filteringMessages }));
+  const find = (from: number, to: number) => capture.matchingMessages(text, from, to);
+  return Uint32Array.from(await scan(capture.messageCount, find, { isWanted: () => turn === filteringMessages }));
 }
 
 /** Returns a filter for the frames that decide the fate of a message. */

@@ -24,6 +24,7 @@ const failure = { type: "RESPONSE", message: { version: 1, requestId: "r", succe
 const INPUTS = [
   gunzipSync(data("truth/runs/healthy.pcap.gz")),
   ...["truth/confirm-right", "truth/late-three-queues", "operators/batch", "bmq/broker/flow", "mx/live/example"].map((name) => data(`${name}.pcap`)),
+  data("bmq/broker/two-apps.pcap"),
   Buffer.concat([
     put("hello x".padEnd(1000), { queueId: 3, guid: "4000000000000041CD656D5954B886E9", properties: [property("trace", "tr-95"), property("a", "1")] }),
     put("12", { guid: "019C8A4E7B107C3D9F215D2E6A7B0001", crc32c: 1, properties: [property("region", "eu")] }),
@@ -100,6 +101,7 @@ const MESSAGES = {
   "deliveries.latency > 2s": (row) => row.deliveries.some(({ latency }) => latency > 2),
   "time > 12:00:05": (row) => row.time?.slice(11) > "12:00:05.000000000Z",
   "conn = 0": (row) => parties(row).some(({ conn }) => conn === 0),
+  "app = foo and outcome = unconfirmed": (row) => row.deliveries.some(({ app, outcome }) => app === "foo" && outcome === "unconfirmed"),
   "process ends with billing": (row) => parties(row).some(({ process }) => process?.endsWith("billing")),
 };
 
@@ -158,8 +160,8 @@ test("an empty answer has the hints of the program", async () => {
   await browser.shot("hint");
   assert.match(await answer("address = localhost"), /includes its port/);
   assert.equal(await answer("fate = refused"), "No message matches the filter.");
-  await setFilter("#message-filter", "fate = confirmed by 1");
-  await shows("#message-filter-error", "confirmed_so_far and confirmations");
+  await setFilter("#message-filter", "fate = confirmed by 3");
+  await shows("#message-filter-error", "confirmed_so_far and confirmations = 3");
   await page.click("#view-frames");
   await setFilter("#filter", "routingKey = order.paid");
   await shows("#filter-error", "`payload.routingKey`");

@@ -6,7 +6,7 @@ import { test } from "node:test";
 import { gunzipSync } from "node:zlib";
 import { load } from "broker-codecs";
 import { browser, page, shows } from "./fresh.mjs";
-import { linesOf, read } from "./harness.mjs";
+import { linesOf, read, textOf } from "./harness.mjs";
 import { data } from "./steps.mjs";
 import { enqueue, event, GUID, openFrame, openMessages, put, setFilter } from "./user.mjs";
 
@@ -188,6 +188,51 @@ test("Find takes bytes and text as the page shows them", async () => {
   // The text itself comes first.
   await openFrame("texts.bin", Buffer.concat([put("ab"), put('61 62 "ab"')]));
   for (const text of ["61 62", '"ab"']) assert.equal(await find(text), "Found in frame 2.");
+});
+
+test("Find sees the numbers and the order of a payload as the frame has them", async () => {
+  const payloadText = String.raw`{"a":"}\"]","price":20.0,"z":-0.0,"7":[1e+16],"qty":3}`;
+  await openFrame("floats.bin", command("PUBLISH", { payloadText }));
+  assert.ok("payload" in linesOf(command("PUBLISH", { payloadText }))[0].message);
+  for (const text of ['"price": 20.0', '"z": -0.0,"7"', '"7": [1e+16]', '"qty": 3}']) assert.match(await find(text), /^Found in frame 1/, text);
+  for (const text of ['"price": 20,', '"z": 0', '"7": [10000000000000000]']) assert.match(await find(text), /was not found/, text);
+});
+
+test("Find sees a float that only the fields spell", async () => {
+  const input = execFileSync(process.env.WIRESCOPE, "gen --protocol fila --realistic --type GetStatsResult".split(" "));
+  const [, float] = /:(\d+\.0)[,}]/.exec(textOf(input));
+  await openFrame("stats.bin", input);
+  assert.equal(await find(float), "Found in frame 1.");
+});
+
+test("both searches take bytes in each form that filters take", async () => {
+  await openFrame("python.pcap", data("bmq/broker/python.pcap"));
+  for (const text of ["6e:6f:61:63:6b", "6E:6F:61:63:6B", "0x6e6f61636b"]) assert.match(await find(text), /^Found in frame/, text);
+  assert.equal(await find("6e:6f:ff:fe"), "6e:6f:ff:fe was not found in the frames shown.");
+  const binary = put([0xfe, 0xff, 0], { guid: "41".repeat(16) });
+  await openMessages("two.bin", Buffer.concat([put("noack 0"), binary]));
+  for (const text of ["0x6e6f61636b", "0x6E6F", "6e:6f:61", "0xfeff", "fe:ff", "fe ff"]) assert.equal(await search(text), 1, text);
+  // Digits alone, and a time of day, do not stand for the bytes of a text.
+  for (const text of ["6e6f", "20:30", "0xfefe"]) assert.equal(await search(text), 0, text);
+  assert.equal(await page.textContent("#message-none"), "No message contains “0xfefe”.");
+});
+
+test("a filter blames no consumer for the messages of another", async () => {
+  await openMessages("two-apps.pcap", data("bmq/broker/two-apps.pcap"));
+  for (const [app, messages] of [["foo", 0], ["bar", 3]]) {
+    await setFilter("#message-filter", `app = ${app} and outcome = unconfirmed`);
+    await shows("#message-shown", `${messages} of 3 shown`);
+  }
+});
+
+test("text can be dragged into a filter box", async () => {
+  await openMessages("flow.pcap", FLOW);
+  const { x, y } = await page.locator("#message-filter").boundingBox();
+  const session = await page.context().newCDPSession(page);
+  const dragged = { items: [{ mimeType: "text/plain", data: "fate = unconfirmed" }], dragOperationsMask: 1 };
+  for (const type of ["dragEnter", "dragOver", "drop"]) await session.send("Input.dispatchDragEvent", { type, x: x + 50, y: y + 10, data: dragged });
+  await shows("#message-shown", "4 of 12 shown");
+  assert.equal(await page.inputValue("#message-filter"), "fate = unconfirmed");
 });
 
 test("Find ignores the spaces around a copied text", async () => {
