@@ -11,7 +11,7 @@ const KEYS: readonly (readonly [keys: string, about: string])[] = [
   ["F6 Shift+F6", "go to the next or the previous of them"],
   ["Enter", "from a message to its frames, from a frame to its fields; edit a field"],
   ["e", "edit a field; Enter or Tab applies, Esc leaves"],
-  ["F2", "while you edit: switch bytes between text and digits, or a MessageX value to JSON"],
+  ["F2", "while you edit: switch bytes between text and digits, or a MessageX value or a Fila text to JSON"],
   ["n N", "next or previous error"],
   ["r", "go to the frame's request or response"],
   ["/", "filter; Enter applies, Esc clears"],

@@ -26,7 +26,9 @@ export function formsOf(line: JsonObject, path: Path, value: Json): [Form, Form?
   const isFree = line["protocol"] === "mx" && (path[1] === "payload" || (path[1] === "members" && path[3] === "value"));
   if (isFree) return type === "string" || type === "number" || type === "boolean" ? [type, "json"] : ["json"];
   if (value === null) return ["absent"];
-  return [type === "string" ? "string" : "declared"];
+  if (type !== "string") return ["declared"];
+  // Fila has optional texts, and only JSON tells null from "null".
+  return line["protocol"] === "fila" && path[0] === "message" ? ["string", "json"] : ["string"];
 }
 
 export const isForBytes = (form: Form): form is "text" | "hex" => form === "text" || form === "hex";
@@ -113,7 +115,7 @@ export function isHex(digits: string): boolean {
 /** Says how a text is read in a form that has a switch. */
 export function describeTyped(typed: string, form: Form): string {
   if (form === "json") return "Any JSON value. A text needs double quotes.";
-  if (!isForBytes(form)) return `The value stays a ${form}. F2 switches to JSON, in which it can get another type.`;
+  if (!isForBytes(form)) return `The value stays a ${form}. F2 switches to JSON, in which it can be null or get another type.`;
   const digits = fromTyped(typed, form);
   const bytes = count(digits.length / 2, "byte", "bytes");
   if (form === "text") return `Text of ${bytes}. F2 switches to hexadecimal digits.`;

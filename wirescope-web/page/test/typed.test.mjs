@@ -189,3 +189,37 @@ for (const [pointer, text, isReplaced] of [
     assert.equal((await page.textContent("#change-list")).includes("the sender's"), isReplaced);
   });
 }
+
+test("an optional text of Fila can become null, and the text null looks different", async () => {
+  const key = `${MESSAGE}/fairness_key`;
+  const saved = async () => linesOf((await save()).bytes)[0].message.messages[0].fairness_key;
+  await openFrame("job.bin", job({ fairness_key: "a" }));
+  await edit(key, "null");
+  await shows(`${row(key)} .value`, /^"null"$/);
+  assert.equal(await saved(), "null");
+  await startEdit(key);
+  await page.keyboard.press("F2");
+  assert.equal(await page.inputValue("#tree input"), '"null"');
+  await page.fill("#tree input", "null");
+  await page.keyboard.press("Enter");
+  await shows(`${row(key)} .value`, /^null$/);
+  assert.equal(await saved(), null);
+});
+
+test("the error for a value of Fila names its field", async () => {
+  await openFrame("job.bin", job({ weight: 1 }));
+  await edit(`${MESSAGE}/weight`, "abc");
+  await shows("#edit-error", /^message\.messages\[0\]\.weight: .*expected an integer/);
+});
+
+test("the row of a credential says that it is hidden", async () => {
+  await openFrame("example.pcap", data("mx/live/example.pcap"), 2);
+  await select(`${PAYLOAD}/password`);
+  await shows(`${row(`${PAYLOAD}/password`)} .value`, /^13 bytes hidden$/);
+  await page.fill("#find", "13 bytes hidden");
+  await page.press("#find", "Enter");
+  await shows("#status", "Found in frame 3");
+  await openFrame("own.bin", event("E", { report: { redacted: true } }));
+  await shows(`${row(`${PAYLOAD}/report/redacted`)} .value`, "true");
+  assert.doesNotMatch(await page.textContent("#tree"), /hidden/);
+});
