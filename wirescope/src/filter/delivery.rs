@@ -47,6 +47,8 @@ pub(super) struct Subject<'s> {
     pub(super) test: &'s dyn Fn(&Path, &Condition) -> bool,
     /// Returns the deliveries of its row.
     pub(super) deliveries: &'s dyn Fn() -> &'s [Value],
+    /// Returns the producer of its row, or `null`.
+    pub(super) producer: &'s dyn Fn() -> &'s Value,
 }
 
 impl Subject<'_> {
@@ -76,7 +78,8 @@ impl Subject<'_> {
                 let holds =
                     |one: &Value| one.get(name).is_some_and(|own| compare::any(own, Form::Text, condition));
                 let matched = Matched::new(name, (self.deliveries)().iter().map(holds).collect());
-                let is_true = matched.deliveries.is_some() || (self.test)(path, condition);
+                let is_true =
+                    matched.deliveries.is_some() || path.steps.is_empty() && holds((self.producer)());
                 found.push(matched);
                 is_true
             }
@@ -87,8 +90,9 @@ impl Subject<'_> {
     fn collect_any(&self, parts: &[Resolved], members: Members, found: &mut Vec<Matched>) -> bool {
         let mut any = Matched { members, deliveries: None, is_paired: true };
         let mut is_true = false;
+        let mut own = Vec::new();
         for part in parts {
-            let mut own = Vec::new();
+            own.clear();
             if !self.collect(part, &mut own) {
                 continue;
             }
@@ -136,10 +140,15 @@ impl Subject<'_> {
 /// Returns true if a delivery satisfies a condition on each member that is tested. So `conn` and `app` name one consumer,
 /// but `app = a and app = b` can name two.
 fn fits(joined: &[Matched], delivery: usize) -> bool {
-    (0..MEMBERS.len()).all(|index| {
-        let mut conditions = joined.iter().filter(|one| one.binds(1 << index)).peekable();
-        conditions.peek().is_none() || conditions.any(|one| one.has(delivery))
-    })
+    let mut tested = 0;
+    let mut satisfied = 0;
+    for one in joined.iter().filter(|one| one.deliveries.is_some()) {
+        tested |= one.members;
+        if one.has(delivery) {
+            satisfied |= one.members;
+        }
+    }
+    satisfied == tested
 }
 
 /// Returns the one of [`MEMBERS`] that a path names in all deliveries.
