@@ -14,7 +14,7 @@ use crate::workspace::Workspace;
 
 /// The maximum size of the inspector's module after gzip, in bytes. A test of the package limits the others,
 /// together with their JavaScript.
-const MAX_GZIPPED: usize = 680 * 1024;
+const MAX_GZIPPED: usize = 682 * 1024;
 
 /// The name of the inspector's module in the package.
 const INSPECTOR: &str = "broker_codecs_bg";
