@@ -212,7 +212,7 @@ test("both searches take bytes in each form that filters take", async () => {
   const binary = put([0xfe, 0xff, 0], { guid: "41".repeat(16) });
   await openMessages("two.bin", Buffer.concat([put("noack 0"), binary]));
   for (const text of ["0x6e6f61636b", "0x6E6F", "6e:6f:61", "0xfeff", "fe:ff", "fe ff"]) assert.equal(await search(text), 1, text);
-  // Digits alone, and a time of day, do not stand for the bytes of a text.
+  // Digits alone, and a time of day, do not mean the bytes of a text.
   for (const text of ["6e6f", "20:30", "0xfefe"]) assert.equal(await search(text), 0, text);
   assert.equal(await page.textContent("#message-none"), "No message contains “0xfefe”.");
 });
