@@ -1,9 +1,10 @@
 /** Finds text or bytes in one frame: in its bytes, and in its fields as the tree shows them. This runs in the worker. */
 
 import { locate, parse, pointer, stringify, toHex, type Capture, type Json, type JsonObject, type Path } from "broker-codecs";
+import { hiddenText } from "./hidden";
 import type { Search, Spot } from "./messages";
 import { maySpell, payloadIn, spells, withFloatsAsText } from "./spelling";
-import { BYTES, hiddenText } from "./text";
+import { BYTES } from "./text";
 import { hasBytes, textIn } from "./typed";
 
 /** Returns the next place that matches in the direction of the search, after the one with the rank `previous`. */
@@ -60,7 +61,7 @@ function spotsInFields(capture: Capture, frame: number, { text, bytes }: Search)
       const path = [...parent, name];
       const isLeaf = value === null || typeof value !== "object";
       const spelled = (spelledOwner as JsonObject)[name] ?? null;
-      const shown = [Array.isArray(owner) ? "" : name, isLeaf ? String(spelled) : (hiddenText(value) ?? "")];
+      const shown = [Array.isArray(owner) ? "" : name, isLeaf ? String(spelled) : (hiddenText(line, path, value) ?? "")];
       // A compressed payload, or one in several frames, has bytes that this frame lacks.
       const isInBytes = BYTES.has(name) && typeof value === "string" && containsBytes(value, digits);
       const isSpelled = mayBeSpelled && typeof value === "string" && spells(hasBytes(line, path) ? (textIn(value) ?? "") : value, text);

@@ -223,3 +223,26 @@ test("the row of a credential says that it is hidden", async () => {
   await shows(`${row(`${PAYLOAD}/report/redacted`)} .value`, "true");
   assert.doesNotMatch(await page.textContent("#tree"), /hidden/);
 });
+
+test("an application's own data does not pass for a hidden credential", async () => {
+  const own = { redacted: 5 };
+  const withMember = (name, value, payload) =>
+    Buffer.from(mx.encode({ type: "EVENT", message: { version: 1, event: "E", payloadText: JSON.stringify(payload), members: [{ name, value }] } }));
+  for (const [input, at, hidden] of [
+    [event("E", own), PAYLOAD],
+    [event("E", { report: own }), `${PAYLOAD}/report`],
+    [event("E", { body: { password: own } }), `${PAYLOAD}/body/password`],
+    [withMember("extra", own, { report: own }), "/message/members/0/value"],
+    [event("auth", { key: "abc" }), `${PAYLOAD}/key`, "3 bytes hidden"],
+    [event("E", { Password: "a", key: "abcd" }), `${PAYLOAD}/key`, "4 bytes hidden"],
+    [withMember("password", "a", { key: "ab" }), `${PAYLOAD}/key`, "2 bytes hidden"],
+  ]) {
+    await openFrame("own.bin", input);
+    await select(at);
+    if (hidden === undefined) assert.doesNotMatch(await page.innerText("#tree"), /hidden/, at);
+    else await shows(`${row(at)} .value`, hidden);
+    await page.fill("#find", hidden ?? "5 bytes hidden");
+    await page.press("#find", "Enter");
+    await shows("#status", hidden === undefined ? "was not found" : "Found in frame 1");
+  }
+});
