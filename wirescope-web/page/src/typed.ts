@@ -115,7 +115,7 @@ export function isHex(digits: string): boolean {
 /** Says how a text is read in a form that has a switch. */
 export function describeTyped(typed: string, form: Form): string {
   if (form === "json") return "Any JSON value. A text needs double quotes.";
-  if (!isForBytes(form)) return `The value stays a ${form}. F2 switches to JSON, in which it can be null or get another type.`;
+  if (!isForBytes(form)) return `The value stays a ${form}. F2 switches to JSON, for null or another type if the field allows it.`;
   const digits = fromTyped(typed, form);
   const bytes = count(digits.length / 2, "byte", "bytes");
   if (form === "text") return `Text of ${bytes}. F2 switches to hexadecimal digits.`;
