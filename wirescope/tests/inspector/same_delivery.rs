@@ -116,6 +116,20 @@ fn a_condition_that_only_the_producer_satisfies_binds_nothing() {
 }
 
 #[test]
+fn the_recipe_for_a_stuck_consumer_leaves_out_what_it_only_produced() {
+    // Connection 0 sends two messages, and holds the first. Connection 1 holds the second.
+    let mut frames = bmq_client("bmq://d/q", "", 1);
+    frames.extend(all_on(1, bmq_client("bmq://d/q", "", 1)));
+    frames.extend([put(1), put(2)].concat());
+    frames.push(push(1));
+    frames.extend(all_on(1, vec![push(2)]));
+    check(
+        &capture(&frames),
+        &[("deliveries.conn = 0 and outcome = unconfirmed", 1), ("conn = 0 and outcome = unconfirmed", 2)],
+    );
+}
+
+#[test]
 fn a_repeated_member_asks_for_several_deliveries() {
     check(
         &three_consumers(),
