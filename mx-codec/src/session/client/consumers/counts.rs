@@ -55,7 +55,7 @@ impl OpenCounts {
 pub(super) struct RunningCounts {
     /// The number of `CONSUME` commands for each queue, with those that restore.
     consumes: BTreeMap<String, usize>,
-    /// Those of these queues for which the application sent `CONSUME` after its last `QUEUE_DELETE`.
+    /// Those of these queues for which the application has sent one of them.
     renewing: BTreeSet<String>,
     /// The number of `CANCEL` commands of the application.
     cancels: usize,
@@ -65,7 +65,6 @@ impl RunningCounts {
     pub(super) fn add(&mut self, purpose: &Purpose) {
         match purpose {
             Purpose::Consume(queue) => _ = self.renewing.insert(queue.clone()),
-            Purpose::Delete(queue) => _ = self.renewing.remove(queue),
             Purpose::Cancel(_) => self.cancels = self.cancels.saturating_add(1),
             _ => {}
         }
@@ -101,7 +100,7 @@ impl RunningCounts {
         self.cancels > 0
     }
 
-    /// Returns true if a `CONSUME` of the application runs, and no deletion has followed it.
+    /// Returns true if a `CONSUME` of the application runs.
     pub(super) fn is_renewing(&self, queue: &str) -> bool {
         self.renewing.contains(queue)
     }

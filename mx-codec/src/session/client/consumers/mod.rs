@@ -251,7 +251,7 @@ impl Consumers {
         }
     }
 
-    /// Returns true if a `CONSUME` is late, or runs and no deletion has followed it.
+    /// Returns true if a `CONSUME` of the application runs or is late.
     fn awaits_tag(&self, queue: &str) -> bool {
         self.running.is_renewing(queue) || self.late.first_consume(queue).is_some()
     }
@@ -312,7 +312,7 @@ impl Consumers {
     /// the last one would decide whether a reconnect restores the consumer.
     fn overlaps_running(&mut self, purpose: &Purpose) -> bool {
         match purpose {
-            // The broker answers a `CANCEL` at once, so waiting for those of other queues costs little.
+            // The broker seldom delays the response to a `CANCEL`, so waiting for those of other queues costs little.
             Purpose::Consume(_) => self.running.has_cancel(),
             // A `CONSUME` after a deletion need not wait, because `deleted` leaves its consumer alone.
             Purpose::Delete(queue) => self.running.consumes(queue) > 0,
