@@ -173,6 +173,11 @@ impl Consumers {
         self.by_queue.get(queue).is_some_and(|consumer| consumer.is_wanted && consumer.tags.wire().is_some())
     }
 
+    /// Returns true if the application's `CANCEL` for the consumer of this queue has no result yet.
+    pub(super) fn is_ending(&self, queue: &str) -> bool {
+        self.by_queue.get(queue).is_some_and(|consumer| consumer.is_wanted && consumer.tags.is_ending())
+    }
+
     pub(super) fn is_restoring(&self) -> bool {
         self.open.has_restore() || (!self.is_stopping && !self.restores.is_empty())
     }
